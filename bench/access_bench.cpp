@@ -5,7 +5,7 @@
 #include <ctime>
 #include <string>
 
-#include "registry/state/access_control.hpp"
+#include "master/state/access_control.hpp"
 
 using namespace cluster;
 

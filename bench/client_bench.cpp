@@ -5,11 +5,11 @@
 #include <filesystem>
 #include <functional>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/wire/service_messages.hpp"
 #include "bench/run_directory.hpp"
 #include "cluster/client.hpp"
 #include "cluster/node.hpp"
-#include "wire/service_messages.hpp"
 
 using namespace cluster;
 

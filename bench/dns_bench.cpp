@@ -16,13 +16,13 @@
 #include <thread>
 #include <vector>
 
+#include "agentlib/dns/resolver.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/proxy/dns_records.hpp"
 #include "base/check.hpp"
 #include "base/random.hpp"
 #include "bench/run_directory.hpp"
-#include "dns/resolver.hpp"
-#include "net/datagram_socket.hpp"
-#include "proxy/dns_records.hpp"
+#include "runtime/net/datagram_socket.hpp"
 
 using namespace cluster;
 

@@ -35,15 +35,15 @@
 #include <thread>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "bench/log/measure.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/run_directory.hpp"
 #include "bench/state/masters.hpp"
 #include "bench/state/open_tasks.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/task_messages.hpp"
 
 using namespace cluster;
 using namespace bench;

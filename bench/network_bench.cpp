@@ -26,8 +26,8 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/proxy/local_services.hpp"
 #include "bench/run_directory.hpp"
-#include "proxy/local_services.hpp"
 
 using namespace cluster;
 using agentlib::OwnedFile;

@@ -19,8 +19,8 @@
 #include <string_view>
 #include <vector>
 
-#include "jobs/core.hpp"
-#include "registry/state/format.hpp"
+#include "master/jobs/core.hpp"
+#include "master/state/format.hpp"
 
 using namespace cluster;
 

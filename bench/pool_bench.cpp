@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-#include "registry/state/copy.hpp"
+#include "master/state/copy.hpp"
 #include "sim/pools/world.hpp"
 
 namespace {

@@ -18,6 +18,8 @@
 #include <functional>
 #include <string>
 
+#include "api/jobfile/job_file.hpp"
+#include "api/wire/admin_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/query/pause_probe.hpp"
@@ -25,8 +27,6 @@
 #include "bench/service/cluster.hpp"
 #include "cluster/gateway.hpp"
 #include "cluster/node.hpp"
-#include "jobfile/job_file.hpp"
-#include "wire/admin_messages.hpp"
 
 using namespace cluster;
 using namespace bench;

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/command_codec.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/state/command_codec.hpp"
 
 using namespace cluster;
 

@@ -27,13 +27,13 @@
 #include <map>
 #include <string>
 
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "bench/log/measure.hpp"
 #include "bench/run_directory.hpp"
 #include "bench/service/cluster.hpp"
 #include "bench/state/open_tasks.hpp"
-#include "wire/service_messages.hpp"
-#include "wire/task_messages.hpp"
 
 using namespace cluster;
 using namespace bench;

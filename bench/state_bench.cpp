@@ -26,8 +26,8 @@
 #include "bench/run_directory.hpp"
 #include "bench/state/open_tasks.hpp"
 #include "cluster/state_machine.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/command_codec.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/state/command_codec.hpp"
 
 using namespace cluster;
 using namespace bench;

@@ -11,9 +11,9 @@
 #include <functional>
 #include <string>
 
-#include "gateway/web/lists/lists.hpp"
-#include "gateway/web/lists/overview.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
+#include "node/gateway/web/lists/lists.hpp"
+#include "node/gateway/web/lists/overview.hpp"
 
 using namespace cluster;
 

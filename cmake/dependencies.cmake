@@ -100,7 +100,7 @@ cluster_dependency(capnp DEBIAN "libcapnp-dev capnproto zlib1g-dev" FEDORA "capn
 if(cluster_has_capnp AND CapnProto_VERSION VERSION_LESS 0.10 AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_library(cluster_kj_for_clang INTERFACE)
   target_compile_options(cluster_kj_for_clang INTERFACE
-    "SHELL:-Xclang -include -Xclang \"${PROJECT_SOURCE_DIR}/src/wire/kj_for_clang.hpp\"")
+    "SHELL:-Xclang -include -Xclang \"${PROJECT_SOURCE_DIR}/src/api/wire/kj_for_clang.hpp\"")
   list(APPEND cluster_link_capnp $<BUILD_INTERFACE:cluster_kj_for_clang>)
 endif()
 
@@ -116,7 +116,7 @@ cluster_dependency(fmt_library DEBIAN libfmt-dev FEDORA fmt-devel FOUND fmt_FOUN
 find_package(CLI11 QUIET)
 cluster_dependency(cli11 DEBIAN libcli11-dev FEDORA cli11-devel FOUND CLI11_FOUND LINK CLI11::CLI11)
 
-# Debian 12 and Ubuntu 24.04 have llhttp only as sources, which src/http compiles.
+# Debian 12 and Ubuntu 24.04 have llhttp only as sources, which src/runtime/http compiles.
 find_library(CLUSTER_LLHTTP_LIBRARY llhttp)
 find_path(CLUSTER_LLHTTP llhttp.c PATHS /usr/share/llhttp)
 if(CLUSTER_LLHTTP_LIBRARY OR NOT (CLUSTER_LLHTTP OR os_VERSION_CODENAME MATCHES "^(bookworm|noble)$"))

@@ -1,4 +1,4 @@
-# Writes the files of FOLDER into the source OUTPUT, for src/gateway/web/site.hpp. Run as a script:
+# Writes the files of FOLDER into the source OUTPUT, for src/node/gateway/web/site.hpp. Run as a script:
 #   cmake -DFOLDER=web -DOUTPUT=site_files.cpp -P cmake/embed_files.cmake
 file(GLOB_RECURSE files RELATIVE ${FOLDER} ${FOLDER}/*)
 list(FILTER files INCLUDE REGEX "\\.(html|js|css|svg|png|json|webmanifest)$")
@@ -17,7 +17,7 @@ foreach(file IN LISTS files)
   math(EXPR number "${number} + 1")
 endforeach()
 file(WRITE ${OUTPUT} "// Made by cmake/embed_files.cmake.
-#include \"gateway/web/site.hpp\"
+#include \"node/gateway/web/site.hpp\"
 
 namespace cluster::gateway {
 namespace {

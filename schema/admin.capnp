@@ -1,5 +1,5 @@
 @0xa7d3095c8e1b64f2;
-# The messages between operators' tools and masters or agents; src/wire/admin_body.hpp describes
+# The messages between operators' tools and masters or agents; src/api/wire/admin_body.hpp describes
 # them.
 
 using Cxx = import "/capnp/c++.capnp";
@@ -157,7 +157,7 @@ struct LogChunk {
   times @3 :List(LogTime);
 }
 
-# A command inside a running task: see src/wire/exec_messages.hpp.
+# A command inside a running task: see src/api/wire/exec_messages.hpp.
 struct StartExec {
   session @0 :UInt64;
   framework @1 :Text;
@@ -277,7 +277,7 @@ struct ChangeVolume {
   otherAgent @5 :Text;
 }
 
-# Snapshots, backups and restores: see src/wire/volume_messages.hpp.
+# Snapshots, backups and restores: see src/api/wire/volume_messages.hpp.
 struct VolumePart {
   volume @0 :Text;
   target @1 :Text;
@@ -540,8 +540,8 @@ struct Changes {
 
 struct Deploy {
   job @0 :Spec.JobInfo;
-  settings @1 :Text;              # JSON: src/model/service.hpp
-  schedule @2 :Text;              # JSON: src/model/schedule.hpp
+  settings @1 :Text;              # JSON: src/api/model/service.hpp
+  schedule @2 :Text;              # JSON: src/api/model/schedule.hpp
   images @3 :List(ImagePin);
   imageProblem @4 :Text;
   startGrace @5 :Int64;
@@ -684,7 +684,7 @@ struct AdminMessage {
     listFiles @80 :ListFiles;
     files @81 :List(FileRow);
     readFile @82 :ReadFile;       # The response is a logChunk.
-    getServices @83 :Text;        # All texts from here on are JSON: src/wire/service_messages.hpp
+    getServices @83 :Text;        # All texts from here on are JSON: src/api/wire/service_messages.hpp
     deploy @84 :Deploy;
     changeService @85 :Text;
     services @86 :Text;
@@ -694,13 +694,13 @@ struct AdminMessage {
     explanation @90 :Text;
     plan @91 :Plan;
     planAnswer @92 :Text;
-    getSchedules @93 :Text;       # JSON: src/wire/schedule_messages.hpp, like the following
+    getSchedules @93 :Text;       # JSON: src/api/wire/schedule_messages.hpp, like the following
     changeSchedule @94 :Text;
     schedules @95 :Text;
     setQuota @96 :SetQuota;
     retryJob @97 :RetryJob;
     changeReservation @98 :ChangeReservation;
-    getBookings @99 :Text;        # JSON: src/wire/resource_messages.hpp, like the following
+    getBookings @99 :Text;        # JSON: src/api/wire/resource_messages.hpp, like the following
     changeBooking @100 :Text;
     bookings @101 :Text;
     getNames @102 :Text;
@@ -712,7 +712,7 @@ struct AdminMessage {
     startVolumeOperation @108 :StartVolumeOperation;
     stepVolumeOperation @109 :StepVolumeOperation;
     volumeOperationStatus @110 :VolumeOperationStatus;
-    deployed @111 :Text;          # JSON: src/wire/service_messages.hpp
+    deployed @111 :Text;          # JSON: src/api/wire/service_messages.hpp
     putUploadChunk @112 :PutUploadChunk;
     readTaskInput @113 :ReadTaskInput;  # The response is a logChunk.
     getAuthority @116 :GetAuthority;
@@ -748,7 +748,7 @@ struct AdminMessage {
     loggedTasks @146 :List(LoggedTask);
     searchLogs @147 :SearchLogs;
     logMatches @148 :List(LogMatches);
-    getProjects @149 :Text;       # JSON: src/wire/project_messages.hpp, like the next two
+    getProjects @149 :Text;       # JSON: src/api/wire/project_messages.hpp, like the next two
     changeProject @150 :Text;
     projects @151 :Text;
     getMigrations @153 :Text;
@@ -757,7 +757,7 @@ struct AdminMessage {
     changeMigration @156 :Text;
     migrations @157 :Text;
     projectReport @158 :Text;
-    getPools @159 :Text;          # JSON: src/wire/pool_messages.hpp, like the next two
+    getPools @159 :Text;          # JSON: src/api/wire/pool_messages.hpp, like the next two
     changePool @160 :Text;
     pools @161 :Text;
     setApi @162 :SetApi;

@@ -1,5 +1,5 @@
 @0x9c2f7b51ae60d4f3;
-# The messages between a master and an agent; src/wire/agent_messages.hpp describes them.
+# The messages between a master and an agent; src/api/wire/agent_messages.hpp describes them.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("cluster::schema::agent");

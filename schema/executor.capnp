@@ -1,5 +1,5 @@
 @0xb5a1f0c27d3e9846;
-# The messages between an executor and its agent; src/wire/executor_messages.hpp describes them.
+# The messages between an executor and its agent; src/api/wire/executor_messages.hpp describes them.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("cluster::schema::executor");

@@ -1,6 +1,6 @@
 @0xc3a85d0e7f1b6292;
 # The messages between nodes that look for a cluster, and the members that they find. Each message is
-# sealed with the secret that both ends share (src/forming/seal.hpp). The note that a founder stores
+# sealed with the secret that both ends share (src/replog/forming/seal.hpp). The note that a founder stores
 # uses the same structs.
 
 using Cxx = import "/capnp/c++.capnp";

@@ -394,7 +394,7 @@ struct BeginTerm {
 }
 
 struct RaiseFormat {
-  format @0 :UInt32;              # The new format of the state: src/registry/state/format.hpp
+  format @0 :UInt32;              # The new format of the state: src/master/state/format.hpp
   by @1 :Text;                    # The version that proposed it.
 }
 
@@ -587,7 +587,7 @@ struct Command {
     submitJob @9 :SubmitJob;
     stopJob @10 :StopJob;
     beginTerm @11 :BeginTerm;
-    compareDigests @12 :CompareDigests; # These two commands change nothing: src/registry/digest_note.hpp
+    compareDigests @12 :CompareDigests; # These two commands change nothing: src/master/replica/digest_note.hpp
     reportDigest @13 :ReportDigest;
     raiseFormat @14 :RaiseFormat;
     setService @15 :SetService;
@@ -623,7 +623,7 @@ struct Command {
 
 # One part of a snapshot of the whole state: first the head, then rows sorted by key (the history from
 # the oldest to the newest), then the end. Old snapshots must stay readable forever, like commands. A
-# table has the same name here and in src/registry/state/tables.hpp.
+# table has the same name here and in src/master/state/tables.hpp.
 struct StateHead {
   version @0 :UInt32;             # The state's format; some versions write 1 until masters agree.
   applied @1 :UInt64;

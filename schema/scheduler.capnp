@@ -1,5 +1,5 @@
 @0xe4a8d16f03b97c52;
-# The messages between a scheduler and the leading master; src/wire/scheduler_messages.hpp describes
+# The messages between a scheduler and the leading master; src/api/wire/scheduler_messages.hpp describes
 # them.
 
 using Cxx = import "/capnp/c++.capnp";

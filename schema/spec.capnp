@@ -98,7 +98,7 @@ struct JobInfo {                  # ours
   stages @3 :List(StageInfo);
   service @4 :Text;               # The job is a version of this service.
   version @5 :UInt32;
-  settings @6 :Text;              # JSON: src/model/job_settings.hpp
+  settings @6 :Text;              # JSON: src/api/model/job_settings.hpp
   namesHostNetwork @7 :Bool;      # Only in requests: the mode `host` of its stages is explicit.
 
   enum Kind {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "api/model/commands.hpp"
 #include "base/random.hpp"
-#include "model/commands.hpp"
 #include "tests/random_settings.hpp"
 
 namespace cluster::test {

@@ -7,9 +7,9 @@
 #include <variant>
 #include <vector>
 
+#include "api/wire/shared_shapes.hpp"
 #include "base/check.hpp"
 #include "tests/random_records.hpp"
-#include "wire/shared_shapes.hpp"
 
 namespace cluster::test {
 

@@ -33,9 +33,9 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp
   ${PROJECT_SOURCE_DIR}/src/base/check.cpp
   ${PROJECT_SOURCE_DIR}/src/base/result.cpp
-  ${PROJECT_SOURCE_DIR}/src/dns/message.cpp
-  ${PROJECT_SOURCE_DIR}/src/dns/resolver.cpp
-  ${PROJECT_SOURCE_DIR}/src/dns/task_zone.cpp)
+  ${PROJECT_SOURCE_DIR}/src/agentlib/dns/message.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/dns/resolver.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/dns/task_zone.cpp)
 set_target_properties(cluster_supervisor PROPERTIES
   OUTPUT_NAME cluster-supervisor
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.

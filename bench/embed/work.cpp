@@ -12,7 +12,7 @@
 #include "bench/log/measure.hpp"
 #include "bench/log/processes.hpp"
 #include "cluster/work.hpp"
-#include "work/planner.hpp"
+#include "registry/work/planner.hpp"
 
 namespace bench {
 namespace {

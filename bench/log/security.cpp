@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <memory>
 
-#include "net/tls/certificates.hpp"
+#include "runtime/net/tls/certificates.hpp"
 
 namespace bench {
 namespace {

@@ -10,11 +10,11 @@
 #include <unordered_map>
 #include <vector>
 
+#include "api/model/records.hpp"
+#include "api/wire/agent_messages.hpp"
 #include "cluster/runtime.hpp"
-#include "model/records.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
-#include "wire/agent_messages.hpp"
 
 namespace bench {
 

@@ -9,9 +9,9 @@
 #include <fstream>
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/state/open_tasks.hpp"
-#include "wire/member_messages.hpp"
 
 namespace bench {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "bench/service/agents.hpp"
 #include "bench/state/masters.hpp"
 

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "cluster/state_machine.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/state/format.hpp"
 
 namespace bench {
 

@@ -55,7 +55,7 @@ type JobRef struct {
 	Attempt int `json:"attempt"`
 }
 
-// The specification that a framework submits. It is encoded once (wire/spec_codec.hpp) and
+// The specification that a framework submits. It is encoded once (api/wire/spec_codec.hpp) and
 // forwarded as those bytes.
 type TaskSpec struct {
 	// 1 to 255 of [A-Za-z0-9._-].

@@ -5,9 +5,9 @@
 // CMake targets or an installed package.
 #pragma once
 
-#if __has_include("registry/state/cluster_state.hpp")
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/command_codec.hpp"
+#if __has_include("master/state/cluster_state.hpp")
+#include "master/state/cluster_state.hpp"
+#include "master/state/command_codec.hpp"
 
 namespace cluster {
 

@@ -56,7 +56,7 @@ struct JobRef {
   friend auto operator<=>(const JobRef&, const JobRef&) = default;
 };
 
-// The specification that a framework submits. It is encoded once (wire/spec_codec.hpp) and
+// The specification that a framework submits. It is encoded once (api/wire/spec_codec.hpp) and
 // forwarded as those bytes.
 struct TaskSpec {
   TaskId id{};  // 1 to 255 of [A-Za-z0-9._-].

@@ -1,4 +1,8 @@
 # The APIs of other systems. CLUSTER_ADAPTERS=OFF leaves this folder out.
+add_subdirectory(apis)
+if(NOT CLUSTER_ADAPTERS)
+  return()
+endif()
 add_subdirectory(container)
 add_subdirectory(mesos)
 add_subdirectory(operator_api)

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "model/caller.hpp"
+#include "api/model/caller.hpp"
 
 namespace cluster::agentlib {
 

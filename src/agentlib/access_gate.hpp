@@ -15,10 +15,10 @@
 #include <string>
 #include <vector>
 
-#include "model/access.hpp"
-#include "model/task_key.hpp"
+#include "api/model/access.hpp"
+#include "api/model/task_key.hpp"
+#include "api/wire/agent_messages.hpp"
 #include "runtime/host.hpp"
-#include "wire/agent_messages.hpp"
 
 namespace cluster::agentlib {
 

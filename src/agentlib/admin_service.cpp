@@ -10,11 +10,11 @@
 #include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
+#include "api/model/caller.hpp"
+#include "api/wire/image_messages.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/without_projects.hpp"
 #include "base/task/setting_checks.hpp"
-#include "model/caller.hpp"
-#include "wire/image_messages.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/without_projects.hpp"
 
 namespace cluster::agentlib {
 

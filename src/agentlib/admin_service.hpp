@@ -12,7 +12,6 @@
 #include <string>
 #include <vector>
 
-#include "admin/relay/acceptor.hpp"
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/access_gate.hpp"
 #include "agentlib/built_images/image_service.hpp"
@@ -21,11 +20,12 @@
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/owned_requests.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
+#include "api/admin/relay/acceptor.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/file_messages.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
-#include "wire/admin_body.hpp"
-#include "wire/file_messages.hpp"
 
 namespace cluster::agentlib {
 

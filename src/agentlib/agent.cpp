@@ -9,7 +9,6 @@
 #include <set>
 #include <utility>
 
-#include "admin/client.hpp"
 #include "agentlib/admin_service.hpp"
 #include "agentlib/advertised_address.hpp"
 #include "agentlib/agent_parts.hpp"
@@ -35,6 +34,7 @@
 #include "agentlib/removed_masters.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
+#include "api/admin/client.hpp"
 #include "base/certificate_expiry.hpp"
 #include "base/task/spec_rules.hpp"
 

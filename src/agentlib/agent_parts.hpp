@@ -8,8 +8,8 @@
 
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/executor/executor_link.hpp"
+#include "api/model/access.hpp"
 #include "cluster/agent.hpp"
-#include "model/access.hpp"
 
 namespace cluster {
 

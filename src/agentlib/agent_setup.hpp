@@ -9,9 +9,9 @@
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/preparation/task_files.hpp"
 #include "agentlib/process/task_scope.hpp"
+#include "api/model/agent_network.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/agent.hpp"
-#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 

@@ -11,8 +11,8 @@
 #include "agentlib/master_link.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/tasks.hpp"
+#include "api/model/agent_holder.hpp"
 #include "cluster/logger.hpp"
-#include "model/agent_holder.hpp"
 
 namespace cluster::agentlib {
 

@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
-#include "model/task_key.hpp"
-#include "wire/agent_messages.hpp"
+#include "api/model/task_key.hpp"
+#include "api/wire/agent_messages.hpp"
 
 namespace cluster::agentlib {
 

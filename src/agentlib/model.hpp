@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "agentlib/executor/executor_link.hpp"
+#include "api/wire/agent_messages.hpp"
+#include "api/wire/agent_problem.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "runtime/timestamp.hpp"
-#include "wire/agent_messages.hpp"
-#include "wire/agent_problem.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "agentlib/volumes/identity_files.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "api/wire/volume_messages.hpp"
 #include "base/task/spec_rules.hpp"
-#include "wire/monitor_messages.hpp"
-#include "wire/volume_messages.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -1,14 +1,14 @@
 // Authorises the requests whose permission depends on the owners of an agent's volumes and tasks.
 // Lists keep the rows that the caller may see, and a team manages its own volumes
-// (registry/state/volume_access.hpp). Node thread only.
+// (master/state/volume_access.hpp). Node thread only.
 #pragma once
 
 #include <functional>
 #include <string>
 
 #include "agentlib/access_gate.hpp"
+#include "api/wire/admin_body.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

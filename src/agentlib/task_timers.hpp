@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/task_key.hpp"
 #include "cluster/types.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

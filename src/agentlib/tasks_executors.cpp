@@ -7,7 +7,7 @@
 #include "agentlib/executor/variables.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/tasks.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

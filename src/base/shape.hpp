@@ -1,6 +1,6 @@
 // Describes types at run time, so that a conversion is one ordinary function over a pointer and a
 // `Shape`, instead of a template that the compiler repeats for each type. Codecs for Cap'n Proto
-// (wire/field_codec.hpp) and random values for tests work this way.
+// (api/wire/field_codec.hpp) and random values for tests work this way.
 //
 //   const Shape& shape = shape_of<wire::GetTasks>();   // Made at the first call.
 //   shape.members[0].name;                             // "job"

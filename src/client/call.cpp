@@ -4,21 +4,21 @@
 
 #include <algorithm>
 
+#include "api/model/project.hpp"
+#include "api/model/project_scope.hpp"
+#include "api/model/task_token.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/pool_messages.hpp"
+#include "api/wire/project_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/connection.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "model/project.hpp"
-#include "model/project_scope.hpp"
-#include "model/task_token.hpp"
-#include "net/text_file.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
+#include "runtime/net/text_file.hpp"
 #include "runtime/transport.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/pool_messages.hpp"
-#include "wire/project_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/service_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -24,12 +24,12 @@
 #include <utility>
 #include <vector>
 
-#include "admin/agent_target.hpp"
-#include "admin/client.hpp"
+#include "api/admin/agent_target.hpp"
+#include "api/admin/client.hpp"
+#include "api/wire/admin_body.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/op.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::calls {
 

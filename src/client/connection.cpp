@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/threads/thread.hpp"
+#include "runtime/net/threads/thread.hpp"
 
 namespace cluster::calls {
 

@@ -9,7 +9,7 @@
 #include <stop_token>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "cluster/client/options.hpp"
 #include "runtime/inner_host.hpp"
 

@@ -2,9 +2,9 @@
 
 #include <chrono>
 #include <utility>
+#include "api/wire/access_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/start.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster {
 namespace calls {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "wire/member_messages.hpp"
+#include "api/wire/member_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -16,10 +16,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/receipt_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "client/call.hpp"
 #include "client/receipt_notes.hpp"
-#include "wire/receipt_messages.hpp"
 
 namespace cluster::calls {
 

@@ -1,1 +1,5 @@
+add_subdirectory(jobs)
+add_subdirectory(planner)
+add_subdirectory(operator)
+add_subdirectory(controllers)
 cluster_layer(master LINK cluster_registry cluster_allocator cluster_runtime cluster_wire)

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cluster/allocator.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

@@ -15,7 +15,7 @@
 //
 // The core passes each input to the part that is responsible for it: sessions, agents, frameworks,
 // offers, tasks. Other layers see these parts only through this class, so a change of one compiles
-// nothing else again. Requests of operators' tools are in src/operator.
+// nothing else again. Requests of operators' tools are in src/master/operator.
 #pragma once
 
 #include <functional>
@@ -93,8 +93,9 @@ class Core {
   // Returns what this leader knows beyond the state. The call is cheap, however many tasks run.
   LiveView view(Timestamp);
 
-  // The following functions are for the job scheduler of this process (src/jobs). It claims what
-  // its tasks need at the beginning of each round of offers, and `claim_first` is called for that.
+  // The following functions are for the job scheduler of this process (src/master/jobs). It claims
+  // what its tasks need at the beginning of each round of offers, and `claim_first` is called for
+  // that.
   void set_first(std::function<void(Timestamp, Effects&)> claim_first);
   void request_round(Timestamp, Effects&);
   void postpone_round(Duration wait = {});

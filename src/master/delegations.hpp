@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "model/access.hpp"
+#include "api/model/access.hpp"
 
 namespace cluster::master {
 

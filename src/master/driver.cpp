@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "api/model/caller.hpp"
 #include "cluster/text.hpp"
 #include "master/follower.hpp"
 #include "master/handover.hpp"
@@ -11,10 +12,9 @@
 #include "master/parts/access.hpp"
 #include "master/parts/proposals.hpp"
 #include "master/parts/sessions.hpp"
-#include "model/caller.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/command_codec.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/command_codec.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::master {

@@ -1,5 +1,5 @@
 // The master of one process: it serves agents and schedulers on a listener, and leads when the log
-// makes this member the leader. src/operator serves operators' tools.
+// makes this member the leader. src/master/operator serves operators' tools.
 //
 // When this member leads, the driver appends `BeginTerm` and starts a `Core` once that is applied:
 // everything that earlier leaders committed is known here by then. Commands are appended through

@@ -11,12 +11,12 @@
 #include <variant>
 #include <vector>
 
+#include "api/model/commands.hpp"
+#include "api/wire/agent_messages.hpp"
+#include "api/wire/scheduler_messages.hpp"
 #include "cluster/result.hpp"
-#include "model/commands.hpp"
 #include "runtime/timestamp.hpp"
 #include "runtime/transport.hpp"
-#include "wire/agent_messages.hpp"
-#include "wire/scheduler_messages.hpp"
 
 namespace cluster::master {
 

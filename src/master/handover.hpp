@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

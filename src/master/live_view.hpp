@@ -6,13 +6,13 @@
 #include <optional>
 #include <vector>
 
+#include "api/model/records.hpp"
+#include "api/wire/agent_problem.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/client/certificate_expiry.hpp"
 #include "cluster/client/roles.hpp"
+#include "master/state/table.hpp"
 #include "master/volume_reports.hpp"
-#include "model/records.hpp"
-#include "registry/state/table.hpp"
-#include "wire/agent_problem.hpp"
 
 namespace cluster::master {
 

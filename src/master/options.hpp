@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "api/model/task_key.hpp"
 #include "base/bytes/secret_box.hpp"
 #include "cluster/allocator.hpp"
 #include "cluster/log.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "master/delegations.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::master {
 

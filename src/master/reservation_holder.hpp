@@ -1,5 +1,5 @@
 // Names who holds resources in the allocator for instances that will return to their volumes
-// (jobs/volume_reservations.hpp).
+// (master/jobs/volume_reservations.hpp).
 #pragma once
 
 #include "cluster/types.hpp"

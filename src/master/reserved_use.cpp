@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "registry/state/holdings.hpp"
+#include "master/state/holdings.hpp"
 
 namespace cluster::master {
 namespace {

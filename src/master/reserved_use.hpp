@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "api/model/agent_resources.hpp"
 #include "cluster/allocator.hpp"
-#include "model/agent_resources.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

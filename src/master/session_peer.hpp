@@ -1,7 +1,7 @@
 // A connection to a master shows these facts about its other end.
 #pragma once
 
-#include "model/access.hpp"
+#include "api/model/access.hpp"
 
 namespace cluster::master {
 

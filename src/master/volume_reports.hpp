@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/volume_identity.hpp"
 #include "cluster/types.hpp"
-#include "model/volume_identity.hpp"
 
 namespace cluster::master {
 

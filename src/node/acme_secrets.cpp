@@ -3,8 +3,8 @@
 #include <stop_token>
 #include <utility>
 
+#include "api/wire/access_messages.hpp"
 #include "client/start.hpp"
-#include "wire/access_messages.hpp"
 
 namespace cluster::node {
 namespace {

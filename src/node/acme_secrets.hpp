@@ -3,8 +3,8 @@
 
 #include <memory>
 
+#include "agentlib/proxy/ingress/acme.hpp"
 #include "cluster/client.hpp"
-#include "proxy/ingress/acme.hpp"
 
 namespace cluster::node {
 

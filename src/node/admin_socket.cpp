@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
 #include "base/metrics/metrics.hpp"
 #include "cluster/text.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::node {
 

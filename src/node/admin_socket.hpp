@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/node_status.hpp"
-#include "operator/request_listener.hpp"
+#include "master/operator/request_listener.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::node {

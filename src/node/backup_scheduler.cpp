@@ -5,7 +5,7 @@
 #include "base/metrics/metrics.hpp"
 #include "client/backups/stored_backups.hpp"
 #include "client/network_backend.hpp"
-#include "operator/backup_schedule.hpp"
+#include "master/controllers/backups/requests/backup_schedule.hpp"
 
 namespace cluster::node {
 namespace {

@@ -1,5 +1,6 @@
-// Takes the scheduled backups of the masters (operator/backup_schedule.hpp) while this master
-// leads. The time of the next one is replicated, so a new leader makes up for one that was missed.
+// Takes the scheduled backups of the masters
+// (master/controllers/backups/requests/backup_schedule.hpp) while this master leads. The time of
+// the next one is replicated, so a new leader makes up for one that was missed.
 //
 // Node thread only.
 #pragma once

@@ -11,9 +11,9 @@
 #include <filesystem>
 
 #include "cluster/text.hpp"
-#include "net/text_file.hpp"
-#include "net/tls/certificates.hpp"
-#include "net/tls/secret_keys.hpp"
+#include "runtime/net/text_file.hpp"
+#include "runtime/net/tls/certificates.hpp"
+#include "runtime/net/tls/secret_keys.hpp"
 
 namespace cluster {
 namespace {

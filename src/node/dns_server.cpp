@@ -6,8 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "agentlib/dns/server.hpp"
 #include "client/start.hpp"
-#include "dns/server.hpp"
 #include "node/instance_subscription.hpp"
 
 namespace cluster {

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/caller.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
 #include "cluster/text.hpp"
-#include "model/caller.hpp"
-#include "net/socket.hpp"
-#include "pki/holder/enroll.hpp"
-#include "pki/holder/holder.hpp"
+#include "master/controllers/pki/holder/enroll.hpp"
+#include "master/controllers/pki/holder/holder.hpp"
+#include "runtime/net/socket.hpp"
 
 namespace cluster::node {
 namespace {

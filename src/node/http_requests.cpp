@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "agentlib/files/web_request.hpp"
-#include "net/threads/thread.hpp"
-#include "net/web_request.hpp"
+#include "runtime/net/threads/thread.hpp"
+#include "runtime/net/web_request.hpp"
 
 namespace cluster::node {
 namespace {

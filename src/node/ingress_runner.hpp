@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "agentlib/proxy/ingress/ingress.hpp"
 #include "node/instance_subscription.hpp"
-#include "proxy/ingress/ingress.hpp"
 
 namespace cluster::node {
 

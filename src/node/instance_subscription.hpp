@@ -4,10 +4,10 @@
 #include <optional>
 #include <stop_token>
 
+#include "agentlib/proxy/instance_worker.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/call.hpp"
 #include "cluster/client.hpp"
-#include "proxy/instance_worker.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::node {
 

@@ -3,9 +3,9 @@
 #include <utility>
 #include <vector>
 
-#include "registry/shared_snapshot.hpp"
-#include "registry/state/command_codec.hpp"
-#include "registry/state/format.hpp"
+#include "master/replica/shared_snapshot.hpp"
+#include "master/state/command_codec.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::node {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "cluster/log.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
 #include "registry/key_entries.hpp"
 #include "registry/service/key_service.hpp"
 #include "runtime/host.hpp"

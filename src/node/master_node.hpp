@@ -8,25 +8,25 @@
 #include <optional>
 #include <string>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/log.hpp"
 #include "cluster/machine_provider.hpp"
-#include "forming/keeper.hpp"
-#include "gateway/gateway.hpp"
-#include "jobs/driver.hpp"
+#include "master/controllers/notices/driver.hpp"
+#include "master/controllers/schedules/driver.hpp"
+#include "master/controllers/services/driver.hpp"
+#include "master/controllers/services/scaling_driver.hpp"
 #include "master/driver.hpp"
+#include "master/jobs/driver.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "node/gateway/gateway.hpp"
 #include "node/http_requests.hpp"
 #include "node/master_digests.hpp"
 #include "node/master_keys.hpp"
-#include "notices/driver.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
+#include "replog/forming/keeper.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
-#include "schedules/driver.hpp"
-#include "services/driver.hpp"
-#include "services/scaling_driver.hpp"
 
 namespace cluster::pki {
 class Service;

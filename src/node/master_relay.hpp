@@ -1,8 +1,8 @@
-// Connects the relay (admin/relay/hub.hpp) to a master, which invites agents over their own
+// Connects the relay (api/admin/relay/hub.hpp) to a master, which invites agents over their own
 // connections. Node thread only.
 #pragma once
 
-#include "admin/relay/hub.hpp"
+#include "api/admin/relay/hub.hpp"
 #include "master/driver.hpp"
 
 namespace cluster::node {

@@ -11,13 +11,13 @@
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/network/network_setup.hpp"
+#include "agentlib/proxy/local_services.hpp"
 #include "agentlib/templates/service_files.hpp"
-#include "forming/note_file.hpp"
-#include "net/tls/secret_keys.hpp"
 #include "node/status.hpp"
-#include "proxy/local_services.hpp"
 #include "registry/key_registry_core.hpp"
+#include "replog/forming/note_file.hpp"
 #include "replog/open.hpp"
+#include "runtime/net/tls/secret_keys.hpp"
 
 namespace cluster {
 

@@ -7,16 +7,16 @@
 #include <optional>
 #include <vector>
 
+#include "agentlib/proxy/network/task_network.hpp"
+#include "agentlib/proxy/service_proxy.hpp"
 #include "client/network_backend.hpp"
 #include "cluster/node.hpp"
+#include "master/replica/driver.hpp"
 #include "node/admin_socket.hpp"
 #include "node/deferred_log.hpp"
 #include "node/enrolled_node.hpp"
 #include "node/ingress_runner.hpp"
 #include "node/master_node.hpp"
-#include "proxy/network/task_network.hpp"
-#include "proxy/service_proxy.hpp"
-#include "registry/driver.hpp"
 #include "runtime/host.hpp"
 #include "runtime/inner_host.hpp"
 

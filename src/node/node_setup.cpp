@@ -1,8 +1,8 @@
 #include "cluster/node_setup.hpp"
 
 #include "agentlib/limits/systemd.hpp"
-#include "forming/note_file.hpp"
 #include "node/admin_socket.hpp"
+#include "replog/forming/note_file.hpp"
 #include "replog/storage/directory.hpp"
 
 namespace cluster {

@@ -9,11 +9,11 @@
 
 #include "base/metrics/metrics.hpp"
 #include "base/text/hex.hpp"
-#include "net/tls/signing.hpp"
-#include "pki/authority/documents.hpp"
-#include "pki/token.hpp"
-#include "pools/core.hpp"
-#include "registry/state/copy.hpp"
+#include "master/controllers/pki/authority/documents.hpp"
+#include "master/controllers/pki/token.hpp"
+#include "master/controllers/pools/core.hpp"
+#include "master/state/copy.hpp"
+#include "runtime/net/tls/signing.hpp"
 
 namespace cluster::node {
 namespace {

@@ -1,5 +1,6 @@
-// Runs the controller of node pools (pools/core.hpp) while this master leads. Its steps and the
-// providers' calls have threads of their own, which exist only if there is a pool.
+// Runs the controller of node pools (master/controllers/pools/core.hpp) while this master leads.
+// Its steps and the providers' calls have threads of their own, which exist only if there is a
+// pool.
 //
 // Node thread only. The destructor waits for these threads; a change of the leader does not.
 #pragma once
@@ -12,7 +13,7 @@
 #include "agentlib/files/workers.hpp"
 #include "cluster/machine_provider.hpp"
 #include "master/driver.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::node {

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "agentlib/files/subprocess.hpp"
+#include "api/model/pool.hpp"
 #include "cluster/machine_provider.hpp"
 #include "cluster/project_names.hpp"
-#include "model/pool.hpp"
 
 namespace cluster {
 namespace {

@@ -11,8 +11,8 @@
 #include <optional>
 #include <vector>
 
-#include "registry/digest_note.hpp"
-#include "registry/state/format.hpp"
+#include "master/replica/digest_note.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::registry {
 

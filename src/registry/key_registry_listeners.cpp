@@ -1,8 +1,8 @@
 // The parts of a member's registry that others use: comparing digests and serving clients.
-#include "registry/digest_watch.hpp"
+#include "master/replica/digest_watch.hpp"
+#include "master/replica/shared_snapshot.hpp"
 #include "registry/key_registry_core.hpp"
 #include "registry/service/key_listener.hpp"
-#include "registry/shared_snapshot.hpp"
 #include "replog/open.hpp"
 
 namespace cluster {

@@ -1,5 +1,5 @@
 // The interface below every driver: time, threads, alarms and the network. Production has one host
-// (src/net), simulation another (src/sim); the same drivers run on both.
+// (src/runtime/net), simulation another (src/sim); the same drivers run on both.
 #pragma once
 
 #include <functional>

@@ -35,7 +35,8 @@ enum class Lane : std::uint8_t {
   forming = 7,      // Nodes that look for a cluster, and members that maintain one.
   relay = 8,        // Clients and agents that a master joins.
   agent_admin = 9,  // As `admin`, but the agent sends its id as the first message.
-  // Newcomers and renewals (src/pki). Each end proves only that it has the key of its certificate.
+  // Newcomers and renewals (src/master/controllers/pki). Each end proves only that it has the key
+  // of its certificate.
   enrollment = 10,
 };
 

@@ -14,8 +14,8 @@
 #include <string>
 
 #include "base/random.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/command_codec.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/state/command_codec.hpp"
 #include "tests/snapshot_text.hpp"
 #include "tests/unit/registry/commands.hpp"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "net/tls/certificates.hpp"
+#include "runtime/net/tls/certificates.hpp"
 
 namespace {
 

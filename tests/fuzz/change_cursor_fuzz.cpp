@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "operator/changes/change_cursor.hpp"
+#include "master/operator/changes/change_cursor.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/dns/resolver.hpp"
+#include "agentlib/dns/zone.hpp"
 #include "base/check.hpp"
-#include "dns/resolver.hpp"
-#include "dns/zone.hpp"
 
 namespace {
 

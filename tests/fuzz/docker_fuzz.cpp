@@ -17,7 +17,7 @@
 #include "adapters/docker/engine/image_spool.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "agentlib/files/tar_writer.hpp"
-#include "model/job_network.hpp"
+#include "api/model/job_network.hpp"
 
 using namespace cluster;
 using namespace cluster::docker;

@@ -11,9 +11,9 @@
 #include "adapters/ecs/descriptions.hpp"
 #include "adapters/ecs/launch.hpp"
 #include "adapters/ecs/signature.hpp"
+#include "api/model/aws_access_key.hpp"
 #include "base/check.hpp"
-#include "model/aws_access_key.hpp"
-#include "net/tls/secret_keys.hpp"
+#include "runtime/net/tls/secret_keys.hpp"
 
 using namespace cluster;
 using namespace cluster::ecs;

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "base/check.hpp"
-#include "pki/authority/admission.hpp"
-#include "pki/holder/state.hpp"
-#include "pki/token.hpp"
+#include "master/controllers/pki/authority/admission.hpp"
+#include "master/controllers/pki/holder/state.hpp"
+#include "master/controllers/pki/token.hpp"
 
 namespace cluster::pki {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/executor_messages.hpp"
 #include "base/check.hpp"
-#include "wire/executor_messages.hpp"
 
 using namespace cluster;
 

@@ -13,8 +13,8 @@
 
 #include "agentlib/access/file_records.hpp"
 #include "agentlib/access/file_stream.hpp"
+#include "api/model/uploads.hpp"
 #include "base/check.hpp"
-#include "model/uploads.hpp"
 
 namespace {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "forming/messages.hpp"
-#include "forming/seal.hpp"
+#include "replog/forming/messages.hpp"
+#include "replog/forming/seal.hpp"
 
 using namespace cluster;
 using namespace cluster::forming;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "http/request_reader.hpp"
+#include "runtime/http/request_reader.hpp"
 
 namespace {
 

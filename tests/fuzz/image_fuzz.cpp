@@ -15,8 +15,8 @@
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/image/image_codec.hpp"
 #include "agentlib/image/image_name.hpp"
+#include "api/model/image_volumes.hpp"
 #include "base/check.hpp"
-#include "model/image_volumes.hpp"
 
 namespace {
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "adapters/import/import.hpp"
+#include "api/jobfile/job_file.hpp"
+#include "api/jobfile/job_toml.hpp"
 #include "base/check.hpp"
-#include "jobfile/job_file.hpp"
-#include "jobfile/job_toml.hpp"
 
 using namespace cluster;
 

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
+#include "agentlib/proxy/ingress/ingress_plan.hpp"
+#include "api/model/password_cost.hpp"
+#include "api/model/route_owners.hpp"
 #include "base/check.hpp"
-#include "model/password_cost.hpp"
-#include "model/route_owners.hpp"
-#include "proxy/ingress/ingress_plan.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

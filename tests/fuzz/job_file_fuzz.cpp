@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
+#include "api/jobfile/job_file.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "cluster/setting_text.hpp"
-#include "jobfile/job_file.hpp"
 #include "key_text.hpp"
 #include "registry/keys/keys_command.hpp"
 #include "sim/history_file.hpp"
 #include "text.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "gateway/web/login/id_token.hpp"
-#include "operator/queries/group_names.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "node/gateway/web/login/id_token.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

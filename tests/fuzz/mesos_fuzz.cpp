@@ -12,9 +12,9 @@
 #include "adapters/mesos/codec.hpp"
 #include "adapters/scheduler_api/framework.hpp"
 #include "adapters/scheduler_api/task_spec.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "schema/mesos/scheduler.pb.h"
-#include "wire/spec_codec.hpp"
 
 namespace {
 

@@ -15,8 +15,8 @@
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
 #include "adapters/operator_api/task_facts.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace {
 

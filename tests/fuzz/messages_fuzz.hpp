@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "api/model/records.hpp"
+#include "api/wire/admin_messages.hpp"
+#include "api/wire/agent_messages.hpp"
+#include "api/wire/scheduler_messages.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
-#include "model/records.hpp"
-#include "registry/state/command_codec.hpp"
+#include "master/state/command_codec.hpp"
 #include "tests/unit/wire/generators.hpp"
-#include "wire/admin_messages.hpp"
-#include "wire/agent_messages.hpp"
-#include "wire/scheduler_messages.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::test {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "agentlib/guard/guard_records.hpp"
+#include "agentlib/proxy/traffic_counts.hpp"
 #include "base/check.hpp"
-#include "proxy/traffic_counts.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/pool.hpp"
 #include "base/check.hpp"
-#include "model/pool.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "admin/relay/channel.hpp"
-#include "admin/relay/hub_core.hpp"
+#include "api/admin/relay/channel.hpp"
+#include "api/admin/relay/hub_core.hpp"
 #include "base/bytes/byte_codec.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "api/model/cron.hpp"
 #include "base/check.hpp"
 #include "base/metrics/prometheus.hpp"
 #include "client/services/scaling_history.hpp"
-#include "model/cron.hpp"
 
 namespace {
 

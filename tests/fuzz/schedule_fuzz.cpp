@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "schedules/times.hpp"
+#include "master/controllers/schedules/times.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

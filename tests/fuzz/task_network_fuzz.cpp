@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "agentlib/network/address_range.hpp"
+#include "agentlib/proxy/network/filter_rules.hpp"
+#include "agentlib/proxy/network/link_plan.hpp"
+#include "api/wire/service_messages.hpp"
 #include "base/check.hpp"
 #include "base/task/extra_ports.hpp"
-#include "proxy/network/filter_rules.hpp"
-#include "proxy/network/link_plan.hpp"
-#include "wire/service_messages.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

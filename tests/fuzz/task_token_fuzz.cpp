@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "model/task_token.hpp"
+#include "api/model/task_token.hpp"
 
 namespace {
 

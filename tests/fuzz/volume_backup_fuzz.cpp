@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "agentlib/volumes/file_stamps.hpp"
-#include "backups/catalog.hpp"
-#include "backups/manifest.hpp"
 #include "base/check.hpp"
-#include "operator/backup_schedule.hpp"
+#include "client/volume_backups/catalog.hpp"
+#include "client/volume_backups/manifest.hpp"
+#include "master/controllers/backups/requests/backup_schedule.hpp"
 
 using namespace cluster;
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "api/model/project.hpp"
+#include "api/model/volume_identity.hpp"
+#include "api/model/volume_set.hpp"
 #include "base/check.hpp"
-#include "model/project.hpp"
-#include "model/volume_identity.hpp"
-#include "model/volume_set.hpp"
 
 using namespace cluster;
 

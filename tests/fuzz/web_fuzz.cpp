@@ -12,13 +12,13 @@
 
 #include "base/check.hpp"
 #include "base/text/base64.hpp"
-#include "gateway/authentication.hpp"
-#include "gateway/web/calls/arguments.hpp"
-#include "gateway/web/calls/by_name.hpp"
-#include "gateway/web/lists/selection.hpp"
-#include "gateway/web/login/id_token.hpp"
-#include "gateway/web/routes.hpp"
-#include "http/target.hpp"
+#include "node/gateway/authentication.hpp"
+#include "node/gateway/web/calls/arguments.hpp"
+#include "node/gateway/web/calls/by_name.hpp"
+#include "node/gateway/web/lists/selection.hpp"
+#include "node/gateway/web/login/id_token.hpp"
+#include "node/gateway/web/routes.hpp"
+#include "runtime/http/target.hpp"
 
 namespace {
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/check.hpp"
+#include "registry/work/coordinator.hpp"
+#include "registry/work/holder.hpp"
 #include "tests/unit/work/rows.hpp"
-#include "work/coordinator.hpp"
-#include "work/holder.hpp"
 
 namespace {
 

@@ -80,7 +80,7 @@ class Demo(unittest.TestCase):
 
     def test_the_complete_build_reuses_the_objects_of_the_demo(self):
         minimal = self.commands("-DCLUSTER_UNITY=ON", "-DCLUSTER_MINIMAL=ON")
-        self.assertNotRegex("\n".join(minimal), "src/adapters|src/sim")
+        self.assertNotRegex("\n".join(minimal), "src/adapters/(?!apis)|src/sim")
         again = {re.search(r"cluster_(\w+)\.dir\S* -c ", line)[1] for line in minimal - self.commands()}
         self.assertLessEqual(again, {"gateway", "app", "program"})  # One small file each.
 

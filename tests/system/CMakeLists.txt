@@ -16,7 +16,7 @@ add_library(sync_fault MODULE sync_fault.cpp)
 target_link_libraries(sync_fault PRIVATE ${CMAKE_DL_LIBS})
 # The program as it was before the newest format of the cluster's state, for tests of upgrades.
 add_executable(cluster_previous $<TARGET_OBJECTS:cluster_program>
-               ${PROJECT_SOURCE_DIR}/src/registry/state/format.cpp)
+               ${PROJECT_SOURCE_DIR}/src/master/state/format.cpp)
 target_compile_definitions(cluster_previous PRIVATE CLUSTER_STATE_FORMAT=4)
 target_link_libraries(cluster_previous PRIVATE cluster_app)
 cluster_precompiled(cluster_previous cluster_precompiled_program)

@@ -45,7 +45,7 @@ class Tools(unittest.TestCase):
     def test_provisioned_machines_get_each_package_that_agents_ask_for(self):
         done = run("tools/runtime-packages", "--check")
         self.assertEqual(0, done.returncode, done.stderr)
-        sources = [path for folder in ("agentlib", "proxy") for path in pathlib.Path(ROOT, "src", folder).rglob("*.cpp")
+        sources = [path for path in pathlib.Path(ROOT, "src/agentlib").rglob("*.cpp")
                    if path.parent.name != "ingress"]
         asked = {name for path in sources for name in re.findall(r"\(package ([\w-]+)\)", path.read_text())}
         self.assertIn("haproxy", asked)

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::test {
 

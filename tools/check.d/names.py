@@ -55,14 +55,22 @@ def own_names(code):
             yield f"{found.group(1)}({parameter_types(found.group(2))})"
 
 
+def library_of(root: str, path: str) -> str:
+    """Returns the folder whose sources are compiled together with this one."""
+    folder = os.path.dirname(path)
+    if tree.matches(folder, ["src/master/controllers/*/requests"]):
+        return "src/master/operator"
+    if path.startswith(("src/", "apps/cluster/")):
+        while folder.count("/") > 1 and not os.path.exists(os.path.join(root, folder, "CMakeLists.txt")):
+            folder = os.path.dirname(folder)
+    return folder
+
+
 def check(root):
     owners = collections.defaultdict(list)
     for path in tree.files(root):
         if path.endswith(".cpp") and os.path.dirname(path) not in ALONE:
-            # A layer of src, or the program, is compiled together with all its subfolders.
-            depth = 3 if path.startswith("src/adapters/") else 2
-            is_whole = path.startswith(("src/", "apps/cluster/"))
-            folder = "/".join(path.split("/")[:depth]) if is_whole else os.path.dirname(path)
+            folder = library_of(root, path)
             for name in set(own_names(tree.code_only(tree.read(root, path)))):
                 owners[folder, name].append(os.path.basename(path))
     return [f"{folder}: {name} is in {' and '.join(files)}: give one of them another name, or share it"

@@ -34,7 +34,8 @@ def files(root):
 def added_files(root: str, linter: str) -> list[str]:
     """Returns the files that were added after BASELINE, but not those that were only moved. Without that
     commit it reports the linter as skipped."""
-    added = git_names(root, "diff", "--name-only", "--relative", "--find-renames", "--diff-filter=A", BASELINE, "--")
+    added = git_names(root, "diff", "--name-only", "--relative", "--find-renames", "-l0", "--diff-filter=A",
+                      BASELINE, "--")
     if added is None:
         skip(f"{linter} needs git and commit {BASELINE[:8]} to find new files (shallow clone: git fetch --unshallow)")
         return []

@@ -7,36 +7,36 @@ SCHEDULES = ("schedules",)
 TASKS = ("tasks",)
 
 ENGINE = [
-    ("an engine forgets to store the last time", "src/schedules/core.cpp",
+    ("an engine forgets to store the last time", "src/master/controllers/schedules/core.cpp",
      "    record.last = time;\n", ""),
-    ("a schedule's runs begin beside each other", "src/schedules/core.cpp",
+    ("a schedule's runs begin beside each other", "src/master/controllers/schedules/core.cpp",
      "  const std::size_t most = overlap == RunOverlap::allow ? runs_max : 1;\n",
      "  const std::size_t most = runs_max;\n"),
-    ("missed runs begin although they should be skipped", "src/schedules/core.cpp",
+    ("missed runs begin although they should be skipped", "src/master/controllers/schedules/core.cpp",
      "  if (is_missed && record.settings.missed == MissedRuns::skip) {", "  if (false) {"),
-    ("a time is noted without its run", "src/schedules/core.cpp",
+    ("a time is noted without its run", "src/master/controllers/schedules/core.cpp",
      ".jobs = std::move(jobs),", ".jobs = {},"),
-    ("a run is not stopped for the next one", "src/schedules/core.cpp",
+    ("a run is not stopped for the next one", "src/master/controllers/schedules/core.cpp",
      "  if (live.is_blocked && overlap == RunOverlap::replace && !follows) {", "  if (false) {"),
-    ("a run does not know its time", "src/schedules/changes.cpp",
+    ("a run does not know its time", "src/master/controllers/schedules/changes.cpp",
      "= iso_time(time);", "= iso_time(time + std::chrono::hours(1));"),
-    ("a schedule that is submitted again forgets what waits", "src/schedules/changes.cpp",
+    ("a schedule that is submitted again forgets what waits", "src/master/controllers/schedules/changes.cpp",
      "  if (known == nullptr || !has_same_times) {", "  if (true) {"),
-    ("an hour that clocks show twice has the runs of one", "src/schedules/times.cpp",
+    ("an hour that clocks show twice has the runs of one", "src/master/controllers/schedules/times.cpp",
      "if (times.hours.all()) return next_shown(", "if (times.hours.all()) return next_fixed("),
 ]
 
 TESTED = [
-    ("schedules sleep on when the clock is set back", "src/schedules/core.cpp",
+    ("schedules sleep on when the clock is set back", "src/master/controllers/schedules/core.cpp",
      "  if (!is_set_back) return;\n", "  return;\n", (), ("schedules/core_test",)),
 ]
 
 STAGES = [
     ("a stage does not wait for those before it",
-     [("src/registry/state/apply_batches.cpp",
+     [("src/master/state/apply_batches.cpp",
        "    if (job.stages[before].outcome == Outcome::open) {\n      return \"stage \"",
        "    if (false) {\n      return \"stage \""),
-      ("src/jobs/instances.cpp", "    if (!is_over) return before;\n", "")], (), TASKS),
+      ("src/master/jobs/instances.cpp", "    if (!is_over) return before;\n", "")], (), TASKS),
 ]
 
 MUTANTS = [(*mutant, (), SCHEDULES) for mutant in ENGINE] + TESTED + STAGES

@@ -1,5 +1,5 @@
 """Mutants of the engine of services. Most are judged by the simulated cluster with services, `cluster sim
---workload services`; the others by the unit tests of src/services. mutants.py explains the fields.
+--workload services`; the others by the unit tests of src/master/controllers/services. mutants.py explains the fields.
 """
 
 SERVICES = ("services",)
@@ -7,28 +7,28 @@ DEPLOYMENTS = ("services/core_test",)
 MACHINES = ("services/upkeep_test",)
 
 SIMULATED = [
-    ("the minimum of healthy instances is ignored", "src/services/rollout.cpp",
+    ("the minimum of healthy instances is ignored", "src/master/controllers/services/rollout.cpp",
      ".stop = without(now.leaving, still_needed),\n"
      "          .stop_ready_max = without(now.staying_ready + now.leaving_ready, least)};",
      ".stop = now.leaving + 0 * still_needed, .stop_ready_max = now.leaving};"),
-    ("half of the healthy instances are enough", "src/services/rollout.cpp",
+    ("half of the healthy instances are enough", "src/master/controllers/services/rollout.cpp",
      "  return part_of(wanted, settings.healthy_min, true);",
      "  return part_of(wanted, settings.healthy_min / 2, true);"),
-    ("a service has two deployments at a time", "src/services/record.cpp",
+    ("a service has two deployments at a time", "src/master/controllers/services/record.cpp",
      "    end_deployment(service, end_if_replaced(service), at);\n",
      "    static_cast<void>(end_if_replaced(service));\n"),
-    ("a batch is one instance too small", "src/services/rollout.cpp",
+    ("a batch is one instance too small", "src/master/controllers/services/rollout.cpp",
      "  return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number);",
      "  return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number) - 1;"),
-    ("rules scale a service above its maximum", "src/services/scaling_core.cpp",
+    ("rules scale a service above its maximum", "src/master/controllers/services/scaling_core.cpp",
      "  result.instances = std::clamp(next, settings.instances_min, settings.instances_max);",
      "  result.instances = std::max(next, settings.instances_min);"),
 ]
 
 TESTED = [
-    ("a canary goes on without its operator", "src/services/deployment.cpp",
+    ("a canary goes on without its operator", "src/master/controllers/services/deployment.cpp",
      "  if (settings.is_manual && deployment.batch == 0) {", "  if (false) {", (), DEPLOYMENTS),
-    ("instances move although it does not help", "src/services/balance.cpp",
+    ("instances move although it does not help", "src/master/controllers/services/balance.cpp",
      "    if (!there || (here && *there >= *here)) continue;\n", "    if (!there) continue;\n",
      (), MACHINES),
 ]
@@ -38,9 +38,9 @@ MOVES = [
     ("a volume moves without its last difference", "src/agentlib/volumes/arrivals.cpp",
      "  note.state == State::copying ? fetch(request) : end(volume, {});",
      "  disk_.write_note(volume, {request.move, State::complete}, last(volume));"),
-    ("an instance starts while its volumes move", "src/jobs/homes.cpp",
+    ("an instance starts while its volumes move", "src/master/jobs/homes.cpp",
      "(move != nullptr && holds_back(*move))", "(move != nullptr && move->step == MoveStep::stopping)"),
-    ("an external volume moves away from a task that was given up", "src/services/volume_moves.cpp",
+    ("an external volume moves away from a task that was given up", "src/master/controllers/services/volume_moves.cpp",
      "  if (round.news.may_have_strays && round.news.may_have_strays(AgentId(move.from))) {", "  if (false) {"),
 ]
 

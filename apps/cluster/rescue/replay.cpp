@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "registry/digest_note.hpp"
+#include "master/replica/digest_note.hpp"
+#include "master/state/command_codec.hpp"
 #include "registry/key_entries.hpp"
-#include "registry/state/command_codec.hpp"
 #include "replog/protocol/only_data.hpp"
 #include "replog/recovery/new_cluster.hpp"
 #include "replog/storage/snapshot_files.hpp"

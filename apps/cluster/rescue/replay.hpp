@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "registry/shared_snapshot.hpp"
+#include "master/replica/shared_snapshot.hpp"
 #include "replog/protocol/messages.hpp"
 #include "replog/recovery/inspection.hpp"
 

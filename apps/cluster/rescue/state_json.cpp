@@ -7,7 +7,7 @@
 
 #include "base/text/json_text.hpp"
 #include "key_text.hpp"
-#include "registry/state/difference.hpp"
+#include "master/state/difference.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

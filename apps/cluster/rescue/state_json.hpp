@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "operator/json/object_json.hpp"
-#include "registry/shared_snapshot.hpp"
+#include "master/operator/json/object_json.hpp"
+#include "master/replica/shared_snapshot.hpp"
 
 namespace cluster::app {
 
@@ -18,7 +18,7 @@ Json json_of(const registry::SharedState&);
 
 // A row that exists in only one of two states, or differs between them.
 struct RowDifference {
-  std::string table;  // One of registry/state/tables.hpp, "keys" or "leases".
+  std::string table;  // One of master/state/tables.hpp, "keys" or "leases".
   std::string row;    // The row's key.
   Json before;        // None: the row is new.
   Json after;         // None: the row was removed.

@@ -5,9 +5,9 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "proxy/haproxy.hpp"
-#include "proxy/local_services.hpp"
-#include "proxy/network/task_network.hpp"
+#include "agentlib/proxy/haproxy.hpp"
+#include "agentlib/proxy/local_services.hpp"
+#include "agentlib/proxy/network/task_network.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
 

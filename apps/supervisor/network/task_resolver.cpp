@@ -21,9 +21,9 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/task_dns.hpp"
+#include "agentlib/dns/resolver.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "container/new_namespaces.hpp"
-#include "dns/resolver.hpp"
 
 using namespace cluster::agentlib;
 

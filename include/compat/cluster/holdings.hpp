@@ -1,4 +1,4 @@
 // An earlier header: its declarations have moved.
 #pragma once
 
-#include "model/reservations.hpp"
+#include "api/model/reservations.hpp"

@@ -1,4 +1,4 @@
 // An earlier header: its declarations have moved.
 #pragma once
 
-#include "model/job.hpp"
+#include "api/model/job.hpp"

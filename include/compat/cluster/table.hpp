@@ -1,4 +1,4 @@
 // An earlier header: its declarations have moved.
 #pragma once
 
-#include "registry/state/table.hpp"
+#include "master/state/table.hpp"

@@ -1,5 +1,5 @@
 // An earlier header: its declarations have moved.
 #pragma once
 
-#include "model/records.hpp"  // Programs may rely on getting these too.
-#include "registry/state/tasks_of_agents.hpp"
+#include "api/model/records.hpp"  // Programs may rely on getting these too.
+#include "master/state/tasks_of_agents.hpp"

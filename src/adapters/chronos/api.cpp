@@ -4,10 +4,10 @@
 
 #include "adapters/chronos/reading.hpp"
 #include "master/driver.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/access_objects.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::chronos {
 namespace {

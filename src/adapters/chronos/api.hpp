@@ -1,7 +1,7 @@
 // Chronos' REST API: "/v1/scheduler/...". docs/chronos.md lists its requests.
 //
-// Jobs are schedules of this cluster. A change becomes requests of operators (src/operator) with
-// the caller that HTTP showed, so they have the same permissions and audit trail as those of
+// Jobs are schedules of this cluster. A change becomes requests of operators (src/master/operator)
+// with the caller that HTTP showed, so they have the same permissions and audit trail as those of
 // command line tools.
 //
 // Used on the node thread only. It belongs to one master, which must outlive it.
@@ -14,9 +14,9 @@
 
 #include "adapters/chronos/changes.hpp"
 #include "adapters/marathon/leader_api.hpp"
-#include "gateway/admission.hpp"
-#include "gateway/gateway.hpp"
-#include "gateway/leader_watch.hpp"
+#include "node/gateway/admission.hpp"
+#include "node/gateway/gateway.hpp"
+#include "node/gateway/leader_watch.hpp"
 
 namespace cluster::chronos {
 

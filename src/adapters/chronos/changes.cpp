@@ -6,8 +6,8 @@
 #include "adapters/chronos/job_conversion.hpp"
 #include "adapters/chronos/reading.hpp"
 #include "adapters/marathon/routes.hpp"
-#include "http/parameters.hpp"
-#include "schedules/changes.hpp"
+#include "master/controllers/schedules/changes.hpp"
+#include "runtime/http/parameters.hpp"
 
 namespace cluster::chronos {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "adapters/chronos/request_path.hpp"
 #include "adapters/marathon/answer.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "wire/admin_body.hpp"
+#include "api/wire/admin_body.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::chronos {
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "gateway/http_api.hpp"
+#include "node/gateway/http_api.hpp"
 
 namespace cluster::chronos {
 

@@ -11,7 +11,7 @@
 #include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
-#include "schedules/times.hpp"
+#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::chronos {
 namespace {

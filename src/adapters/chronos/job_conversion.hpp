@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "adapters/marathon/object_reader.hpp"
-#include "model/job.hpp"
-#include "model/schedule.hpp"
+#include "api/model/job.hpp"
+#include "api/model/schedule.hpp"
 
 namespace cluster::chronos {
 

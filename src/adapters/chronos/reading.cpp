@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/text/lower_case.hpp"
-#include "operator/lists/text.hpp"
-#include "registry/state/access_objects.hpp"
-#include "schedules/changes.hpp"
-#include "schedules/times.hpp"
+#include "master/controllers/schedules/changes.hpp"
+#include "master/controllers/schedules/times.hpp"
+#include "master/operator/lists/text.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::chronos {
 namespace {

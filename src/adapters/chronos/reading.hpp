@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "adapters/marathon/object_reader.hpp"
-#include "gateway/http.hpp"
-#include "model/schedule.hpp"
-#include "operator/queries/queries.hpp"
+#include "api/model/schedule.hpp"
+#include "master/operator/queries/queries.hpp"
+#include "node/gateway/http.hpp"
 
 namespace cluster::chronos {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "adapters/dcos/built_in.hpp"
-#include "net/text_file.hpp"
+#include "runtime/net/text_file.hpp"
 
 namespace cluster::dcos {
 namespace {

@@ -11,7 +11,7 @@
 #include "adapters/v1client/tcp_channel.hpp"
 #include "adapters/v1client/tls_channel.hpp"
 #include "cluster/text.hpp"
-#include "http/response_text.hpp"
+#include "runtime/http/response_text.hpp"
 
 namespace cluster::dcos {
 namespace {

@@ -9,10 +9,10 @@
 #include "adapters/ecs/expiry.hpp"
 #include "adapters/ecs/operations.hpp"
 #include "adapters/ecs/signature.hpp"
+#include "api/model/aws_access_key.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
-#include "model/aws_access_key.hpp"
 
 namespace cluster::ecs {
 namespace {

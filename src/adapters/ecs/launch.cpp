@@ -5,10 +5,10 @@
 
 #include "adapters/ecs/definition/fields.hpp"
 #include "adapters/ecs/definition/placement.hpp"
+#include "api/model/colocation.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::ecs {
 namespace {

@@ -11,7 +11,7 @@
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "net/tls/hmac.hpp"
+#include "runtime/net/tls/hmac.hpp"
 
 namespace cluster::ecs {
 namespace {

@@ -12,12 +12,12 @@
 #include "adapters/hosting/enabled_api.hpp"
 #include "adapters/hosting/project_access.hpp"
 #include "cluster/text.hpp"
-#include "gateway/own_address.hpp"
 #include "master/driver.hpp"
-#include "net/port_beacon.hpp"
-#include "net/threads/thread.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "node/gateway/own_address.hpp"
+#include "runtime/net/port_beacon.hpp"
+#include "runtime/net/threads/thread.hpp"
 
 namespace cluster::hosting {
 namespace {

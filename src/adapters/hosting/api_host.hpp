@@ -6,7 +6,7 @@
 #include <string>
 
 #include "adapters/hosting/optional_api.hpp"
-#include "gateway/http_api.hpp"
+#include "node/gateway/http_api.hpp"
 
 namespace cluster::hosting {
 

@@ -6,9 +6,9 @@
 #include "adapters/hosting/enabled_api.hpp"
 #include "adapters/hosting/key_records.hpp"
 #include "adapters/hosting/project_access.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/project_gate.hpp"
-#include "registry/state/projects.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/project_gate.hpp"
+#include "master/state/projects.hpp"
 
 namespace cluster::hosting {
 namespace {

@@ -7,9 +7,9 @@
 #include <utility>
 #include <variant>
 
-#include "model/api_setting.hpp"
+#include "api/model/api_setting.hpp"
+#include "api/wire/member_messages.hpp"
 #include "registry/client/remote_keys.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::hosting {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "adapters/hosting/records.hpp"
+#include "api/model/access.hpp"
 #include "client/call.hpp"
-#include "model/access.hpp"
 #include "registry/keys/keys_command.hpp"
 
 namespace cluster::hosting {

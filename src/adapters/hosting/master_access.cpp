@@ -4,15 +4,15 @@
 #include <functional>
 
 #include "adapters/hosting/project_access.hpp"
+#include "api/model/caller.hpp"
+#include "api/wire/access_messages.hpp"
 #include "client/network_backend.hpp"
 #include "client/start.hpp"
-#include "gateway/web/calls/caller_backend.hpp"
 #include "master/driver.hpp"
-#include "model/caller.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/access_control.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
+#include "node/gateway/web/calls/caller_backend.hpp"
 #include "runtime/transport.hpp"
-#include "wire/access_messages.hpp"
 
 namespace cluster::hosting {
 namespace {

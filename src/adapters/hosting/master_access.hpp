@@ -13,7 +13,7 @@
 #include "client/call.hpp"
 #include "client/connection.hpp"
 #include "cluster/client.hpp"
-#include "gateway/http_api.hpp"
+#include "node/gateway/http_api.hpp"
 
 namespace cluster::hosting {
 

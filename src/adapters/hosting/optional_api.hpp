@@ -12,12 +12,12 @@
 #include <string_view>
 
 #include "adapters/hosting/records.hpp"
+#include "api/model/access.hpp"
+#include "api/model/api_setting.hpp"
 #include "cluster/client.hpp"
 #include "cluster/result.hpp"
 #include "cluster/tls.hpp"
-#include "http/http.hpp"
-#include "model/access.hpp"
-#include "model/api_setting.hpp"
+#include "runtime/http/http.hpp"
 
 namespace cluster::hosting {
 

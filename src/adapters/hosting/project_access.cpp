@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "registry/state/access_control.hpp"
-#include "registry/state/access_objects.hpp"
-#include "wire/admin_messages.hpp"
+#include "api/wire/admin_messages.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::hosting {
 namespace {

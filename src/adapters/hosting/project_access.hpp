@@ -3,11 +3,11 @@
 
 #include <string>
 
-#include "http/http.hpp"
-#include "model/access.hpp"
-#include "model/project.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "wire/admin_body.hpp"
+#include "api/model/access.hpp"
+#include "api/model/project.hpp"
+#include "api/wire/admin_body.hpp"
+#include "master/state/cluster_state.hpp"
+#include "runtime/http/http.hpp"
 
 namespace cluster::hosting {
 

@@ -6,15 +6,15 @@
 #include "adapters/hosting/key_records.hpp"
 #include "adapters/hosting/project_access.hpp"
 #include "adapters/hosting/transfer.hpp"
+#include "api/model/aws_access_key.hpp"
+#include "api/model/caller.hpp"
 #include "cluster/text.hpp"
-#include "gateway/agent_address.hpp"
-#include "gateway/authentication.hpp"
 #include "master/driver.hpp"
-#include "model/aws_access_key.hpp"
-#include "model/caller.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/project_gate.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/project_gate.hpp"
+#include "node/gateway/agent_address.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::hosting {
 namespace {

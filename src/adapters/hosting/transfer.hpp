@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "cluster/result.hpp"
-#include "http/http.hpp"
+#include "runtime/http/http.hpp"
 
 namespace cluster::hosting {
 

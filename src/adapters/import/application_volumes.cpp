@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "api/model/colocation.hpp"
 #include "base/task/external_volumes.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::importing {
 namespace {

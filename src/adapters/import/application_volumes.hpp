@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "api/model/image_volumes.hpp"
 #include "cluster/job_spec.hpp"
-#include "model/image_volumes.hpp"
 
 namespace cluster::importing {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
-#include "model/cron.hpp"
+#include "api/model/cron.hpp"
 
 namespace cluster::importing {
 namespace {

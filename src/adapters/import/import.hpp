@@ -7,11 +7,11 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/job.hpp"
+#include "api/model/schedule.hpp"
+#include "api/model/service.hpp"
 #include "cluster/import.hpp"
 #include "cluster/result.hpp"
-#include "model/job.hpp"
-#include "model/schedule.hpp"
-#include "model/service.hpp"
 
 namespace cluster::importing {
 

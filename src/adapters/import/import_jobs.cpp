@@ -6,7 +6,7 @@
 #include "adapters/import/import.hpp"
 #include "adapters/import/valid_job.hpp"
 #include "cluster/import.hpp"
-#include "schedules/times.hpp"
+#include "master/controllers/schedules/times.hpp"
 
 namespace cluster {
 namespace {

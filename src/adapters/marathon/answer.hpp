@@ -4,8 +4,8 @@
 #include <string>
 
 #include "adapters/marathon/object_reader.hpp"
-#include "gateway/http.hpp"
-#include "model/access.hpp"
+#include "api/model/access.hpp"
+#include "node/gateway/http.hpp"
 
 namespace cluster::marathon {
 

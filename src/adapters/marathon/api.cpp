@@ -9,13 +9,13 @@
 #include "adapters/marathon/routes.hpp"
 #include "adapters/marathon/task_metadata.hpp"
 #include "base/task/app_task_id.hpp"
-#include "http/parameters.hpp"
 #include "master/driver.hpp"
-#include "operator/lists/text.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/access_objects.hpp"
+#include "master/operator/lists/text.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
+#include "runtime/http/parameters.hpp"
 
 namespace cluster::marathon {
 namespace {

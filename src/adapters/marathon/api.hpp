@@ -2,8 +2,8 @@
 //
 // Apps, pods and groups are services of this cluster. A request is answered from one view of the
 // cluster, on the thread that answers queries. What it changes becomes requests of operators
-// (src/operator) with the caller that HTTP showed, so they have the same permissions and audit
-// trail as those of command line tools.
+// (src/master/operator) with the caller that HTTP showed, so they have the same permissions and
+// audit trail as those of command line tools.
 //
 // Used on the node thread only. It belongs to one master, which must outlive it.
 #pragma once
@@ -17,9 +17,9 @@
 #include "adapters/marathon/events.hpp"
 #include "adapters/marathon/leader_api.hpp"
 #include "adapters/marathon/request_path.hpp"
-#include "gateway/admission.hpp"
-#include "gateway/gateway.hpp"
-#include "gateway/leader_watch.hpp"
+#include "node/gateway/admission.hpp"
+#include "node/gateway/gateway.hpp"
+#include "node/gateway/leader_watch.hpp"
 
 namespace cluster::marathon {
 

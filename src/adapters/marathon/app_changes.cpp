@@ -12,9 +12,9 @@
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/service_ports.hpp"
+#include "api/model/host_privileges.hpp"
+#include "api/model/image_pins.hpp"
 #include "base/task/spec_rules.hpp"
-#include "model/host_privileges.hpp"
-#include "model/image_pins.hpp"
 
 namespace cluster::marathon {
 namespace {

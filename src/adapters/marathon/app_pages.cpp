@@ -10,8 +10,8 @@
 #include "base/task/app_task_id.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
-#include "gateway/agent_address.hpp"
-#include "operator/lists/text.hpp"
+#include "master/operator/lists/text.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {
 namespace {

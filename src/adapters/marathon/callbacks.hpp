@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "adapters/marathon/stored_settings.hpp"
-#include "registry/state/access_control.hpp"
+#include "master/controllers/services/http.hpp"
+#include "master/state/access_control.hpp"
 #include "runtime/host.hpp"
-#include "services/http.hpp"
 
 namespace cluster::marathon {
 

@@ -15,7 +15,7 @@
 #include "adapters/marathon/answer.hpp"
 #include "adapters/marathon/reading.hpp"
 #include "adapters/marathon/stored_settings.hpp"
-#include "wire/admin_body.hpp"
+#include "api/wire/admin_body.hpp"
 
 namespace cluster::marathon {
 

@@ -5,9 +5,9 @@
 #include "adapters/marathon/api.hpp"
 #include "adapters/marathon/document_changes.hpp"
 #include "master/driver.hpp"
-#include "operator/lists/text.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
+#include "master/operator/lists/text.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
 
 namespace cluster::marathon {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "adapters/container/option_syntax.hpp"
+#include "api/model/service.hpp"
 #include "cluster/text.hpp"
-#include "model/service.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "adapters/marathon/reading.hpp"
-#include "operator/lists/text.hpp"
+#include "master/operator/lists/text.hpp"
 
 namespace cluster::marathon {
 namespace {

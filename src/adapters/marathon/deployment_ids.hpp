@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/service.hpp"
+#include "api/model/service.hpp"
 
 namespace cluster::marathon {
 

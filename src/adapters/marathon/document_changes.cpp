@@ -3,10 +3,10 @@
 #include <memory>
 #include <utility>
 
-#include "gateway/admission.hpp"
 #include "master/driver.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/format.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/format.hpp"
+#include "node/gateway/admission.hpp"
 
 namespace cluster::marathon {
 namespace {

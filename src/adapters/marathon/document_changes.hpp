@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/access.hpp"
 #include "cluster/result.hpp"
-#include "gateway/gateway.hpp"
-#include "model/access.hpp"
+#include "node/gateway/gateway.hpp"
 
 namespace cluster::marathon {
 

@@ -9,12 +9,12 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/mesos/task_message.hpp"
 #include "base/task/app_task_id.hpp"
-#include "gateway/agent_address.hpp"
 #include "master/driver.hpp"
-#include "operator/lists/text.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/access_objects.hpp"
+#include "master/operator/lists/text.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_objects.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -14,9 +14,9 @@
 
 #include "adapters/marathon/callbacks.hpp"
 #include "adapters/marathon/reading.hpp"
-#include "gateway/gateway.hpp"
-#include "gateway/http.hpp"
-#include "registry/state/access_control.hpp"
+#include "master/state/access_control.hpp"
+#include "node/gateway/gateway.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::marathon {

@@ -4,10 +4,10 @@
 
 #include "adapters/marathon/answer.hpp"
 #include "adapters/marathon/patience.hpp"
-#include "gateway/on_server.hpp"
 #include "master/driver.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/format.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/format.hpp"
+#include "node/gateway/on_server.hpp"
 
 namespace cluster::marathon {
 namespace {

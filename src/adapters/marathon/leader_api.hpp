@@ -6,7 +6,7 @@
 #include <memory>
 #include <string_view>
 
-#include "gateway/http_api.hpp"
+#include "node/gateway/http_api.hpp"
 
 namespace cluster::marathon {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/threads/alarm.hpp"
+#include "runtime/net/threads/alarm.hpp"
 
 namespace cluster::marathon {
 namespace {

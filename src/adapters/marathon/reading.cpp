@@ -7,9 +7,9 @@
 #include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/stored_settings.hpp"
-#include "gateway/agent_address.hpp"
-#include "operator/lists/text.hpp"
-#include "services/instances.hpp"
+#include "master/controllers/services/instances.hpp"
+#include "master/operator/lists/text.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "adapters/marathon/object_reader.hpp"
-#include "operator/queries/queries.hpp"
+#include "master/operator/queries/queries.hpp"
 
 namespace cluster::marathon {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "adapters/marathon/path_id.hpp"
-#include "http/parameters.hpp"
-#include "http/target.hpp"
+#include "runtime/http/parameters.hpp"
+#include "runtime/http/target.hpp"
 
 namespace cluster::marathon {
 namespace {

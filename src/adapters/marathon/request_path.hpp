@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 
 namespace cluster::marathon {
 

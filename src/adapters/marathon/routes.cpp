@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "adapters/marathon/answer.hpp"
-#include "http/parameters.hpp"
+#include "runtime/http/parameters.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "adapters/marathon/path_id.hpp"
-#include "registry/state/access_objects.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "adapters/marathon/reading.hpp"
+#include "api/model/access.hpp"
 #include "cluster/result.hpp"
-#include "model/access.hpp"
 
 namespace cluster::marathon {
 

@@ -4,7 +4,7 @@
 
 #include "adapters/marathon/object_reader.hpp"
 #include "adapters/marathon/reading.hpp"
-#include "model/service.hpp"
+#include "api/model/service.hpp"
 
 namespace cluster::marathon {
 

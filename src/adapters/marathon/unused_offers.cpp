@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/task/task_ports.hpp"
-#include "gateway/agent_address.hpp"
-#include "operator/lists/text.hpp"
-#include "planner/stage_check.hpp"
+#include "master/operator/lists/text.hpp"
+#include "master/planner/stage_check.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "registry/state/access_control.hpp"
+#include "master/state/access_control.hpp"
 
 namespace cluster::gateway {
 namespace {

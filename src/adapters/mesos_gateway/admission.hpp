@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "gateway/admission.hpp"
+#include "node/gateway/admission.hpp"
 
 namespace cluster::gateway {
 

@@ -10,7 +10,7 @@
 #include "adapters/operator_api/compressed_body.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/limits/machine.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

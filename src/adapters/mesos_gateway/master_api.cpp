@@ -16,9 +16,9 @@
 #include "adapters/zookeeper/masters.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "cluster/text.hpp"
-#include "gateway/authentication.hpp"
-#include "gateway/on_server.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
+#include "node/gateway/authentication.hpp"
+#include "node/gateway/on_server.hpp"
 
 namespace cluster::gateway {
 namespace {

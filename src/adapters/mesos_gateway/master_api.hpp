@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "gateway/http_api.hpp"
+#include "node/gateway/http_api.hpp"
 
 namespace cluster::gateway {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "adapters/mesos/codec.hpp"
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 
 namespace cluster::gateway {
 

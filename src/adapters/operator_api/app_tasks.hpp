@@ -4,9 +4,9 @@
 #include <string>
 
 #include "adapters/marathon/task_metadata.hpp"
+#include "api/model/job.hpp"
+#include "api/model/records.hpp"
 #include "cluster/task.hpp"
-#include "model/job.hpp"
-#include "model/records.hpp"
 #include "schema/mesos/tasks.pb.h"
 
 namespace cluster::gateway {

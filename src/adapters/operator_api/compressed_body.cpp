@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "adapters/operator_api/api_request.hpp"
-#include "http/limits.hpp"
+#include "runtime/http/limits.hpp"
 
 namespace cluster::gateway {
 namespace {

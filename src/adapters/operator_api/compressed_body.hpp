@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 
 namespace cluster::gateway {
 

@@ -9,7 +9,7 @@
 
 #include "adapters/mesos/task_message.hpp"
 #include "adapters/operator_api/reservations.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

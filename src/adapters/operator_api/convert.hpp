@@ -7,10 +7,10 @@
 #include <string_view>
 
 #include "adapters/mesos/ids.hpp"
+#include "api/model/records.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
 #include "schema/mesos/cluster.pb.h"
 #include "schema/mesos/tasks.pb.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/operator_api/convert.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 
 namespace cluster::gateway {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/mesos/ids.hpp"
-#include "registry/state/holdings.hpp"
+#include "master/state/holdings.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "adapters/operator_api/convert.hpp"
+#include "api/model/agent_resources.hpp"
 #include "cluster/result.hpp"
-#include "model/agent_resources.hpp"
 
 namespace cluster::gateway {
 

@@ -3,8 +3,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/wire/common_codec.hpp"
 #include "base/task/task_settings_json.hpp"
-#include "wire/common_codec.hpp"
 
 namespace cluster::gateway {
 

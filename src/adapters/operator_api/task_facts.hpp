@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/records.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
-#include "model/records.hpp"
 #include "schema/mesos/executor.pb.h"
 #include "schema/mesos/tasks.pb.h"
 

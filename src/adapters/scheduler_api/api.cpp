@@ -7,8 +7,8 @@
 #include "adapters/mesos/arena.hpp"
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/api_request.hpp"
-#include "gateway/authentication.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 
 #include "adapters/scheduler_api/session.hpp"
-#include "gateway/http.hpp"
-#include "gateway/leader_watch.hpp"
+#include "node/gateway/http.hpp"
+#include "node/gateway/leader_watch.hpp"
 
 namespace cluster::gateway {
 

@@ -6,7 +6,7 @@
 
 #include "adapters/operator_api/convert.hpp"
 #include "base/text/text_pattern.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

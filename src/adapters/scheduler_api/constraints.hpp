@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/scheduler_messages.hpp"
 #include "cluster/result.hpp"
 #include "schema/mesos/scheduler.pb.h"
-#include "wire/scheduler_messages.hpp"
 
 namespace cluster::gateway {
 

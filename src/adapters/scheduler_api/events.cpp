@@ -10,7 +10,7 @@
 #include "adapters/operator_api/reservations.hpp"
 #include "base/bytes/crc32c.hpp"
 #include "cluster/usage.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

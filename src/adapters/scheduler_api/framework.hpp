@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/scheduler_messages.hpp"
 #include "schema/mesos/cluster.pb.h"
-#include "wire/scheduler_messages.hpp"
 
 namespace cluster::gateway {
 

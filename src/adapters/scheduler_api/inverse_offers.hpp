@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "adapters/scheduler_api/maintenance.hpp"
+#include "api/wire/scheduler_messages.hpp"
 #include "schema/mesos/scheduler.pb.h"
-#include "wire/scheduler_messages.hpp"
 
 namespace cluster::gateway {
 

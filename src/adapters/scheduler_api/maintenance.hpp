@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
+#include "api/model/records.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {

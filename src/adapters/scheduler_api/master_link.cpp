@@ -9,9 +9,9 @@
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/task_facts.hpp"
 #include "master/driver.hpp"
-#include "net/threads/alarm.hpp"
-#include "registry/driver.hpp"
-#include "registry/state/access_control.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
+#include "runtime/net/threads/alarm.hpp"
 #include "schema/mesos/cluster.pb.h"
 
 namespace cluster::gateway {

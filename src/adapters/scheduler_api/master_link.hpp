@@ -14,12 +14,12 @@
 #include <variant>
 #include <vector>
 
-#include "gateway/node_side.hpp"
-#include "model/access.hpp"
-#include "model/agent_resources.hpp"
+#include "api/model/access.hpp"
+#include "api/model/agent_resources.hpp"
+#include "api/wire/scheduler_messages.hpp"
+#include "node/gateway/node_side.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
-#include "wire/scheduler_messages.hpp"
 
 namespace cluster::gateway {
 

@@ -10,8 +10,8 @@
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_info.hpp"
 #include "adapters/scheduler_api/stream_id.hpp"
-#include "gateway/agent_address.hpp"
-#include "net/threads/alarm.hpp"
+#include "node/gateway/agent_address.hpp"
+#include "runtime/net/threads/alarm.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -20,7 +20,7 @@
 #include "adapters/scheduler_api/inverse_offers.hpp"
 #include "adapters/scheduler_api/master_link.hpp"
 #include "adapters/scheduler_api/task_spec.hpp"
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/scheduler.pb.h"
 

@@ -7,7 +7,7 @@
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/scheduler_api/session.hpp"
-#include "net/threads/alarm.hpp"
+#include "runtime/net/threads/alarm.hpp"
 
 namespace cluster::gateway {
 namespace {

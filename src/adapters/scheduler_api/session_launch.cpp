@@ -8,8 +8,8 @@
 #include "adapters/scheduler_api/session.hpp"
 #include "adapters/scheduler_api/stream_id.hpp"
 #include "adapters/scheduler_api/task_groups.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "cluster/usage.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::gateway {
 namespace {

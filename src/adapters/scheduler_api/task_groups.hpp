@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/commands.hpp"
 #include "master/driver.hpp"
-#include "model/commands.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {

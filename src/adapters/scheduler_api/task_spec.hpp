@@ -6,9 +6,9 @@
 
 #include <string>
 
+#include "api/model/agent_resources.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
-#include "model/agent_resources.hpp"
 #include "schema/mesos/cluster.pb.h"
 #include "schema/mesos/tasks.pb.h"
 

@@ -3,8 +3,8 @@
 #include <array>
 #include <utility>
 
-#include "net/sessions/send_queue.hpp"
-#include "net/tls/tls_stream.hpp"
+#include "runtime/net/sessions/send_queue.hpp"
+#include "runtime/net/tls/tls_stream.hpp"
 #include "runtime/transport.hpp"
 
 namespace cluster::v1client {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "adapters/v1client/channel.hpp"
-#include "net/tls/tls_context.hpp"
+#include "runtime/net/tls/tls_context.hpp"
 
 namespace cluster::v1client {
 

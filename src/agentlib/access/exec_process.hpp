@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "api/model/task_key.hpp"
+#include "api/wire/exec_messages.hpp"
 #include "cluster/result.hpp"
-#include "model/task_key.hpp"
-#include "wire/exec_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -15,8 +15,8 @@
 
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/access/exec_process.hpp"
+#include "api/wire/admin_body.hpp"
 #include "cluster/result.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

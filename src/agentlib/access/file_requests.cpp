@@ -6,7 +6,7 @@
 #include "agentlib/access/sandbox_files.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "wire/file_messages.hpp"
+#include "api/wire/file_messages.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -1,13 +1,13 @@
-// Answers requests of tools for the files in this agent's sandboxes (wire/file_messages.hpp). Node
-// thread only; files are read on the disk thread.
+// Answers requests of tools for the files in this agent's sandboxes (api/wire/file_messages.hpp).
+// Node thread only; files are read on the disk thread.
 #pragma once
 
 #include <functional>
 #include <string>
 
+#include "api/wire/admin_body.hpp"
 #include "cluster/result.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "agentlib/files/owned_file.hpp"
+#include "api/model/task_key.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

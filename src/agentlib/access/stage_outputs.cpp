@@ -14,7 +14,7 @@
 #include "agentlib/container/plan.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/record_fields.hpp"
-#include "model/lost_outputs.hpp"
+#include "api/model/lost_outputs.hpp"
 
 namespace cluster::agentlib {
 

@@ -15,7 +15,7 @@
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/image/image_codec.hpp"
 #include "agentlib/limits/machine_watch.hpp"
-#include "model/image_pins.hpp"
+#include "api/model/image_pins.hpp"
 
 namespace cluster::agentlib {
 namespace {

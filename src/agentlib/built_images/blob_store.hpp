@@ -1,4 +1,4 @@
-// The built images that an agent stores (model/built_images.hpp), in one directory:
+// The built images that an agent stores (api/model/built_images.hpp), in one directory:
 //
 //   blobs/sha256/DIGITS     manifests, configurations and compressed layers, all verified
 //   partial/DIGITS          blobs that are arriving
@@ -14,11 +14,11 @@
 #include <string>
 #include <vector>
 
+#include "api/model/built_images.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/image_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "cluster/result.hpp"
-#include "model/built_images.hpp"
-#include "wire/file_messages.hpp"
-#include "wire/image_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "agentlib/files/workers.hpp"
+#include "api/wire/admin_body.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

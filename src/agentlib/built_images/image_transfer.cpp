@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "admin/client.hpp"
 #include "agentlib/image/image_codec.hpp"
+#include "api/admin/client.hpp"
 
 namespace cluster::agentlib {
 namespace {

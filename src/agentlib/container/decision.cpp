@@ -12,10 +12,10 @@
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "api/model/stage_results.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/signal_name.hpp"
-#include "model/stage_results.hpp"
 
 namespace cluster::agentlib {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "agentlib/files/worker.hpp"
-#include "net/unix_socket.hpp"
+#include "runtime/net/unix_socket.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "cluster/logger.hpp"
-#include "net/socket.hpp"
+#include "runtime/net/socket.hpp"
 
 namespace cluster::agentlib {
 

@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <sstream>
 
+#include "api/model/agent_network.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/task.hpp"
-#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,8 +6,8 @@
 
 #include "agentlib/csi/backoff.hpp"
 #include "agentlib/files/worker.hpp"
+#include "api/model/volume_identity.hpp"
 #include "base/task/external_volumes.hpp"
-#include "model/volume_identity.hpp"
 
 namespace cluster::agentlib {
 

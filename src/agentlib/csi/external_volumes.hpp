@@ -19,13 +19,13 @@
 
 #include "agentlib/csi/csi_plugins.hpp"
 #include "agentlib/csi/volume_record.hpp"
+#include "api/model/reservations.hpp"
+#include "api/model/task_key.hpp"
+#include "api/model/volume_identity.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/task.hpp"
-#include "model/reservations.hpp"
-#include "model/task_key.hpp"
-#include "model/volume_identity.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -19,7 +19,7 @@
 
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "net/web_request.hpp"
+#include "runtime/net/web_request.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "agentlib/csi/volume_record.hpp"
+#include "api/model/volume_identity.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
-#include "model/volume_identity.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <variant>
 
+#include "api/model/task_key.hpp"
+#include "api/wire/executor_messages.hpp"
 #include "cluster/result.hpp"
-#include "model/task_key.hpp"
-#include "wire/executor_messages.hpp"
 
 namespace cluster::agentlib {
 

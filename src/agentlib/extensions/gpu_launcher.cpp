@@ -9,7 +9,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

@@ -5,7 +5,7 @@
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,7 +9,7 @@
 #include "agentlib/files/worker.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

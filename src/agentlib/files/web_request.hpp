@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cluster/resources.hpp"
-#include "net/web_request.hpp"
+#include "runtime/net/web_request.hpp"
 
 namespace cluster::agentlib {
 

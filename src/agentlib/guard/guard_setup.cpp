@@ -14,10 +14,10 @@
 #include "agentlib/guard/guard_rules.hpp"
 #include "agentlib/limits/cgroup_place.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "api/model/job.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/project_names.hpp"
-#include "model/job.hpp"
 
 namespace cluster::agentlib {
 namespace {

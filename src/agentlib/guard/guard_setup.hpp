@@ -5,14 +5,14 @@
 #include <string>
 
 #include "agentlib/process/run_files.hpp"
+#include "api/model/task_key.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 
-// Says whether somebody will tell the next agent of this directory about services (src/proxy).
-// Without that, no client on another machine would reach its instances.
+// Says whether somebody will tell the next agent of this directory about services
+// (src/agentlib/proxy). Without that, no client on another machine would reach its instances.
 void expect_guard_news(const std::string& agent_directory, bool is_expected);
 bool expects_guard_news(const std::string& agent_directory);
 

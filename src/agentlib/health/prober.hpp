@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "api/model/task_key.hpp"
 #include "cluster/task.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "agentlib/model.hpp"
+#include "api/model/task_ends.hpp"
 #include "cluster/task.hpp"
-#include "model/task_ends.hpp"
 
 namespace cluster::agentlib {
 

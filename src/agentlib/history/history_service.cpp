@@ -6,8 +6,8 @@
 
 #include "agentlib/history/output_search.hpp"
 #include "agentlib/model.hpp"
+#include "api/model/job_task_ids.hpp"
 #include "base/task/setting_checks.hpp"
-#include "model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
 namespace {

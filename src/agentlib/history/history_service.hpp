@@ -11,8 +11,8 @@
 #include "agentlib/access_gate.hpp"
 #include "agentlib/files/workers.hpp"
 #include "agentlib/history/usage_recorder.hpp"
+#include "api/wire/agent_history_messages.hpp"
 #include "runtime/host.hpp"
-#include "wire/agent_history_messages.hpp"
 
 namespace cluster::agentlib {
 

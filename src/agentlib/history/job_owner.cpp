@@ -5,8 +5,8 @@
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "api/model/job_task_ids.hpp"
 #include "cluster/project_names.hpp"
-#include "model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "model/task_key.hpp"
-#include "wire/agent_history_messages.hpp"
+#include "api/model/task_key.hpp"
+#include "api/wire/agent_history_messages.hpp"
 
 namespace cluster::agentlib {
 

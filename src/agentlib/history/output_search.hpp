@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/agent_history_messages.hpp"
 #include "cluster/result.hpp"
-#include "wire/agent_history_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "agentlib/history/usage_frame.hpp"
+#include "api/wire/agent_history_messages.hpp"
 #include "cluster/result.hpp"
-#include "wire/agent_history_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "api/model/job.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
-#include "model/job.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

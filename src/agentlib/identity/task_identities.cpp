@@ -8,9 +8,9 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/identity/identity_mount.hpp"
+#include "api/model/job.hpp"
 #include "base/task/task_identity.hpp"
 #include "cluster/text.hpp"
-#include "model/job.hpp"
 
 namespace cluster::agentlib {
 namespace {

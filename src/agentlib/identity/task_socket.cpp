@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/task_token.hpp"
 #include "cluster/text.hpp"
-#include "model/task_token.hpp"
 
 namespace cluster::agentlib {
 namespace {

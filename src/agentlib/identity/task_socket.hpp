@@ -10,8 +10,8 @@
 #include <map>
 #include <memory>
 
-#include "admin/client.hpp"
 #include "agentlib/known_masters.hpp"
+#include "api/admin/client.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/image_pins.hpp"
 #include "cluster/result.hpp"
-#include "model/image_pins.hpp"
 
 namespace cluster::agentlib {
 

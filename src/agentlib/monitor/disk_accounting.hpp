@@ -1,5 +1,5 @@
-// The agent's part in disk quotas (wire/disk_messages.hpp): it reports what limited roles store,
-// and stops their growing tasks. It does nothing while no role has a disk limit.
+// The agent's part in disk quotas (api/wire/disk_messages.hpp): it reports what limited roles
+// store, and stops their growing tasks. It does nothing while no role has a disk limit.
 //
 // Node thread only. A thread of its own measures.
 #pragma once

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "model/task_key.hpp"
-#include "wire/disk_messages.hpp"
+#include "api/model/task_key.hpp"
+#include "api/wire/disk_messages.hpp"
 
 namespace cluster::agentlib {
 

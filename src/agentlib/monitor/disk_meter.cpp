@@ -13,12 +13,12 @@
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/volume_names.hpp"
+#include "api/model/job.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
-#include "model/job.hpp"
-#include "model/job_task_ids.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "agentlib/monitor/machine_load.hpp"
+#include "api/model/task_key.hpp"
 #include "cluster/usage.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/monitor_messages.hpp"
 #include "cluster/result.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,7 +9,7 @@
 #include "agentlib/monitor/unused_resources.hpp"
 #include "agentlib/monitor/usage_metrics.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

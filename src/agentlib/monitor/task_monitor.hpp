@@ -14,11 +14,11 @@
 #include "agentlib/monitor/eviction.hpp"
 #include "agentlib/monitor/usage_reader.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_body.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

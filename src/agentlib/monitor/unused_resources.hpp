@@ -4,8 +4,8 @@
 #include <map>
 #include <vector>
 
+#include "api/model/task_key.hpp"
 #include "cluster/usage.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

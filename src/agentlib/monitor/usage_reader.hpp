@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "api/model/task_key.hpp"
 #include "cluster/usage.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -13,7 +13,7 @@
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/task_process.hpp"
-#include "model/agent_network.hpp"
+#include "api/model/agent_network.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "api/model/agent_network.hpp"
 #include "cluster/agent.hpp"
-#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 

@@ -1,7 +1,7 @@
 // Prepares the network of a task with the mode `cluster`.
 //
-// src/proxy/network sets up the machine, and says in a file which of the agent's addresses the
-// packet filter knows. A task starts only when its address is there.
+// src/agentlib/proxy/network sets up the machine, and says in a file which of the agent's addresses
+// the packet filter knows. A task starts only when its address is there.
 #pragma once
 
 #include <cstdint>
@@ -11,9 +11,9 @@
 #include <string_view>
 
 #include "agentlib/container/plan.hpp"
+#include "api/model/agent_network.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
-#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,9 +9,9 @@
 #include <stop_token>
 #include <utility>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/wire/admin_body.hpp"
 #include "cluster/result.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "model/task_key.hpp"
+#include "api/model/task_key.hpp"
 
 namespace cluster::agentlib {
 

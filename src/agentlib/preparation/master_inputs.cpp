@@ -12,11 +12,11 @@
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/preparation/awaited_response.hpp"
+#include "api/model/stage_results.hpp"
+#include "api/model/uploads.hpp"
+#include "api/wire/file_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/json_writer.hpp"
-#include "model/stage_results.hpp"
-#include "model/uploads.hpp"
-#include "wire/file_messages.hpp"
 
 namespace cluster::agentlib {
 namespace {

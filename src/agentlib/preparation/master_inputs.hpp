@@ -9,8 +9,8 @@
 
 #include "agentlib/preparation/downloads.hpp"
 #include "agentlib/preparation/stage_copies.hpp"
+#include "api/wire/input_messages.hpp"
 #include "cluster/task.hpp"
-#include "wire/input_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,7 +9,6 @@
 #include <thread>
 #include <utility>
 
-#include "admin/client.hpp"
 #include "agentlib/access/file_stream.hpp"
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
@@ -20,9 +19,10 @@
 #include "agentlib/preparation/awaited_response.hpp"
 #include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "api/admin/client.hpp"
+#include "api/model/lost_outputs.hpp"
+#include "api/wire/exec_messages.hpp"
 #include "base/random.hpp"
-#include "model/lost_outputs.hpp"
-#include "wire/exec_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -13,12 +13,12 @@
 #include <optional>
 #include <string>
 
-#include "admin/agent_target.hpp"
+#include "api/admin/agent_target.hpp"
+#include "api/model/task_key.hpp"
+#include "api/wire/admin_body.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/task_settings.hpp"
 #include "cluster/types.hpp"
-#include "model/task_key.hpp"
-#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

@@ -27,11 +27,11 @@
 #include "agentlib/process/record_fields.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "api/model/job.hpp"
+#include "api/model/lost_outputs.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/process_model.hpp"
 #include "base/task/task_disk.hpp"
-#include "model/job.hpp"
-#include "model/lost_outputs.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,9 +6,9 @@
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/preparation/task_files.hpp"
-#include "model/image_volumes.hpp"
-#include "model/job_task_ids.hpp"
-#include "model/restart_policy.hpp"
+#include "api/model/image_volumes.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/model/restart_policy.hpp"
 
 namespace cluster::agentlib {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "agentlib/limits/cgroup.hpp"
-#include "model/agent_holder.hpp"
+#include "api/model/agent_holder.hpp"
 #include "runtime/private_descriptor.hpp"
 
 namespace cluster::agentlib {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "wire/task_span.hpp"
+#include "api/wire/task_span.hpp"
 
 namespace cluster::agentlib {
 

@@ -4,8 +4,8 @@
 #include "agentlib/files/worker.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "model/job.hpp"
-#include "wire/monitor_messages.hpp"
+#include "api/model/job.hpp"
+#include "api/wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

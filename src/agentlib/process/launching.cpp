@@ -17,11 +17,11 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/model/restart_policy.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "base/task/registry_secret.hpp"
-#include "model/job_task_ids.hpp"
-#include "model/restart_policy.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,8 +6,8 @@
 #include <system_error>
 
 #include "agentlib/container/plan.hpp"
+#include "api/model/agent_network.hpp"
 #include "base/task/task_ports.hpp"
-#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 

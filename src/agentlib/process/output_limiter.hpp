@@ -15,8 +15,8 @@
 #include <string>
 #include <utility>
 
+#include "api/model/task_key.hpp"
 #include "cluster/logger.hpp"
-#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

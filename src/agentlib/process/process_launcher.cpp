@@ -22,8 +22,8 @@
 #include "agentlib/process/task_result.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

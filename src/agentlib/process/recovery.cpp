@@ -16,7 +16,7 @@
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 

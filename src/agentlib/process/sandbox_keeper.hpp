@@ -16,7 +16,7 @@
 #include <string>
 #include <utility>
 
-#include "model/task_key.hpp"
+#include "api/model/task_key.hpp"
 
 namespace cluster::agentlib {
 

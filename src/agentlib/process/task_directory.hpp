@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/task_key.hpp"
+#include "api/model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -22,12 +22,12 @@
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "api/model/agent_network.hpp"
+#include "api/model/stage_results.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/signal_name.hpp"
-#include "model/agent_network.hpp"
-#include "model/stage_results.hpp"
 
 namespace cluster::agentlib {
 

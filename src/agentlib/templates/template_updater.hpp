@@ -14,9 +14,9 @@
 #include "agentlib/process/process_mark.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/templates/service_files.hpp"
+#include "api/wire/service_messages.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/task_settings.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::agentlib {
 

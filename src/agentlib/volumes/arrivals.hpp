@@ -16,9 +16,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/agent_target.hpp"
+#include "api/admin/agent_target.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "runtime/host.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -1,5 +1,5 @@
-// Stores the identity of each persistent volume (model/volume_identity.hpp) in a file beside it,
-// where no task can reach it. `directory` holds the agent's volumes.
+// Stores the identity of each persistent volume (api/model/volume_identity.hpp) in a file beside
+// it, where no task can reach it. `directory` holds the agent's volumes.
 //
 // A copy without such a file has the role of the volume whose name it extends: "data.monday" has
 // that of "data".
@@ -10,8 +10,8 @@
 #include <cstdint>
 #include <string>
 
+#include "api/model/volume_identity.hpp"
 #include "cluster/result.hpp"
-#include "model/volume_identity.hpp"
 
 namespace cluster::agentlib {
 

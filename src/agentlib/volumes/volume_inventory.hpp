@@ -10,10 +10,10 @@
 #include <string>
 #include <thread>
 
+#include "api/model/volume_identity.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
-#include "model/volume_identity.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -1,5 +1,5 @@
-// Encrypts and decrypts the values of secrets. The masters store only what a box returns; src/net
-// has the implementation (secret_keys.hpp).
+// Encrypts and decrypts the values of secrets. The masters store only what a box returns;
+// src/runtime/net has the implementation (secret_keys.hpp).
 #pragma once
 
 #include <string>

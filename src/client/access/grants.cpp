@@ -5,14 +5,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "operator/queries/group_names.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/revisions.hpp"
-#include "wire/member_messages.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "master/state/format.hpp"
+#include "master/state/revisions.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
+#include "api/wire/access_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
-#include "registry/state/format.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/member_messages.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -3,10 +3,10 @@
 
 #include <vector>
 
+#include "api/model/access.hpp"
 #include "client/call.hpp"
 #include "cluster/client/access.hpp"
 #include "cluster/client/monitoring.hpp"
-#include "model/access.hpp"
 
 namespace cluster::calls {
 

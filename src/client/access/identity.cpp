@@ -9,8 +9,8 @@
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
-#include "operator/queries/group_names.hpp"
-#include "registry/state/format.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,14 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/identity_messages.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "base/task/secret_name.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "registry/state/format.hpp"
-#include "wire/identity_messages.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/task_messages.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "api/wire/resource_messages.hpp"
 #include "cluster/result.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::calls {
 

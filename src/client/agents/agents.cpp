@@ -5,6 +5,9 @@
 #include <chrono>
 #include <utility>
 
+#include "api/model/evacuation.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/agents/agent_finder.hpp"
 #include "client/agents/plain_calls.hpp"
@@ -13,10 +16,7 @@
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/volumes/moves.hpp"
-#include "model/evacuation.hpp"
 #include "runtime/transport.hpp"
-#include "wire/monitor_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

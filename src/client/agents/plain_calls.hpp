@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "client/call.hpp"
-#include "operator/lists/access_lists.hpp"
-#include "operator/lists/resource_lists.hpp"
+#include "master/operator/lists/access_lists.hpp"
+#include "master/operator/lists/resource_lists.hpp"
 
 namespace cluster::calls {
 

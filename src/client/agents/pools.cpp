@@ -3,13 +3,13 @@
 #include <chrono>
 #include <utility>
 
+#include "api/model/pool.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/pool_messages.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "model/pool.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/pool_messages.hpp"
 
 namespace cluster::calls {
 

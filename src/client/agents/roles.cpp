@@ -6,8 +6,8 @@
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "cluster/rules.hpp"
-#include "registry/state/revisions.hpp"
-#include "schedules/deadline.hpp"
+#include "master/controllers/schedules/deadline.hpp"
+#include "master/state/revisions.hpp"
 
 namespace cluster::calls {
 namespace {

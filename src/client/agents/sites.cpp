@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/evacuation.hpp"
+#include "api/model/pool.hpp"
+#include "api/wire/pool_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/agents/pools.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "model/evacuation.hpp"
-#include "model/pool.hpp"
-#include "wire/pool_messages.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,10 +1,10 @@
 // Runs each batch of an application once. The project's notes say which have been submitted.
 #include <fmt/format.h>
 
+#include "api/jobfile/job_id.hpp"
 #include "base/bytes/sha256.hpp"
 #include "client/applications/application_run.hpp"
-#include "jobfile/job_id.hpp"
-#include "transfers/uploads.hpp"
+#include "client/transfers/uploads.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <vector>
 
+#include "api/model/group_size.hpp"
+#include "api/model/project_scope.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/applications/application_run.hpp"
-#include "jobs/placement_rules.hpp"
-#include "jobs/task.hpp"
-#include "model/group_size.hpp"
-#include "model/project_scope.hpp"
-#include "wire/resource_messages.hpp"
+#include "master/jobs/placement_rules.hpp"
+#include "master/jobs/task.hpp"
 
 namespace cluster::calls {
 namespace {

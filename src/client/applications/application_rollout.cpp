@@ -8,13 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/image_volumes.hpp"
+#include "api/wire/service_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "cluster/text.hpp"
-#include "model/image_volumes.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

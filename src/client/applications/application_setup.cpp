@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/access_messages.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/images/build.hpp"
 #include "client/mounts/local_mounts.hpp"
 #include "client/projects/kept_volumes.hpp"
-#include "wire/access_messages.hpp"
 
 namespace cluster::calls {
 namespace {

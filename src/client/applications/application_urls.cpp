@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/service_messages.hpp"
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/services/ingress_routes.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -6,8 +6,8 @@
 #include <set>
 #include <vector>
 
+#include "api/model/image_volumes.hpp"
 #include "client/applications/application_run.hpp"
-#include "model/image_volumes.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <set>
 
+#include "api/model/colocation.hpp"
 #include "client/applications/application_run.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,9 +1,9 @@
 #include "client/backups/backup_schedule.hpp"
 
+#include "api/wire/backup_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/start.hpp"
-#include "operator/backup_schedule.hpp"
-#include "wire/backup_messages.hpp"
-#include "wire/member_messages.hpp"
+#include "master/controllers/backups/requests/backup_schedule.hpp"
 
 namespace cluster::calls {
 namespace {

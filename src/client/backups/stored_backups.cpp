@@ -1,13 +1,13 @@
 #include "client/backups/stored_backups.hpp"
 
 #include "agentlib/volumes/volume_names.hpp"
-#include "backups/store.hpp"
 #include "client/masters/master_backup.hpp"
+#include "client/volume_backups/store.hpp"
 #include "cluster/text.hpp"
-#include "operator/backup_schedule.hpp"
+#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/replica/shared_snapshot.hpp"
+#include "master/state/command_codec.hpp"
 #include "registry/key_entries.hpp"
-#include "registry/shared_snapshot.hpp"
-#include "registry/state/command_codec.hpp"
 #include "replog/recovery/stream_file.hpp"
 
 namespace cluster::calls {

@@ -8,13 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "api/model/service_volumes.hpp"
+#include "api/wire/agent_problem.hpp"
 #include "cluster/client/monitoring.hpp"
 #include "cluster/members.hpp"
 #include "cluster/node_status.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "model/service_volumes.hpp"
-#include "wire/agent_problem.hpp"
 
 namespace cluster::calls {
 

@@ -2,6 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/access_messages.hpp"
+#include "api/wire/migration_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/access/host_privileges.hpp"
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/directories.hpp"
@@ -11,10 +15,6 @@
 #include "client/start.hpp"
 #include "cluster/project_names.hpp"
 #include "runtime/transport.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/migration_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

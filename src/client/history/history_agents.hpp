@@ -6,8 +6,8 @@
 #include <ranges>
 #include <string>
 
-#include "wire/agent_history_messages.hpp"
-#include "wire/resource_messages.hpp"
+#include "api/wire/agent_history_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 
 namespace cluster::calls {
 

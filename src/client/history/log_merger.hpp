@@ -13,11 +13,11 @@
 #include <utility>
 #include <vector>
 
-#include "admin/agent_target.hpp"
+#include "api/admin/agent_target.hpp"
+#include "api/wire/agent_history_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "client/tasks/log_reader.hpp"
 #include "cluster/client/log_search.hpp"
-#include "wire/agent_history_messages.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::calls {
 

@@ -6,9 +6,9 @@
 #include <cmath>
 #include <map>
 
+#include "api/wire/task_messages.hpp"
 #include "client/history/usage_history.hpp"
 #include "cluster/text.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/agent_history_messages.hpp"
 #include "client/call.hpp"
 #include "cluster/client/monitoring.hpp"
 #include "cluster/resources.hpp"
-#include "wire/agent_history_messages.hpp"
 
 namespace cluster::calls {
 

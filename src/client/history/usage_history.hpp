@@ -1,10 +1,10 @@
 // Collects the usage history of agents.
 #pragma once
 
+#include "api/wire/agent_history_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "client/call.hpp"
 #include "client/tasks/agent_poll.hpp"
-#include "wire/agent_history_messages.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::calls {
 

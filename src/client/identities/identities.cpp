@@ -1,17 +1,17 @@
 // The calls of `Client` about the cluster's own CA.
 #include <algorithm>
 
+#include "api/wire/identity_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "base/text/hex.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "net/tls/signing.hpp"
-#include "pki/records.hpp"
-#include "pki/token.hpp"
-#include "registry/state/format.hpp"
-#include "wire/identity_messages.hpp"
-#include "wire/member_messages.hpp"
+#include "master/controllers/pki/records.hpp"
+#include "master/controllers/pki/token.hpp"
+#include "master/state/format.hpp"
+#include "runtime/net/tls/signing.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "agentlib/built_images/image_transfer.hpp"
+#include "api/model/built_images.hpp"
+#include "api/wire/image_messages.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/transfers/buildah.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "cluster/project_names.hpp"
-#include "model/built_images.hpp"
-#include "registry/state/format.hpp"
-#include "transfers/buildah.hpp"
-#include "wire/image_messages.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,9 +1,9 @@
 // Builds an image on this machine, and sends it to the agents that store it.
 #pragma once
 
+#include "api/model/built_images.hpp"
 #include "client/call.hpp"
 #include "cluster/client/images.hpp"
-#include "model/built_images.hpp"
 
 namespace cluster::calls {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "api/model/records.hpp"
 #include "client/call.hpp"
 #include "cluster/client/jobs.hpp"
-#include "model/records.hpp"
 
 namespace cluster::calls {
 

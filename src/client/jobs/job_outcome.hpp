@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
+#include "api/model/records.hpp"
+#include "api/wire/task_messages.hpp"
 #include "cluster/client/jobs.hpp"
-#include "model/records.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 

@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/job_network.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "model/job_network.hpp"
-#include "operator/lists/job_lists.hpp"
-#include "wire/task_messages.hpp"
+#include "master/operator/lists/job_lists.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -7,14 +7,14 @@
 #include <stop_token>
 #include <utility>
 
+#include "api/wire/access_messages.hpp"
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
+#include "client/transfers/outputs.hpp"
 #include "cluster/text.hpp"
-#include "transfers/outputs.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/exec_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,11 +1,11 @@
 // The calls that say what a change would do, and why something does not run.
 #include <utility>
 
+#include "api/wire/service_messages.hpp"
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
 #include "client/services/service_reach.hpp"
 #include "client/start.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -6,18 +6,18 @@
 #include <chrono>
 #include <utility>
 
+#include "api/model/project_scope.hpp"
+#include "api/wire/schedule_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "model/project_scope.hpp"
-#include "operator/lists/job_lists.hpp"
-#include "operator/queries/schedule_queries.hpp"
-#include "schedules/changes.hpp"
-#include "schedules/time_zone.hpp"
-#include "schedules/times.hpp"
-#include "wire/schedule_messages.hpp"
-#include "wire/service_messages.hpp"
+#include "master/controllers/schedules/changes.hpp"
+#include "master/controllers/schedules/requests/schedule_queries.hpp"
+#include "master/controllers/schedules/time_zone.hpp"
+#include "master/controllers/schedules/times.hpp"
+#include "master/operator/lists/job_lists.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -5,18 +5,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/jobfile/job_defaults.hpp"
+#include "api/jobfile/job_id.hpp"
+#include "api/model/project_scope.hpp"
+#include "api/wire/input_messages.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "jobfile/job_defaults.hpp"
-#include "jobfile/job_id.hpp"
-#include "model/project_scope.hpp"
-#include "schedules/deadline.hpp"
-#include "transfers/uploads.hpp"
-#include "wire/input_messages.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/task_messages.hpp"
+#include "client/transfers/uploads.hpp"
+#include "master/controllers/schedules/deadline.hpp"
 
 namespace cluster::calls {
 namespace {

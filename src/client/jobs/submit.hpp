@@ -3,9 +3,9 @@
 
 #include <string>
 
+#include "api/wire/service_messages.hpp"
 #include "client/call.hpp"
 #include "cluster/client/jobs.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "wire/member_messages.hpp"
+#include "api/wire/member_messages.hpp"
 
 namespace cluster::calls {
 

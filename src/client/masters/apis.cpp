@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/api_setting.hpp"
+#include "api/wire/access_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/start.hpp"
-#include "model/api_setting.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <utility>
 
+#include "api/wire/file_messages.hpp"
 #include "client/backups/stored_backups.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
 #include "replog/recovery/stream_file.hpp"
-#include "wire/file_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/member_messages.hpp"
 #include "client/call.hpp"
 #include "cluster/client/masters.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::calls {
 

@@ -11,14 +11,14 @@
 #include <utility>
 #include <variant>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/model/api_setting.hpp"
+#include "api/wire/image_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "cluster/text.hpp"
-#include "model/api_setting.hpp"
-#include "operator/migration/permissions.hpp"
+#include "master/operator/migration/permissions.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/keys/keys_command.hpp"
-#include "wire/image_messages.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "client/migration/coordinator.hpp"
-#include "operator/migration/workloads.hpp"
+#include "master/operator/migration/workloads.hpp"
 
 namespace cluster::calls {
 

@@ -7,18 +7,18 @@
 #include <map>
 #include <utility>
 
+#include "api/model/built_images.hpp"
+#include "api/model/job.hpp"
+#include "api/model/uploads.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/input_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/images/build.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/volumes/volume_work.hpp"
-#include "model/built_images.hpp"
-#include "model/job.hpp"
-#include "model/uploads.hpp"
-#include "operator/migration/workloads.hpp"
-#include "wire/file_messages.hpp"
-#include "wire/input_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/service_messages.hpp"
+#include "master/operator/migration/workloads.hpp"
 
 namespace cluster::calls {
 namespace {

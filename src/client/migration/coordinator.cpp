@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "model/image_pins.hpp"
+#include "api/model/image_pins.hpp"
 
 namespace cluster::calls {
 namespace {

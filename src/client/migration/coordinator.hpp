@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "backups/volume_sync.hpp"
-#include "wire/migration_messages.hpp"
-#include "wire/monitor_messages.hpp"
+#include "api/wire/migration_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "client/volume_backups/volume_sync.hpp"
 
 namespace cluster::calls {
 

@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/model/built_images.hpp"
+#include "api/wire/access_messages.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
-#include "model/built_images.hpp"
-#include "operator/migration/permissions.hpp"
-#include "wire/access_messages.hpp"
+#include "master/operator/migration/permissions.hpp"
 
 namespace cluster::calls {
 

@@ -6,13 +6,13 @@
 #include <chrono>
 #include <utility>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/model/project.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
-#include "model/project.hpp"
-#include "registry/state/format.hpp"
-#include "wire/member_messages.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
 #include "client/migration/cluster_site.hpp"
@@ -11,8 +12,7 @@
 #include "client/work_source.hpp"
 #include "cluster/contexts.hpp"
 #include "cluster/migration.hpp"
-#include "registry/state/format.hpp"
-#include "wire/member_messages.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

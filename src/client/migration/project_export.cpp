@@ -4,17 +4,17 @@
 #include <set>
 #include <utility>
 
+#include "api/model/built_images.hpp"
+#include "api/model/job.hpp"
+#include "api/model/project_scope.hpp"
+#include "api/model/uploads.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/migration/cluster_site.hpp"
+#include "client/transfers/export_files.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "cluster/text.hpp"
-#include "model/built_images.hpp"
-#include "model/job.hpp"
-#include "model/project_scope.hpp"
-#include "model/uploads.hpp"
-#include "operator/migration/workloads.hpp"
-#include "registry/state/format.hpp"
-#include "transfers/export_files.hpp"
-#include "wire/member_messages.hpp"
+#include "master/operator/migration/workloads.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

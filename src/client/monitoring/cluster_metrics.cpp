@@ -3,10 +3,10 @@
 #include <map>
 #include <utility>
 
+#include "api/wire/resource_messages.hpp"
 #include "base/metrics/metrics.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::calls {
 namespace {

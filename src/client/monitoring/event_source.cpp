@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "admin/event_cursor.hpp"
+#include "api/admin/event_cursor.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {

@@ -1,10 +1,10 @@
 // `Client::status`: summarizes the whole cluster.
 #include <utility>
 
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 namespace {

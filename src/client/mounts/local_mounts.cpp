@@ -8,14 +8,14 @@
 
 #include "agentlib/image/image_name.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
+#include "api/model/colocation.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/project_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/access/host_privileges.hpp"
+#include "client/transfers/local_paths.hpp"
 #include "cluster/project_names.hpp"
-#include "model/colocation.hpp"
-#include "transfers/local_paths.hpp"
-#include "wire/file_messages.hpp"
-#include "wire/project_messages.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::calls {
 namespace {

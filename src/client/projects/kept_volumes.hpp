@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/service_volumes.hpp"
 #include "cluster/job_spec.hpp"
 #include "cluster/project_names.hpp"
-#include "model/service_volumes.hpp"
 
 namespace cluster::calls {
 

@@ -9,18 +9,18 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/project_scope.hpp"
+#include "api/wire/access_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/schedule_messages.hpp"
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/mounts/local_mounts.hpp"
 #include "client/projects/kept_volumes.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
-#include "model/project_scope.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/schedule_messages.hpp"
-#include "wire/service_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 namespace {

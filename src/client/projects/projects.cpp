@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
+#include "api/jobfile/job_defaults.hpp"
+#include "api/model/project.hpp"
+#include "api/model/project_scope.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "jobfile/job_defaults.hpp"
-#include "model/project.hpp"
-#include "model/project_scope.hpp"
-#include "registry/state/format.hpp"
-#include "wire/member_messages.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

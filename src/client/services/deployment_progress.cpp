@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "api/model/image_volumes.hpp"
 #include "cluster/text.hpp"
-#include "model/image_volumes.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <optional>
 
+#include "api/wire/service_messages.hpp"
 #include "cluster/client/services.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 

@@ -8,8 +8,8 @@
 #include "client/jobs/waiting.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/start.hpp"
-#include "operator/lists/job_lists.hpp"
-#include "operator/lists/service_lists.hpp"
+#include "master/operator/lists/job_lists.hpp"
+#include "master/operator/lists/service_lists.hpp"
 
 namespace cluster::calls {
 namespace {

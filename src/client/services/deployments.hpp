@@ -1,10 +1,10 @@
 // The calls that deploy and change services.
 #pragma once
 
+#include "api/wire/receipt_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/call.hpp"
 #include "cluster/client/services.hpp"
-#include "wire/receipt_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 

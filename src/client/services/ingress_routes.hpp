@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "api/model/service.hpp"
 #include "client/call.hpp"
 #include "cluster/client/routes.hpp"
-#include "model/service.hpp"
 
 namespace cluster::calls {
 

@@ -2,16 +2,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "base/metrics/prometheus.hpp"
 #include "client/services/scaling_history.hpp"
 #include "client/services/services.hpp"
 #include "client/start.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
-#include "operator/queries/demand.hpp"
-#include "services/scaling_core.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/monitor_messages.hpp"
+#include "master/controllers/services/scaling_core.hpp"
+#include "master/operator/queries/demand.hpp"
 
 namespace cluster::calls {
 namespace {

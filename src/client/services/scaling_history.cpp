@@ -14,7 +14,7 @@
 #include "base/text/json_text.hpp"
 #include "client/services/table_text.hpp"
 #include "cluster/text.hpp"
-#include "services/scaling_core.hpp"
+#include "master/controllers/services/scaling_core.hpp"
 
 namespace cluster::calls {
 namespace {

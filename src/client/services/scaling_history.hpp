@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/service.hpp"
 #include "cluster/result.hpp"
-#include "model/service.hpp"
-#include "services/scaling_replay.hpp"
+#include "master/controllers/services/scaling_replay.hpp"
 
 namespace cluster::calls {
 

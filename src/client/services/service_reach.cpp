@@ -6,6 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "base/random.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/jobs/job_finder.hpp"
@@ -13,10 +16,7 @@
 #include "client/services/ingress_routes.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/project_names.hpp"
-#include "operator/queries/reach.hpp"
-#include "wire/exec_messages.hpp"
-#include "wire/monitor_messages.hpp"
-#include "wire/resource_messages.hpp"
+#include "master/operator/queries/reach.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
-#include "operator/lists/service_lists.hpp"
+#include "master/operator/lists/service_lists.hpp"
 
 namespace cluster::calls {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "api/wire/service_messages.hpp"
 #include "client/call.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "wire/resource_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 
 namespace cluster::calls {
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "api/model/records.hpp"
 #include "client/call.hpp"
 #include "cluster/client/tasks.hpp"
-#include "model/records.hpp"
 
 namespace cluster::calls {
 

@@ -2,10 +2,10 @@
 #include <cstdlib>
 #include <map>
 
+#include "api/wire/spec_codec.hpp"
 #include "client/start.hpp"
 #include "client/tasks/exec_channel.hpp"
 #include "client/tasks/task_finder.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::calls {
 namespace {

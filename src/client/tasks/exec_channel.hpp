@@ -1,4 +1,4 @@
-// The client's end of a command inside a task (wire/exec_messages.hpp).
+// The client's end of a command inside a task (api/wire/exec_messages.hpp).
 //
 // Each direction has one request at a time, so a slow reader at either end slows down the writer at
 // the other. Only the node thread uses it. Callers keep it alive while their operations are open.
@@ -8,11 +8,11 @@
 #include <memory>
 #include <optional>
 
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "client/call.hpp"
 #include "client/tasks/notifier.hpp"
 #include "cluster/client/exec.hpp"
-#include "wire/exec_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 

@@ -1,9 +1,9 @@
 // The calls of `Client` that read the sandboxes of tasks.
 #include <algorithm>
 
+#include "api/wire/file_messages.hpp"
 #include "client/start.hpp"
 #include "client/tasks/task_finder.hpp"
-#include "wire/file_messages.hpp"
 
 namespace cluster::calls {
 namespace {

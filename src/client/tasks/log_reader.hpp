@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "admin/agent_target.hpp"
+#include "api/admin/agent_target.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "cluster/client/logs.hpp"
-#include "wire/file_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 

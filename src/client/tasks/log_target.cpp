@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
+#include "api/wire/schedule_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/rules.hpp"
-#include "wire/schedule_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

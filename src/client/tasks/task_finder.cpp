@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/service_messages.hpp"
 #include "base/task/app_task_id.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "api/wire/task_messages.hpp"
 #include "client/call.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 

@@ -4,14 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/monitor_messages.hpp"
 #include "base/task/app_task_id.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/tasks/agent_poll.hpp"
 #include "client/tasks/task_finder.hpp"
-#include "operator/lists/task_lists.hpp"
-#include "wire/monitor_messages.hpp"
+#include "master/operator/lists/task_lists.hpp"
 
 namespace cluster::calls {
 namespace {

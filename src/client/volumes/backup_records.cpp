@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "backups/store.hpp"
+#include "api/wire/backup_messages.hpp"
 #include "client/backups/backup_schedule.hpp"
+#include "client/volume_backups/store.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "cluster/project_names.hpp"
-#include "wire/backup_messages.hpp"
 
 namespace cluster::calls {
 namespace {

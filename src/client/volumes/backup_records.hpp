@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "backups/agents.hpp"
 #include "client/call.hpp"
+#include "client/volume_backups/agents.hpp"
 #include "cluster/client/volume_backups.hpp"
 
 namespace cluster::calls {

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "agentlib/volumes/volume_names.hpp"
-#include "backups/backups.hpp"
+#include "client/volume_backups/backups.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "cluster/rules.hpp"

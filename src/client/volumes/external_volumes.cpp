@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "wire/service_messages.hpp"
+#include "api/wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

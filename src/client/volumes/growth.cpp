@@ -6,7 +6,7 @@
 #include "client/services/services.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
-#include "services/volume_growth.hpp"
+#include "master/controllers/services/volume_growth.hpp"
 
 namespace cluster::calls {
 namespace {

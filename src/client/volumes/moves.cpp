@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "api/model/evacuation.hpp"
 #include "client/receipts.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
-#include "model/evacuation.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -2,11 +2,11 @@
 // a volume to a role.
 #include <fmt/format.h>
 
+#include "api/wire/service_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

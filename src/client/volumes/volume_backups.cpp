@@ -1,17 +1,17 @@
 // The calls of `Client` that back up and restore volumes. They find the volumes or instances that
-// are meant, and src/backups does the rest.
+// are meant, and src/client/volume_backups does the rest.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <set>
 
-#include "backups/backups.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/tasks/task_finder.hpp"
+#include "client/volume_backups/backups.hpp"
 #include "client/volumes/backup_records.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/volume_work.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -6,8 +6,8 @@
 #include <functional>
 #include <utility>
 
+#include "api/wire/service_messages.hpp"
 #include "client/agents/agent_finder.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

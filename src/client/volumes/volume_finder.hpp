@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "api/model/service_volumes.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "client/call.hpp"
 #include "client/tasks/agent_poll.hpp"
 #include "cluster/client/volumes.hpp"
-#include "model/service_volumes.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::calls {
 

@@ -1,11 +1,11 @@
-// Runs the blocking functions of src/backups for a `Client`: connects them to agents, cancels them
-// with their call, and turns what they report into a result or a stream.
+// Runs the blocking functions of src/client/volume_backups for a `Client`: connects them to agents,
+// cancels them with their call, and turns what they report into a result or a stream.
 #pragma once
 
 #include <functional>
 
-#include "backups/agents.hpp"
 #include "client/receipts.hpp"
+#include "client/volume_backups/agents.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "cluster/client.hpp"
 

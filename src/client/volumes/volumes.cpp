@@ -3,11 +3,11 @@
 #include <set>
 #include <utility>
 
+#include "api/wire/service_messages.hpp"
 #include "client/volumes/external_volumes.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "master/effects.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

@@ -5,12 +5,12 @@
 #include <utility>
 #include <variant>
 
+#include "api/model/service.hpp"
+#include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
 #include "master/history/service_events.hpp"
-#include "model/service.hpp"
-#include "model/task_ends.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/task_volumes.hpp"
+#include "master/state/format.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
 namespace {

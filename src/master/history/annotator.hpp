@@ -6,8 +6,8 @@
 #include <string>
 #include <tuple>
 
-#include "model/commands.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "api/model/commands.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "api/model/service.hpp"
 #include "cluster/text.hpp"
-#include "model/service.hpp"
-#include "registry/state/event_rules.hpp"
+#include "master/state/event_rules.hpp"
 
 namespace cluster::master {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "model/commands.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "api/model/commands.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

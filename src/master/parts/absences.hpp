@@ -9,7 +9,7 @@
 #include <map>
 #include <vector>
 
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

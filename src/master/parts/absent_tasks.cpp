@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <set>
 
+#include "api/model/task_ends.hpp"
 #include "master/parts/tasks.hpp"
-#include "model/task_ends.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/lifecycle.hpp"
-#include "registry/state/resumption.hpp"
-#include "registry/state/task_volumes.hpp"
+#include "master/state/format.hpp"
+#include "master/state/lifecycle.hpp"
+#include "master/state/resumption.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
 namespace {

@@ -3,20 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/caller.hpp"
+#include "api/model/host_privileges.hpp"
+#include "api/model/service_volumes.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
 #include "master/parts/sessions.hpp"
-#include "model/caller.hpp"
-#include "model/host_privileges.hpp"
-#include "model/service_volumes.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/access_objects.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/host_policy.hpp"
-#include "registry/state/task_callers.hpp"
-#include "registry/state/task_volumes.hpp"
-#include "registry/state/volume_access.hpp"
-#include "registry/state/volume_sets.hpp"
-#include "wire/spec_codec.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/format.hpp"
+#include "master/state/host_policy.hpp"
+#include "master/state/task_callers.hpp"
+#include "master/state/task_volumes.hpp"
+#include "master/state/volume_access.hpp"
+#include "master/state/volume_sets.hpp"
 
 namespace cluster::master {
 namespace {

@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/records.hpp"
+#include "api/wire/task_span.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/effects.hpp"
-#include "model/records.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "wire/task_span.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

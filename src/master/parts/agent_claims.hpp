@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "model/records.hpp"
-#include "wire/agent_problem.hpp"
+#include "api/model/records.hpp"
+#include "api/wire/agent_problem.hpp"
 
 namespace cluster::master {
 

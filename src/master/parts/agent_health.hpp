@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/agent_problem.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
-#include "wire/agent_problem.hpp"
 
 namespace cluster::master {
 

@@ -19,9 +19,9 @@
 #include "master/parts/sessions.hpp"
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/registration.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/format.hpp"
+#include "master/state/registration.hpp"
 
 namespace cluster::master {
 namespace {

@@ -3,13 +3,13 @@
 #include <chrono>
 #include <utility>
 
+#include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
 #include "master/parts/absences.hpp"
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
-#include "model/task_ends.hpp"
 
 namespace cluster::master {
 namespace {

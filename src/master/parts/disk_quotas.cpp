@@ -4,11 +4,11 @@
 #include <functional>
 #include <utility>
 
+#include "api/model/built_images.hpp"
 #include "master/parts/agents.hpp"
-#include "model/built_images.hpp"
-#include "registry/state/disk_quota.hpp"
-#include "registry/state/host_policy.hpp"
-#include "registry/state/projects.hpp"
+#include "master/state/disk_quota.hpp"
+#include "master/state/host_policy.hpp"
+#include "master/state/projects.hpp"
 
 namespace cluster::master {
 namespace {

@@ -1,5 +1,5 @@
 // Adds up the data that agents report for roles with a disk limit, and tells them which roles are
-// over it (wire/disk_messages.hpp). A new leader gets all reports again.
+// over it (api/wire/disk_messages.hpp). A new leader gets all reports again.
 #pragma once
 
 #include <map>

@@ -18,8 +18,8 @@
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
 #include "master/saturating.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/resumption.hpp"
+#include "master/state/format.hpp"
+#include "master/state/resumption.hpp"
 
 namespace cluster::master {
 namespace {

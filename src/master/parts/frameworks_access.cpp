@@ -1,13 +1,13 @@
 // The rights that frameworks need: to subscribe, and for the settings of their tasks.
 #include <utility>
 
+#include "api/model/host_privileges.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/sessions.hpp"
-#include "model/host_privileges.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/access_objects.hpp"
-#include "registry/state/host_policy.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/host_policy.hpp"
 
 namespace cluster::master {
 namespace {

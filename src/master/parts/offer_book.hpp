@@ -7,9 +7,9 @@
 #include <set>
 #include <vector>
 
+#include "api/model/agent_resources.hpp"
 #include "cluster/allocator.hpp"
 #include "cluster/types.hpp"
-#include "model/agent_resources.hpp"
 
 namespace cluster::master {
 

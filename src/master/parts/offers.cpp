@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/host_privileges.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/usage.hpp"
 #include "master/parts/access.hpp"
@@ -17,12 +19,10 @@
 #include "master/parts/validation.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "master/saturating.hpp"
-#include "model/host_privileges.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/holdings.hpp"
-#include "registry/state/quota_rules.hpp"
-#include "registry/state/task_volumes.hpp"
-#include "wire/spec_codec.hpp"
+#include "master/state/format.hpp"
+#include "master/state/holdings.hpp"
+#include "master/state/quota_rules.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
 namespace {

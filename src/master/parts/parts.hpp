@@ -8,7 +8,7 @@
 #include "cluster/logger.hpp"
 #include "master/effects.hpp"
 #include "master/options.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::master {
 

@@ -4,14 +4,14 @@
 #include <set>
 #include <utility>
 
+#include "api/wire/spec_codec.hpp"
 #include "base/task/registry_secret.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/parts/task_tokens.hpp"
 #include "master/parts/volume_claims.hpp"
-#include "registry/state/task_secrets.hpp"
-#include "wire/spec_codec.hpp"
+#include "master/state/task_secrets.hpp"
 
 namespace cluster::master {
 namespace {

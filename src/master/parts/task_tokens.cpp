@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "api/model/task_token.hpp"
 #include "base/task/task_identity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
-#include "model/task_token.hpp"
-#include "registry/state/task_callers.hpp"
+#include "master/state/task_callers.hpp"
 
 namespace cluster::master {
 

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "api/model/restart_policy.hpp"
 #include "base/check.hpp"
 #include "master/history/annotator.hpp"
 #include "master/history/task_reports.hpp"
@@ -16,9 +17,8 @@
 #include "master/parts/reserves.hpp"
 #include "master/parts/secrets.hpp"
 #include "master/parts/task_tokens.hpp"
-#include "model/restart_policy.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/task_callers.hpp"
+#include "master/state/format.hpp"
+#include "master/state/task_callers.hpp"
 
 namespace cluster::master {
 

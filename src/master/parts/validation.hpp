@@ -3,11 +3,11 @@
 
 #include <string>
 
+#include "api/wire/agent_messages.hpp"
+#include "api/wire/scheduler_messages.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
 #include "master/options.hpp"
-#include "wire/agent_messages.hpp"
-#include "wire/scheduler_messages.hpp"
 
 namespace cluster::master {
 

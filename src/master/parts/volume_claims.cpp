@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/holdings.hpp"
-#include "registry/state/task_volumes.hpp"
-#include "wire/spec_codec.hpp"
+#include "master/state/format.hpp"
+#include "master/state/holdings.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
 namespace {

@@ -1,11 +1,11 @@
-// Tells agents which volumes a task expects (model/volume_identity.hpp), and protects volumes from
-// the operations of frameworks.
+// Tells agents which volumes a task expects (api/model/volume_identity.hpp), and protects volumes
+// from the operations of frameworks.
 #pragma once
 
 #include <string>
 
+#include "master/state/cluster_state.hpp"
 #include "master/volume_reports.hpp"
-#include "registry/state/cluster_state.hpp"
 
 namespace cluster::master {
 

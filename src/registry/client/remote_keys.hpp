@@ -1,5 +1,5 @@
 // The encoding of requests and responses about users' keys for clients that are not members of the
-// log. They are sent on the admin lane (wire/admin_body.hpp) of masters, and of registry
+// log. They are sent on the admin lane (api/wire/admin_body.hpp) of masters, and of registry
 // members that serve clients.
 //
 // A command is sent as its log entry (keys_command.hpp), with its session's stamp and a request id

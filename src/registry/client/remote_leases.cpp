@@ -1,7 +1,7 @@
 // Leases of a registry's client, and lists of namespaces and leases.
 #include "registry/client/remote_registry.hpp"
 
-#include "wire/member_messages.hpp"
+#include "api/wire/member_messages.hpp"
 
 namespace cluster::registry {
 namespace {

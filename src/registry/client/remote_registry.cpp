@@ -4,8 +4,8 @@
 #include <stop_token>
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
 #include "registry/client/remote_watch.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 namespace {

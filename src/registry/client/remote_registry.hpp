@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "registry/client/backend.hpp"
 #include "registry/client/client_core.hpp"
 #include "registry/client/remote_keys.hpp"

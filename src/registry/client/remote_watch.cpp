@@ -4,9 +4,9 @@
 #include <mutex>
 #include <utility>
 
+#include "api/wire/member_messages.hpp"
 #include "registry/client/remote_registry.hpp"
 #include "registry/common/transient.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 

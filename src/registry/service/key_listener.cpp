@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "model/caller.hpp"
-#include "wire/file_messages.hpp"
+#include "api/model/caller.hpp"
+#include "api/wire/file_messages.hpp"
 
 namespace cluster::registry {
 

@@ -15,11 +15,11 @@
 #include <set>
 #include <utility>
 
+#include "api/wire/admin_body.hpp"
+#include "api/wire/member_messages.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/key_registry_core.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_body.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 

@@ -1,7 +1,7 @@
 // Encodes and decodes the messages between a log's clients and its members as Cap'n Proto.
+#include "api/wire/capnp_io.hpp"
 #include "replog/client/client_messages.hpp"
 #include "schema/log_client.capnp.h"
-#include "wire/capnp_io.hpp"
 
 namespace cluster::replog {
 namespace {

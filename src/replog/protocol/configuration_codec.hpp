@@ -1,9 +1,9 @@
 // Encodes and decodes the members inside of messages.
 #pragma once
 
+#include "api/wire/capnp_io.hpp"
 #include "replog/protocol/configuration.hpp"
 #include "schema/log.capnp.h"
-#include "wire/capnp_io.hpp"
 
 namespace cluster::replog {
 

@@ -1,7 +1,7 @@
 // Encodes and decodes the parts of a backup.
+#include "api/wire/capnp_io.hpp"
 #include "replog/recovery/backup.hpp"
 #include "schema/backup.capnp.h"
-#include "wire/capnp_io.hpp"
 
 namespace cluster::replog {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "services/changes.hpp"
+#include "master/controllers/services/changes.hpp"
 
 namespace cluster::sim {
 

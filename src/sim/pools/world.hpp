@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "planner/simulation.hpp"
-#include "pools/core.hpp"
+#include "master/controllers/pools/core.hpp"
+#include "master/planner/simulation.hpp"
 
 namespace cluster::sim {
 

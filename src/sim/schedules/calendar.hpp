@@ -1,13 +1,13 @@
 // The times of some schedules, computed in the plainest way from docs/batch.md. The engine has a
-// faster way (schedules/times.hpp), which this checks.
+// faster way (master/controllers/schedules/times.hpp), which this checks.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "api/model/schedule.hpp"
 #include "base/random.hpp"
 #include "cluster/types.hpp"
-#include "model/schedule.hpp"
 
 namespace cluster::sim {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/spec_codec.hpp"
 #include "base/text/base64.hpp"
 #include "sim/schedules/calendar.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::sim {
 namespace {

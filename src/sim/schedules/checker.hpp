@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "model/schedule.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "api/model/schedule.hpp"
+#include "master/state/cluster_state.hpp"
 #include "sim/coverage.hpp"
 #include "sim/tasks/checker.hpp"
 #include "sim/world.hpp"

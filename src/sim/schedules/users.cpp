@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 #include "sim/schedules/calendar.hpp"
 
 namespace cluster::sim {

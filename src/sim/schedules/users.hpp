@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "schedules/changes.hpp"
+#include "master/controllers/schedules/changes.hpp"
 #include "sim/coverage.hpp"
 #include "sim/schedules/checker.hpp"
 #include "sim/tasks/cluster.hpp"

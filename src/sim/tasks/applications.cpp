@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "model/image_volumes.hpp"
-#include "model/service_volumes.hpp"
-#include "registry/state/format.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/model/image_volumes.hpp"
+#include "api/model/service_volumes.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::sim {
 namespace {

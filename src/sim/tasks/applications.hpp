@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/changes.hpp"
+#include "master/controllers/services/changes.hpp"
 #include "sim/tasks/service_workload.hpp"
 #include "sim/volumes/disks.hpp"
 

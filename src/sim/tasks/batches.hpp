@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/commands.hpp"
 #include "base/random.hpp"
-#include "model/commands.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::sim {
 

@@ -25,9 +25,9 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/commands.hpp"
 #include "cluster/logger.hpp"
-#include "model/commands.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 #include "sim/tasks/batches.hpp"
 #include "sim/tasks/history_rules.hpp"
 

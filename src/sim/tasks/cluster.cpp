@@ -5,7 +5,7 @@
 
 #include "base/check.hpp"
 #include "master/invariants.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::sim {

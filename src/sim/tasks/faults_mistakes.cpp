@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 #include "sim/tasks/faults.hpp"
 
 namespace cluster::sim {

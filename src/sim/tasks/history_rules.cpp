@@ -1,7 +1,7 @@
 #include "sim/tasks/history_rules.hpp"
 
-#include "registry/state/event_rules.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/event_rules.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::sim {
 

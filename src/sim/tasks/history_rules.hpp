@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "registry/state/cluster_state.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::sim {
 

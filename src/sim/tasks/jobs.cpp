@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/task/task_needs.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 #include "sim/process_logs.hpp"
 #include "sim/tasks/faults.hpp"
 #include "sim/tasks/frameworks.hpp"

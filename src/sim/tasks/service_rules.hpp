@@ -1,12 +1,12 @@
-// Computes from a service's record alone what must hold for it: src/services is what is tested, so
-// its own arithmetic cannot be the judge.
+// Computes from a service's record alone what must hold for it: src/master/controllers/services is
+// what is tested, so its own arithmetic cannot be the judge.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "model/service.hpp"
-#include "registry/state/cluster_state.hpp"
+#include "api/model/service.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::sim {
 

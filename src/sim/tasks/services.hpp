@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/changes.hpp"
+#include "master/controllers/services/changes.hpp"
 #include "sim/coverage.hpp"
 #include "sim/tasks/service_workload.hpp"
 

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "model/service_volumes.hpp"
+#include "api/model/service_volumes.hpp"
 #include "sim/volumes/disks.hpp"
 
 namespace cluster::sim {

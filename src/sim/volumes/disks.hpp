@@ -11,7 +11,7 @@
 #include <string>
 
 #include "agentlib/volumes/arrivals.hpp"
-#include "model/volume_identity.hpp"
+#include "api/model/volume_identity.hpp"
 #include "sim/coverage.hpp"
 #include "sim/tasks/cluster.hpp"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/spec_codec.hpp"
 #include "base/task/task_needs.hpp"
-#include "registry/state/format.hpp"
-#include "services/move_requests.hpp"
-#include "wire/spec_codec.hpp"
+#include "master/controllers/services/move_requests.hpp"
+#include "master/state/format.hpp"
 
 namespace cluster::sim {
 namespace {

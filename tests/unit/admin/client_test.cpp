@@ -1,13 +1,13 @@
 // Tests the admin client against simulated masters over real sockets.
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 
 #include <functional>
 #include <map>
 
+#include "api/wire/admin_messages.hpp"
 #include "cluster/runtime.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
-#include "wire/admin_messages.hpp"
 
 using namespace cluster;
 using std::chrono::milliseconds;

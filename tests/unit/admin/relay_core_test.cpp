@@ -1,7 +1,7 @@
-#include "admin/relay/channel.hpp"
-#include "admin/relay/hub_core.hpp"
+#include "api/admin/relay/channel.hpp"
+#include "api/admin/relay/hub_core.hpp"
+#include "api/model/caller.hpp"
 #include "base/random.hpp"
-#include "model/caller.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::relay {

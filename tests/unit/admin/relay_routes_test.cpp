@@ -1,10 +1,10 @@
 // Tests a client, two masters and an agent on a simulated network.
-#include "admin/client.hpp"
-#include "admin/relay/acceptor.hpp"
-#include "admin/relay/hub.hpp"
+#include "api/admin/client.hpp"
+#include "api/admin/relay/acceptor.hpp"
+#include "api/admin/relay/hub.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "sim/process.hpp"
 #include "tests/catch.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::relay {
 namespace {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <vector>
 
+#include "api/model/caller.hpp"
 #include "cluster/runtime.hpp"
-#include "model/caller.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;

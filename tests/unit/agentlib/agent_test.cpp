@@ -7,14 +7,14 @@
 
 #include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 #include "tests/unit/agentlib/support.hpp"
-#include "wire/admin_body.hpp"
-#include "wire/exec_messages.hpp"
-#include "wire/file_messages.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/monitor_messages.hpp"
 
 using namespace agent_test;
 

@@ -3,7 +3,7 @@
 
 #include <mutex>
 
-#include "net/threads/threads_host.hpp"
+#include "runtime/net/threads/threads_host.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;

@@ -9,7 +9,7 @@
 #include "agentlib/limits/device_filter.hpp"
 #include "cluster/agent.hpp"
 #include "cluster/runtime.hpp"
-#include "net/threads/threads_host.hpp"
+#include "runtime/net/threads/threads_host.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;

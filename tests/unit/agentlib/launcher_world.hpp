@@ -15,7 +15,7 @@
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
-#include "net/threads/threads_host.hpp"
+#include "runtime/net/threads/threads_host.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 namespace agent_test {

@@ -7,8 +7,8 @@
 
 #include "agentlib/preparation/stage_copies.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "api/wire/exec_messages.hpp"
 #include "tests/unit/agentlib/launcher_world.hpp"
-#include "wire/exec_messages.hpp"
 
 using namespace agent_test;
 namespace fs = std::filesystem;

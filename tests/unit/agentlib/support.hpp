@@ -16,9 +16,9 @@
 
 #include "agentlib/model.hpp"
 #include "agentlib/process/output_limiter.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "cluster/task.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace agent_test {
 

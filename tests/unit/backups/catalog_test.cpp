@@ -1,6 +1,6 @@
-#include "backups/catalog.hpp"
+#include "client/volume_backups/catalog.hpp"
 
-#include "backups/manifest.hpp"
+#include "client/volume_backups/manifest.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::backups {

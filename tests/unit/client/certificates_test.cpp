@@ -5,7 +5,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "net/tls/certificates.hpp"
+#include "runtime/net/tls/certificates.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::certificates_test {

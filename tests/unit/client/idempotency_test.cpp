@@ -1,9 +1,9 @@
 // Tests that an idempotency key covers a whole call, and that a change yields its own result.
 #include <set>
 
+#include "api/wire/admin_messages.hpp"
 #include "cluster/client/json.hpp"
 #include "tests/unit/client/intercepted_client.hpp"
-#include "wire/admin_messages.hpp"
 
 namespace cluster::test {
 namespace {

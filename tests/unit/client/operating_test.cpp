@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <cmath>
 
+#include "api/wire/member_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "cluster/text.hpp"
 #include "tests/unit/client/intercepted_client.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::test {
 namespace {

@@ -1,12 +1,12 @@
-#include "model/project_scope.hpp"
+#include "api/model/project_scope.hpp"
 
 #include <string>
 #include <vector>
 
+#include "api/wire/spec_codec.hpp"
+#include "api/wire/without_projects.hpp"
 #include "cluster/project_names.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
-#include "wire/without_projects.hpp"
 
 namespace cluster {
 namespace {

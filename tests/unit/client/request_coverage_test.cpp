@@ -2,11 +2,11 @@
 // other tests check their results. For a new request, add its call here.
 #include <set>
 
+#include "api/wire/admin_messages.hpp"
 #include "cluster/key_registry.hpp"
 #include "cluster/text.hpp"
-#include "operator/request_listener.hpp"
+#include "master/operator/request_listener.hpp"
 #include "tests/unit/client/intercepted_client.hpp"
-#include "wire/admin_messages.hpp"
 
 namespace cluster::test {
 namespace {

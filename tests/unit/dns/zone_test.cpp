@@ -1,5 +1,5 @@
 // Tests which names services have in DNS.
-#include "dns/zone.hpp"
+#include "agentlib/dns/zone.hpp"
 
 #include <set>
 

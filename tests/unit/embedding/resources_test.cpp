@@ -3,10 +3,10 @@
 #include <future>
 #include <vector>
 
-#include "net/threads/worker_pool.hpp"
 #include "replog/journal/journal_store.hpp"
 #include "replog/journal/open_files.hpp"
 #include "runtime/host.hpp"
+#include "runtime/net/threads/worker_pool.hpp"
 #include "tests/unit/embedding/fixtures.hpp"
 
 namespace cluster::embedding_test {

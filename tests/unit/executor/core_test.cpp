@@ -1,8 +1,8 @@
 // Tests the client's messages to and from its agent.
-#include "executor/core.hpp"
+#include "agentlib/executor_client/core.hpp"
 
+#include "api/wire/spec_codec.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 using namespace cluster;
 using namespace cluster::executor;

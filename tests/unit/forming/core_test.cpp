@@ -1,5 +1,5 @@
 // Tests that founders agree, whatever happens meanwhile.
-#include "forming/core.hpp"
+#include "replog/forming/core.hpp"
 
 #include <functional>
 

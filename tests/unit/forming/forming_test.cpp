@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "forming/note_file.hpp"
 #include "machines.hpp"
+#include "replog/forming/note_file.hpp"
 #include "tests/unit/net/tls_support.hpp"
 #include "tests/unit/replog/replicas.hpp"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/members.hpp"
-#include "forming/core.hpp"
+#include "replog/forming/core.hpp"
 #include "sim/world.hpp"
 
 namespace cluster::forming::test {

@@ -1,5 +1,5 @@
 // Tests who gets a vote and when: single decisions, and a cluster whose members change.
-#include "forming/keeper_core.hpp"
+#include "replog/forming/keeper_core.hpp"
 
 #include "base/random.hpp"
 #include "tests/catch.hpp"

@@ -1,5 +1,5 @@
 // Tests the sealed session: only processes with the secret can communicate.
-#include "forming/seal.hpp"
+#include "replog/forming/seal.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,6 +1,6 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/request_path.hpp"
-#include "http/target.hpp"
+#include "runtime/http/target.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::marathon {

@@ -1,8 +1,8 @@
 // Tests what agents tell tools about their tasks.
 #include "adapters/operator_api/agent/agent_pages.hpp"
 
+#include "api/wire/spec_codec.hpp"
 #include "tests/unit/gateway_operator/json_tree.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::gateway::test {
 namespace {

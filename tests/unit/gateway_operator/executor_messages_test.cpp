@@ -2,8 +2,8 @@
 #include "adapters/operator_api/agent/executor_messages.hpp"
 
 #include "adapters/mesos/ids.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::gateway::test {
 namespace {

@@ -2,9 +2,9 @@
 #include "adapters/operator_api/master/master_changes.hpp"
 
 #include "adapters/mesos/codec.hpp"
-#include "gateway/agent_address.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "node/gateway/agent_address.hpp"
 #include "tests/unit/master/world.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::gateway::test {
 namespace {

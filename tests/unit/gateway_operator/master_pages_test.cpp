@@ -4,7 +4,7 @@
 #include "adapters/operator_api/master/master_metrics.hpp"
 #include "adapters/operator_api/master/old_pages.hpp"
 #include "adapters/operator_api/task_facts.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 #include "tests/unit/gateway_operator/json_tree.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 #include "tests/unit/registry/world.hpp"

@@ -5,8 +5,8 @@
 #include "adapters/operator_api/reservations.hpp"
 #include "adapters/operator_api/task_facts.hpp"
 #include "adapters/scheduler_api/executor_spec.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::gateway {
 namespace {

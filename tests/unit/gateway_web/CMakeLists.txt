@@ -1,2 +1,2 @@
-# The web API and authentication: src/gateway/web. Only the rights are tested with a real server.
+# The web API and authentication: src/node/gateway/web. Only the rights are tested with a real server.
 cluster_test(unit_gateway_web SOURCES *.cpp LINK cluster::gateway cluster::node)

@@ -1,4 +1,4 @@
-#include "gateway/authentication.hpp"
+#include "node/gateway/authentication.hpp"
 
 #include "base/text/base64.hpp"
 #include "tests/catch.hpp"

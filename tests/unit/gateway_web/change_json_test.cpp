@@ -1,12 +1,12 @@
-#include "gateway/web/change_json.hpp"
+#include "node/gateway/web/change_json.hpp"
 
-#include "gateway/web/routes.hpp"
-#include "http/target.hpp"
+#include "api/wire/access_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/schedule_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "node/gateway/web/routes.hpp"
+#include "runtime/http/target.hpp"
 #include "tests/catch.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/schedule_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -1,9 +1,9 @@
-#include "gateway/web/lists/lists.hpp"
+#include "node/gateway/web/lists/lists.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include "gateway/web/lists/overview.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
+#include "node/gateway/web/lists/overview.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::gateway {

@@ -1,7 +1,7 @@
 // Tokens and keys were made with PyJWT.
-#include "gateway/web/login/id_token.hpp"
+#include "node/gateway/web/login/id_token.hpp"
 
-#include "gateway/web/login/oidc_flow.hpp"
+#include "node/gateway/web/login/oidc_flow.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::gateway {

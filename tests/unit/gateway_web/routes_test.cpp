@@ -1,13 +1,13 @@
-#include "gateway/web/routes.hpp"
+#include "node/gateway/web/routes.hpp"
 
 #include <algorithm>
 #include <set>
+#include "api/wire/admin_messages.hpp"
 #include "cluster/gateway.hpp"
-#include "gateway/web/calls/arguments.hpp"
-#include "gateway/web/calls/by_name.hpp"
-#include "http/target.hpp"
+#include "node/gateway/web/calls/arguments.hpp"
+#include "node/gateway/web/calls/by_name.hpp"
+#include "runtime/http/target.hpp"
 #include "tests/catch.hpp"
-#include "wire/admin_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -53,7 +53,7 @@ TEST_CASE("every request of an operator has a route", "[gateway][routes]") {
   }
   for (const std::string_view request :
        JoinedTypes<wire::MasterRequests, wire::AgentRequests>::List::names) {
-    INFO("add a route that `offers` " << request << " to src/gateway/web/routes");
+    INFO("add a route that `offers` " << request << " to src/node/gateway/web/routes");
     CHECK(offered.erase(std::string(request)) == 1);
   }
   CHECK(offered == std::set<std::string>());

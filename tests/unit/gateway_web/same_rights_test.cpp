@@ -11,7 +11,7 @@
 #include <set>
 
 #include "cluster/gateway.hpp"
-#include "gateway/gateway.hpp"
+#include "node/gateway/gateway.hpp"
 #include "tests/unit/node/guarded_master.hpp"
 #include "tests/unit/operator/request_table.hpp"
 

@@ -1,4 +1,4 @@
-#include "gateway/web/lists/selection.hpp"
+#include "node/gateway/web/lists/selection.hpp"
 
 #include "tests/catch.hpp"
 

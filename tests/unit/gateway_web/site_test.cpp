@@ -1,4 +1,4 @@
-#include "gateway/web/site.hpp"
+#include "node/gateway/web/site.hpp"
 
 #include "tests/catch.hpp"
 

@@ -3,10 +3,10 @@
 
 #include "agentlib/history/usage_file.hpp"
 #include "agentlib/history/usage_meter.hpp"
+#include "api/model/job.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "client/history/size_advice.hpp"
-#include "model/job.hpp"
 #include "scratch_agent.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
 namespace {

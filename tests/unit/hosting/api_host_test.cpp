@@ -10,11 +10,11 @@
 
 #include "adapters/hosting/project_access.hpp"
 #include "adapters/v1client/tcp_channel.hpp"
-#include "net/port_beacon.hpp"
+#include "api/wire/admin_messages.hpp"
+#include "runtime/net/port_beacon.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/node/guarded_master.hpp"
 #include "tests/unit/sockets.hpp"
-#include "wire/admin_messages.hpp"
 
 namespace cluster::hosting {
 namespace {

@@ -1,5 +1,5 @@
 // Tests which requests are understood, however their bytes arrive, and which are refused.
-#include "http/request_reader.hpp"
+#include "runtime/http/request_reader.hpp"
 
 #include "tests/catch.hpp"
 

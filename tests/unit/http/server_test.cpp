@@ -1,5 +1,5 @@
 // Tests a server with clients that use plain sockets.
-#include "http/server.hpp"
+#include "runtime/http/server.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -10,7 +10,7 @@
 #include <array>
 #include <future>
 
-#include "http/shared_chunks.hpp"
+#include "runtime/http/shared_chunks.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::http {

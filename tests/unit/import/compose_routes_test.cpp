@@ -1,5 +1,5 @@
 // Tests the ingress routes that Compose files declare.
-#include "model/service.hpp"
+#include "api/model/service.hpp"
 #include "tests/unit/import/imported.hpp"
 
 namespace cluster::importing {

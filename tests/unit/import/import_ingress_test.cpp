@@ -1,5 +1,5 @@
 // Tests that imported routes keep their protections, or are not published.
-#include "model/service.hpp"
+#include "api/model/service.hpp"
 #include "tests/unit/import/imported.hpp"
 
 namespace cluster::importing {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "adapters/import/import.hpp"
-#include "jobfile/job_file.hpp"
-#include "jobfile/job_toml.hpp"
+#include "api/jobfile/job_file.hpp"
+#include "api/jobfile/job_toml.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::importing {

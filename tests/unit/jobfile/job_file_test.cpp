@@ -1,5 +1,5 @@
 // Tests which job files are accepted, and the error for each mistake.
-#include "jobfile/job_file.hpp"
+#include "api/jobfile/job_file.hpp"
 
 #include "base/text/duration_form.hpp"
 #include "tests/catch.hpp"

@@ -1,7 +1,7 @@
 // Tests the parameters of job files.
-#include "jobfile/job_parameters.hpp"
+#include "api/jobfile/job_parameters.hpp"
 
-#include "jobfile/job_file.hpp"
+#include "api/jobfile/job_file.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

@@ -1,6 +1,6 @@
 #include "cluster/job_spec.hpp"
 
-#include "jobfile/job_id.hpp"
+#include "api/jobfile/job_id.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::jobfile {

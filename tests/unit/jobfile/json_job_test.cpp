@@ -1,5 +1,5 @@
 // Tests job files that are written as JSON.
-#include "jobfile/json_job.hpp"
+#include "api/jobfile/json_job.hpp"
 
 #include "tests/catch.hpp"
 

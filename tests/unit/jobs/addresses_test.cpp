@@ -1,6 +1,6 @@
 // Tests the subnets of agents and the addresses of tasks.
 #include "base/task/extra_ports.hpp"
-#include "registry/state/digest.hpp"
+#include "master/state/digest.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

@@ -1,7 +1,7 @@
 // Tests how the job scheduler runs graphs, arrays and retries of batches.
 #include "base/task/array_numbers.hpp"
 #include "base/task/spec_rules.hpp"
-#include "jobs/time_limits.hpp"
+#include "master/jobs/time_limits.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

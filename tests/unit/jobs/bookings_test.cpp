@@ -1,7 +1,7 @@
 // Tests agents that roles have reserved: who runs there before and during the time, which agents
 // are chosen, and how a leader carries it out.
-#include "jobs/bookings/booking_choice.hpp"
-#include "jobs/bookings/booking_keeper.hpp"
+#include "master/jobs/bookings/booking_choice.hpp"
+#include "master/jobs/bookings/booking_keeper.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

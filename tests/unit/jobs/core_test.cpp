@@ -1,6 +1,6 @@
 // Tests how stages and tasks of jobs follow each other, and what their failures mean.
+#include "api/wire/spec_codec.hpp"
 #include "tests/unit/jobs/world.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::jobs {
 namespace {

@@ -1,5 +1,5 @@
 // Tests that the members of a gang find each other, and end and start as a whole.
-#include "registry/state/digest.hpp"
+#include "master/state/digest.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

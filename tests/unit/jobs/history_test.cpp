@@ -1,5 +1,5 @@
 // Tests which ended jobs the state keeps.
-#include "model/schedule.hpp"
+#include "api/model/schedule.hpp"
 #include "tests/snapshot_text.hpp"
 #include "tests/unit/jobs/world.hpp"
 

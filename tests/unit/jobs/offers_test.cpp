@@ -1,6 +1,6 @@
 // Tests where the job scheduler places tasks, and what it says about those that wait.
+#include "api/wire/spec_codec.hpp"
 #include "tests/unit/jobs/world.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::jobs {
 namespace {

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/random.hpp"
-#include "jobs/instance_places.hpp"
+#include "master/jobs/instance_places.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

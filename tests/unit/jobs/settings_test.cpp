@@ -1,5 +1,5 @@
 // Tests stages whose settings need something else of the cluster: secrets and executors.
-#include "model/restart_policy.hpp"
+#include "api/model/restart_policy.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

@@ -1,16 +1,16 @@
 // Tests lost outputs, failure hooks, and how long uploads are stored.
-#include "registry/state/task_inputs.hpp"
+#include "master/state/task_inputs.hpp"
 
+#include "api/model/failure_hook.hpp"
+#include "api/model/lost_outputs.hpp"
+#include "api/model/schedule.hpp"
+#include "api/model/uploads.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/base64.hpp"
-#include "jobs/time_limits.hpp"
-#include "jobs/upload_collector.hpp"
-#include "model/failure_hook.hpp"
-#include "model/lost_outputs.hpp"
-#include "model/schedule.hpp"
-#include "model/uploads.hpp"
+#include "master/jobs/time_limits.hpp"
+#include "master/jobs/upload_collector.hpp"
 #include "tests/unit/jobs/world.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::jobs {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "jobs/core.hpp"
-#include "jobs/task.hpp"
+#include "master/jobs/core.hpp"
+#include "master/jobs/task.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::jobs {

@@ -1,9 +1,9 @@
 // Tests permissions at the leading master: who may be a framework or an agent, and what agents are
 // told about others.
+#include "api/model/caller.hpp"
 #include "base/bytes/sha256.hpp"
-#include "model/caller.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/host_policy.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/host_policy.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {

@@ -1,7 +1,7 @@
 // Tests what the leader does when many agents fall silent, and when two processes have one id.
+#include "api/model/task_ends.hpp"
 #include "master/handover.hpp"
 #include "master/loss_policy.hpp"
-#include "model/task_ends.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/spec_codec.hpp"
 #include "master/core.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::master::test {
 

@@ -5,11 +5,11 @@
 #include <cstdlib>
 #include <memory>
 
-#include "model/project.hpp"
-#include "model/volume_set.hpp"
-#include "registry/state/project_gate.hpp"
-#include "schedules/changes.hpp"
-#include "schedules/core.hpp"
+#include "api/model/project.hpp"
+#include "api/model/volume_set.hpp"
+#include "master/controllers/schedules/changes.hpp"
+#include "master/controllers/schedules/core.hpp"
+#include "master/state/project_gate.hpp"
 #include "tests/unit/migration/simulated_site.hpp"
 
 namespace cluster::test {

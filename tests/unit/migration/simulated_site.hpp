@@ -9,16 +9,16 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/api_setting.hpp"
+#include "api/wire/access_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "client/migration/coordinator.hpp"
-#include "model/api_setting.hpp"
-#include "operator/migration/arrival_plan.hpp"
-#include "operator/migration/transition.hpp"
+#include "master/operator/migration/arrival_plan.hpp"
+#include "master/operator/migration/transition.hpp"
+#include "master/state/format.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/keys/keys_state.hpp"
-#include "registry/state/format.hpp"
 #include "tests/unit/services/world.hpp"
-#include "wire/access_messages.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::test {
 

@@ -3,9 +3,9 @@
 #include <sys/ioctl.h>
 #include <sys/wait.h>
 
-#include "net/sessions/ack_watch.hpp"
+#include "runtime/net/sessions/ack_watch.hpp"
 // Also declares ifreq. The include check would mistake <net/if.h> for one of our files.
-#include "net/asio.hpp"
+#include "runtime/net/asio.hpp"
 #include "tests/unit/net/support.hpp"
 
 using namespace net_test;

@@ -7,7 +7,7 @@
 #include <future>
 #include <string>
 
-#include "net/threads/alarm.hpp"
+#include "runtime/net/threads/alarm.hpp"
 #include "tests/unit/net/support.hpp"
 
 using namespace net_test;

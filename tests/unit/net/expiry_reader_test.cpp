@@ -1,6 +1,6 @@
-#include "net/tls/expiry_reader.hpp"
+#include "runtime/net/tls/expiry_reader.hpp"
 
-#include "net/tls/certificates.hpp"
+#include "runtime/net/tls/certificates.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::net {

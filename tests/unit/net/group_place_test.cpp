@@ -1,6 +1,6 @@
 // Tests where groups are written: the rule, and that the host keeps their order whatever the rule
 // says.
-#include "net/threads/group_place.hpp"
+#include "runtime/net/threads/group_place.hpp"
 
 #include <chrono>
 #include <future>

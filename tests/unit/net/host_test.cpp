@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "net/threads/alarm.hpp"
+#include "runtime/net/threads/alarm.hpp"
 #include "tests/unit/net/support.hpp"
 
 using namespace net_test;

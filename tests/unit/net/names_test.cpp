@@ -8,7 +8,7 @@
 #include <mutex>
 #include <set>
 
-#include "net/resolver.hpp"
+#include "runtime/net/resolver.hpp"
 #include "tests/unit/net/support.hpp"
 #include "tests/unit/sockets.hpp"
 

@@ -12,12 +12,12 @@
 #include <thread>
 #include <vector>
 
-#include "net/asio.hpp"
-#include "net/threads/serial_queue.hpp"
-#include "net/threads/worker.hpp"
+#include "runtime/net/asio.hpp"
+#include "runtime/net/threads/serial_queue.hpp"
+#include "runtime/net/threads/worker.hpp"
 #include "tests/catch.hpp"
 
-// These come after net/asio.hpp, which renames Asio.
+// These come after runtime/net/asio.hpp, which renames Asio.
 #include "cluster/adapters/asio.hpp"
 
 #include <asio/bind_executor.hpp>

@@ -1,5 +1,5 @@
 // Tests the encryption of secrets, and changes of its keys.
-#include "net/tls/secret_keys.hpp"
+#include "runtime/net/tls/secret_keys.hpp"
 
 #include <cstdlib>
 #include <filesystem>

@@ -1,13 +1,13 @@
 // Tests the order in which a session sends its queue.
-#include "net/sessions/send_queue.hpp"
+#include "runtime/net/sessions/send_queue.hpp"
 
 #include <array>
 #include <string>
 #include <vector>
 
+#include "api/wire/frame.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/net/pattern.hpp"
-#include "wire/frame.hpp"
 
 namespace {
 

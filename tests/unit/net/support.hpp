@@ -1,5 +1,5 @@
-// Code that the tests of src/net share: waiting with a deadline, sessions that record, and raw
-// peers.
+// Code that the tests of src/runtime/net share: waiting with a deadline, sessions that record, and
+// raw peers.
 #pragma once
 
 #include <netinet/in.h>
@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "cluster/runtime.hpp"
-#include "net/threads/threads_host.hpp"
 #include "runtime/host.hpp"
+#include "runtime/net/threads/threads_host.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
 

@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "cluster/open_runtime.hpp"
-#include "net/tls/openssl.hpp"
+#include "runtime/net/tls/openssl.hpp"
 #include "tests/unit/net/tls_support.hpp"
 
 using namespace net_test;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/tls.hpp"
-#include "net/tls/certificates.hpp"
+#include "runtime/net/tls/certificates.hpp"
 #include "tests/unit/net/support.hpp"
 
 namespace net_test {

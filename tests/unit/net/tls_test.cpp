@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/frame.hpp"
 #include "base/random.hpp"
-#include "net/tls/tls_stream.hpp"
+#include "runtime/net/tls/tls_stream.hpp"
 #include "tests/unit/net/pattern.hpp"
 #include "tests/unit/net/tls_support.hpp"
-#include "wire/frame.hpp"
 
 using namespace net_test;
 using Catch::Contains;

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/frame.hpp"
 #include "tests/unit/net/pattern.hpp"
 #include "tests/unit/net/support.hpp"
-#include "wire/frame.hpp"
 
 using namespace net_test;
 

@@ -1,5 +1,5 @@
 // Tests sessions over a socket in the file system: its owner and its permissions.
-#include "net/unix_socket.hpp"
+#include "runtime/net/unix_socket.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>

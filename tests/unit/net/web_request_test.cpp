@@ -1,5 +1,5 @@
 // Tests requests to web servers on loopback.
-#include "net/web_request.hpp"
+#include "runtime/net/web_request.hpp"
 
 #include <cstdlib>
 #include <stop_token>

@@ -9,10 +9,10 @@
 #include <iterator>
 #include <thread>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "cluster/runtime.hpp"
+#include "master/state/format.hpp"
 #include "node/master_node.hpp"
-#include "registry/state/format.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/sockets.hpp"
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "cluster/node.hpp"
 #include "tests/unit/net/tls_support.hpp"
 

@@ -12,15 +12,15 @@
 #include <map>
 #include <mutex>
 
+#include "api/wire/agent_messages.hpp"
 #include "cluster/node.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/scheduler.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
 #include "node/master_node.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
 #include "replog/open.hpp"
 #include "tests/catch.hpp"
-#include "wire/agent_messages.hpp"
 
 using namespace cluster;
 using runtime::Lane;

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "api/model/job_network.hpp"
 #include "base/bytes/sha256.hpp"
-#include "model/job_network.hpp"
 #include "tests/unit/operator/request_table.hpp"
 
 namespace cluster::test {

@@ -12,14 +12,14 @@
 #include <future>
 #include <thread>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "cluster/recipes.hpp"
 #include "cluster/text.hpp"
 #include "node/admin_socket.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/sockets.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/resource_messages.hpp"
 
 using namespace cluster;
 using Catch::Contains;

@@ -6,7 +6,7 @@
 #include <array>
 #include <filesystem>
 
-#include "admin/client.hpp"
+#include "api/admin/client.hpp"
 #include "cluster/runtime.hpp"
 #include "node/master_node.hpp"
 #include "tests/catch.hpp"

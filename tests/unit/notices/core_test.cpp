@@ -1,5 +1,5 @@
 // Calls to the URLs of failed jobs, decided on a real state.
-#include "notices/core.hpp"
+#include "master/controllers/notices/core.hpp"
 
 #include <algorithm>
 #include <chrono>

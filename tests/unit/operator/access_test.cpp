@@ -1,13 +1,13 @@
 // Tests who may send which request.
-#include "operator/access.hpp"
+#include "master/operator/access.hpp"
 
 #include <set>
 
-#include "model/caller.hpp"
-#include "operator/queries/demand.hpp"
-#include "operator/queries/group_names.hpp"
-#include "operator/queries/task_query.hpp"
-#include "operator/queries/visible_counts.hpp"
+#include "api/model/caller.hpp"
+#include "master/operator/queries/demand.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "master/operator/queries/task_query.hpp"
+#include "master/operator/queries/visible_counts.hpp"
 #include "tests/unit/operator/request_table.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/random.hpp"
-#include "operator/changes/change_reader.hpp"
+#include "master/operator/changes/change_reader.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 #include "tests/unit/registry/commands.hpp"
 

@@ -1,4 +1,4 @@
-#include "operator/queries/demand.hpp"
+#include "master/operator/queries/demand.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,6 +1,6 @@
+#include "api/jobfile/spec_diff.hpp"
 #include "cluster/client/listings.hpp"
-#include "jobfile/spec_diff.hpp"
-#include "operator/queries/diff_query.hpp"
+#include "master/operator/queries/diff_query.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/services/world.hpp"
 

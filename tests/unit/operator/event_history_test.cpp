@@ -1,7 +1,7 @@
 #include "master/history/agent_events.hpp"
 #include "master/history/task_reports.hpp"
-#include "operator/queries/event_query.hpp"
-#include "registry/state/digest.hpp"
+#include "master/operator/queries/event_query.hpp"
+#include "master/state/digest.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"
 

@@ -1,4 +1,4 @@
-#include "operator/queries/group_names.hpp"
+#include "master/operator/queries/group_names.hpp"
 
 #include <set>
 #include <vector>

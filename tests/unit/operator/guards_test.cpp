@@ -1,9 +1,9 @@
 // Tests idempotency keys and expected revisions at the leader.
+#include "api/wire/admin_messages.hpp"
 #include "base/random.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/revisions.hpp"
+#include "master/state/format.hpp"
+#include "master/state/revisions.hpp"
 #include "tests/unit/operator/tool_world.hpp"
-#include "wire/admin_messages.hpp"
 
 namespace cluster::operators::test {
 namespace {

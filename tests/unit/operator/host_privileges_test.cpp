@@ -1,17 +1,17 @@
 // Tests which settings need the right `host`, and how the other tasks are confined.
-#include "model/host_privileges.hpp"
+#include "api/model/host_privileges.hpp"
 
 #include <set>
 #include <sstream>
 
+#include "api/wire/spec_codec.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/base64.hpp"
-#include "operator/migration/installation.hpp"
-#include "registry/state/access_objects.hpp"
-#include "registry/state/host_policy.hpp"
+#include "master/operator/migration/installation.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/host_policy.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster {
 namespace {
@@ -125,7 +125,8 @@ TEST_CASE("every task setting is classified", "[operator][host]") {
   }
 
   for (const std::string& path : all) {
-    INFO("Decide in src/model/host_privileges.cpp whether " << path << " needs the right host.");
+    INFO("Decide in src/api/model/host_privileges.cpp whether " << path
+                                                                << " needs the right host.");
     CHECK(classified.erase(path) == 1);
   }
   CHECK(classified == std::set<std::string>());

@@ -1,7 +1,7 @@
 // Tests which stored images the agents are told to keep.
+#include "api/wire/image_messages.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/operator/tool_world.hpp"
-#include "wire/image_messages.hpp"
 
 namespace cluster::operators::test {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "operator/changes/instance_waits.hpp"
+#include "master/operator/changes/instance_waits.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::operators {

@@ -1,8 +1,8 @@
 // Invitations with a scope, while masters of two versions run.
-#include "pki/authority/documents.hpp"
-#include "registry/state/format.hpp"
+#include "api/wire/identity_messages.hpp"
+#include "master/controllers/pki/authority/documents.hpp"
+#include "master/state/format.hpp"
 #include "tests/unit/operator/tool_world.hpp"
-#include "wire/identity_messages.hpp"
 
 namespace cluster::operators::test {
 

@@ -1,4 +1,4 @@
-#include "operator/queries/offer_holders.hpp"
+#include "master/operator/queries/offer_holders.hpp"
 
 #include "tests/unit/operator/tool_world.hpp"
 

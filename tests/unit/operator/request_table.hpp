@@ -6,8 +6,8 @@
 #include <variant>
 #include <vector>
 
-#include "model/access.hpp"
-#include "wire/admin_messages.hpp"
+#include "api/model/access.hpp"
+#include "api/wire/admin_messages.hpp"
 
 namespace cluster::operators::test {
 

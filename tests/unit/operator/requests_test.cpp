@@ -1,7 +1,7 @@
 // Tests the requests about tasks and jobs, and how their results are found.
 #include "tests/unit/operator/tool_world.hpp"
 
-#include "wire/monitor_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
 
 namespace cluster::operators::test {
 namespace {

@@ -1,9 +1,9 @@
 // Tests what roles use, and the texts of amounts.
-#include "operator/lists/amounts.hpp"
-#include "operator/queries/queries.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "master/operator/lists/amounts.hpp"
+#include "master/operator/queries/queries.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::operators::test {
 namespace {

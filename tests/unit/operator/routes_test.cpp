@@ -1,7 +1,7 @@
 // Tests who gets the hosts and ports of ingress routes, and what ingresses are told.
-#include "model/password_cost.hpp"
-#include "operator/queries/instance_rows.hpp"
-#include "services/route_claims.hpp"
+#include "api/model/password_cost.hpp"
+#include "master/controllers/services/route_claims.hpp"
+#include "master/operator/queries/instance_rows.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/services/world.hpp"
 

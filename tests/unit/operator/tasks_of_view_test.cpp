@@ -1,4 +1,4 @@
-#include "operator/queries/tasks_of_view.hpp"
+#include "master/operator/queries/tasks_of_view.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "operator/queries/queries.hpp"
-#include "operator/requests/requests.hpp"
+#include "master/operator/queries/queries.hpp"
+#include "master/operator/requests/requests.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::operators::test {

@@ -3,13 +3,13 @@
 
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
-#include "net/tls/certificates.hpp"
-#include "net/tls/signing.hpp"
-#include "pki/authority/admission.hpp"
-#include "pki/authority/controller.hpp"
-#include "pki/authority/rate_limit.hpp"
-#include "pki/holder/state.hpp"
-#include "pki/token.hpp"
+#include "master/controllers/pki/authority/admission.hpp"
+#include "master/controllers/pki/authority/controller.hpp"
+#include "master/controllers/pki/authority/rate_limit.hpp"
+#include "master/controllers/pki/holder/state.hpp"
+#include "master/controllers/pki/token.hpp"
+#include "runtime/net/tls/certificates.hpp"
+#include "runtime/net/tls/signing.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::pki {

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "planner/explanation.hpp"
-#include "planner/plan.hpp"
-#include "planner/simulation.hpp"
+#include "master/planner/explanation.hpp"
+#include "master/planner/plan.hpp"
+#include "master/planner/simulation.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::planner {

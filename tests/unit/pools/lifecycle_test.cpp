@@ -2,7 +2,7 @@
 #include <cstdlib>
 #include <memory>
 
-#include "model/evacuation.hpp"
+#include "api/model/evacuation.hpp"
 #include "tests/unit/pools/fixture.hpp"
 
 namespace cluster::pools {

@@ -1,5 +1,5 @@
 // Tests which certificates an ingress orders, and when.
-#include "proxy/ingress/acme_plan.hpp"
+#include "agentlib/proxy/ingress/acme_plan.hpp"
 
 #include <chrono>
 

@@ -1,9 +1,9 @@
 // Tests what HAProxy and the packet filter are told.
-#include "proxy/haproxy_plan.hpp"
+#include "agentlib/proxy/haproxy_plan.hpp"
 
 #include <algorithm>
 
-#include "proxy/redirects.hpp"
+#include "agentlib/proxy/redirects.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::proxy {

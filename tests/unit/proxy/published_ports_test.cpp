@@ -1,7 +1,7 @@
 // Tests the settings, routes and rules of published ports.
+#include "agentlib/proxy/published/port_rules.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/task_ports.hpp"
-#include "proxy/published/port_rules.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/proxy/task_rows.hpp"
 

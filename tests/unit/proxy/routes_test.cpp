@@ -1,7 +1,7 @@
 // Tests where clients of services are led, and at which addresses.
-#include "proxy/routes.hpp"
+#include "agentlib/proxy/routes.hpp"
 
-#include "proxy/address_book.hpp"
+#include "agentlib/proxy/address_book.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::proxy {

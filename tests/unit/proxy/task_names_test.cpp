@@ -1,10 +1,10 @@
 // Tests the way from the list of instances to the DNS answers of a task.
 #include "agentlib/container/task_dns.hpp"
+#include "agentlib/dns/resolver.hpp"
+#include "agentlib/dns/zone.hpp"
+#include "agentlib/proxy/dns_records.hpp"
+#include "agentlib/proxy/service_plan.hpp"
 #include "cluster/task.hpp"
-#include "dns/resolver.hpp"
-#include "dns/zone.hpp"
-#include "proxy/dns_records.hpp"
-#include "proxy/service_plan.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/proxy/task_rows.hpp"
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "proxy/routes.hpp"
+#include "agentlib/proxy/routes.hpp"
 
 namespace cluster::proxy {
 

@@ -1,7 +1,7 @@
 // Tests permissions in the masters' state: who may do what, and who can change that.
 #include "base/bytes/sha256.hpp"
-#include "registry/state/access_control.hpp"
-#include "registry/state/access_objects.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
 #include "tests/unit/registry/world.hpp"
 
 using namespace cluster;

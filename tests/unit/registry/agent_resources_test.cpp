@@ -1,5 +1,5 @@
 // Tests resources with their reservations, and what operations make of them.
-#include "model/agent_resources.hpp"
+#include "api/model/agent_resources.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"

@@ -1,7 +1,7 @@
-#include "registry/state/command_codec.hpp"
+#include "master/state/command_codec.hpp"
 
 #include "base/bytes/compression.hpp"
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 #include "tests/catch.hpp"
 #include "tests/random_values.hpp"
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/command_codec.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/state/command_codec.hpp"
 #include "tests/unit/registry/invariants.hpp"
 
 namespace cluster::test {

@@ -1,4 +1,4 @@
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
 
 #include <condition_variable>
 #include <cstdlib>
@@ -6,10 +6,10 @@
 #include <mutex>
 #include <thread>
 
+#include "master/state/command_codec.hpp"
+#include "master/state/format.hpp"
 #include "registry/key_entries.hpp"
 #include "registry/key_registry_core.hpp"
-#include "registry/state/command_codec.hpp"
-#include "registry/state/format.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"

@@ -1,10 +1,10 @@
 // Tests masters of several versions: the format of the state, and who cannot read it.
-#include "registry/state/format.hpp"
+#include "master/state/format.hpp"
 
+#include "master/state/cluster_state.hpp"
+#include "master/state/command_codec.hpp"
+#include "master/state/state_part.hpp"
 #include "registry/format_agreement.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/command_codec.hpp"
-#include "registry/state/state_part.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"
 

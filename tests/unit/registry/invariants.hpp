@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "registry/state/cluster_state.hpp"
-#include "registry/state/digest.hpp"
-#include "registry/state/holdings.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/state/digest.hpp"
+#include "master/state/holdings.hpp"
 
 namespace cluster::test {
 

@@ -1,4 +1,4 @@
-#include "registry/state/digest.hpp"
+#include "master/state/digest.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/world.hpp"
 

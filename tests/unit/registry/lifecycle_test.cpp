@@ -1,4 +1,4 @@
-#include "registry/state/lifecycle.hpp"
+#include "master/state/lifecycle.hpp"
 
 #include <string>
 

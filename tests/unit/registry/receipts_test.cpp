@@ -1,9 +1,9 @@
 // Tests how long the state keeps receipts, what they hold, and which revisions are no conflict.
 #include "base/random.hpp"
-#include "registry/state/command_codec.hpp"
-#include "registry/state/digest.hpp"
-#include "registry/state/format.hpp"
-#include "registry/state/revisions.hpp"
+#include "master/state/command_codec.hpp"
+#include "master/state/digest.hpp"
+#include "master/state/format.hpp"
+#include "master/state/revisions.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"
 

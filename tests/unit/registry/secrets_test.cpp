@@ -1,7 +1,7 @@
 // Tests secrets in the masters' state, and the other fields that it stores since format 8.
 #include "tests/unit/registry/world.hpp"
 
-#include "registry/state/task_secrets.hpp"
+#include "master/state/task_secrets.hpp"
 
 using namespace cluster;
 using namespace cluster::test;

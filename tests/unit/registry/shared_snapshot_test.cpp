@@ -1,9 +1,9 @@
 // Tests the snapshot of two states that share a log: it is restored completely or refused.
-#include "registry/shared_snapshot.hpp"
+#include "master/replica/shared_snapshot.hpp"
 
-#include "registry/digest_note.hpp"
+#include "master/replica/digest_note.hpp"
+#include "master/state/command_codec.hpp"
 #include "registry/key_entries.hpp"
-#include "registry/state/command_codec.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"
 #include "tests/unit/registry/keys_support.hpp"

@@ -5,9 +5,9 @@
 
 #include "base/random.hpp"
 #include "base/task/task_settings_json.hpp"
-#include "registry/state/command_codec.hpp"
-#include "registry/state/digest.hpp"
-#include "registry/state/state_part.hpp"
+#include "master/state/command_codec.hpp"
+#include "master/state/digest.hpp"
+#include "master/state/state_part.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"
 #include "tests/unit/registry/commands.hpp"

@@ -1,4 +1,4 @@
-#include "registry/state/table.hpp"
+#include "master/state/table.hpp"
 
 #include <functional>
 #include <map>

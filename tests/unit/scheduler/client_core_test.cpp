@@ -1,8 +1,8 @@
 // Tests the client's messages to and from masters.
-#include "scheduler/client_core.hpp"
+#include "api/scheduler/client_core.hpp"
 
+#include "api/wire/spec_codec.hpp"
 #include "tests/catch.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::scheduler {
 namespace {

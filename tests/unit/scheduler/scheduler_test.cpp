@@ -6,11 +6,11 @@
 #include <mutex>
 #include <set>
 
+#include "api/wire/scheduler_messages.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
-#include "wire/scheduler_messages.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster {
 namespace {

@@ -1,13 +1,13 @@
 // The engine of schedules on a real state: each nominal time has one run, whatever happens to the
 // leaders, to the clock and to earlier runs.
-#include "schedules/core.hpp"
+#include "master/controllers/schedules/core.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
 
 #include "base/random.hpp"
-#include "schedules/changes.hpp"
+#include "master/controllers/schedules/changes.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::schedules {

@@ -1,8 +1,8 @@
-#include "schedules/deadline.hpp"
+#include "master/controllers/schedules/deadline.hpp"
 
 #include <chrono>
 
-#include "schedules/times.hpp"
+#include "master/controllers/schedules/times.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::schedules {

@@ -1,5 +1,5 @@
 // Schedules that follow others, with their engine on a real state.
-#include "schedules/followers.hpp"
+#include "master/controllers/schedules/followers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -8,8 +8,8 @@
 #include <set>
 
 #include "base/random.hpp"
-#include "schedules/changes.hpp"
-#include "schedules/core.hpp"
+#include "master/controllers/schedules/changes.hpp"
+#include "master/controllers/schedules/core.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/job_ends.hpp"
 

@@ -1,5 +1,5 @@
 // Deployments, and operators' changes of them.
-#include "services/core.hpp"
+#include "master/controllers/services/core.hpp"
 
 #include "tests/unit/services/world.hpp"
 

@@ -1,4 +1,4 @@
-#include "model/cron.hpp"
+#include "api/model/cron.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,5 +1,5 @@
 // Tests which instances go when a service needs fewer of them.
-#include "services/departures.hpp"
+#include "master/controllers/services/departures.hpp"
 
 #include "tests/unit/services/world.hpp"
 

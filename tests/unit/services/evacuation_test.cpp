@@ -2,11 +2,11 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "api/model/schedule.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/text/base64.hpp"
-#include "jobs/volume_reservations.hpp"
-#include "model/schedule.hpp"
+#include "master/jobs/volume_reservations.hpp"
 #include "tests/unit/services/evacuation_world.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::services {
 namespace {

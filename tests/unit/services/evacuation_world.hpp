@@ -4,9 +4,9 @@
 
 #include <deque>
 
-#include "jobs/colocations.hpp"
-#include "model/evacuation.hpp"
-#include "model/project_scope.hpp"
+#include "api/model/evacuation.hpp"
+#include "api/model/project_scope.hpp"
+#include "master/jobs/colocations.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {

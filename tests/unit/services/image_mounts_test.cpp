@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
-#include "jobs/colocations.hpp"
-#include "model/image_volumes.hpp"
+#include "api/model/image_volumes.hpp"
+#include "master/jobs/colocations.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {

@@ -1,4 +1,4 @@
-#include "services/rollout.hpp"
+#include "master/controllers/services/rollout.hpp"
 
 #include <algorithm>
 

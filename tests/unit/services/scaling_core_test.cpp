@@ -1,4 +1,4 @@
-#include "services/scaling_core.hpp"
+#include "master/controllers/services/scaling_core.hpp"
 
 #include <cmath>
 #include <limits>

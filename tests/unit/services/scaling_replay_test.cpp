@@ -1,4 +1,4 @@
-#include "services/scaling_replay.hpp"
+#include "master/controllers/services/scaling_replay.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "services/scaling_sources.hpp"
+#include "master/controllers/services/scaling_sources.hpp"
 
 #include "sim/process.hpp"
 #include "tests/catch.hpp"

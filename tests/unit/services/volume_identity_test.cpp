@@ -1,8 +1,8 @@
 // The masters' record of a volume, the copies that agents report, and which one an instance gets.
 #include <string>
 
+#include "master/controllers/services/volume_reconciliation.hpp"
 #include "master/parts/volume_claims.hpp"
-#include "services/volume_reconciliation.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {

@@ -2,7 +2,7 @@
 #include <set>
 #include <string>
 
-#include "services/core.hpp"
+#include "master/controllers/services/core.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {

@@ -18,10 +18,10 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "jobs/homes.hpp"
-#include "jobs/instance_places.hpp"
-#include "services/core.hpp"
-#include "services/rollout.hpp"
+#include "master/controllers/services/core.hpp"
+#include "master/controllers/services/rollout.hpp"
+#include "master/jobs/homes.hpp"
+#include "master/jobs/instance_places.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::services {

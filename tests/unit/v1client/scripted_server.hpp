@@ -7,7 +7,7 @@
 #include <mutex>
 
 #include "adapters/v1client/protobuf.hpp"
-#include "http/server.hpp"
+#include "runtime/http/server.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::test {

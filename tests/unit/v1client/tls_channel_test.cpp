@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "adapters/v1client/http_connection.hpp"
-#include "http/server.hpp"
-#include "net/tls/certificates.hpp"
+#include "runtime/http/server.hpp"
+#include "runtime/net/tls/certificates.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

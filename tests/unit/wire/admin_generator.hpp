@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/admin_messages.hpp"
 #include "tests/random_values.hpp"
-#include "wire/admin_messages.hpp"
 
 namespace cluster::test {
 

@@ -1,6 +1,6 @@
 #include <string>
 
-#include "registry/state/command_codec.hpp"
+#include "master/state/command_codec.hpp"
 #include "tests/catch.hpp"
 #include "tests/fuzz/messages_fuzz.hpp"
 #include "tests/unit/wire/generators.hpp"

@@ -1,9 +1,9 @@
 #include <cstddef>
 #include <string>
 
+#include "api/wire/admin_messages.hpp"
+#include "api/wire/shared_shapes.hpp"
 #include "tests/catch.hpp"
-#include "wire/admin_messages.hpp"
-#include "wire/shared_shapes.hpp"
 
 using namespace cluster;
 

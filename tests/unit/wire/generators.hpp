@@ -3,10 +3,10 @@
 
 #include <vector>
 
+#include "api/wire/agent_messages.hpp"
+#include "api/wire/scheduler_messages.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "tests/unit/wire/admin_generator.hpp"
-#include "wire/agent_messages.hpp"
-#include "wire/scheduler_messages.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::test {
 

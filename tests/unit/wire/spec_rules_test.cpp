@@ -1,8 +1,8 @@
 #include <string>
 
+#include "api/wire/common_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "tests/catch.hpp"
-#include "wire/common_codec.hpp"
-#include "wire/spec_codec.hpp"
 
 using namespace cluster;
 using Catch::Contains;

@@ -1,4 +1,4 @@
-#include "work/codec.hpp"
+#include "registry/work/codec.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/work/rows.hpp"

@@ -1,10 +1,10 @@
 // Tests the two cores directly: the assignment of pieces, and the members that run them.
 #include <string>
 
+#include "registry/work/codec.hpp"
+#include "registry/work/coordinator.hpp"
+#include "registry/work/holder.hpp"
 #include "tests/catch.hpp"
-#include "work/codec.hpp"
-#include "work/coordinator.hpp"
-#include "work/holder.hpp"
 
 namespace cluster::work {
 namespace {

@@ -1,5 +1,5 @@
 // Tests the constraints that each plan for the distribution of work must satisfy.
-#include "work/planner.hpp"
+#include "registry/work/planner.hpp"
 
 #include <algorithm>
 #include <chrono>

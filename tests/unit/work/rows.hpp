@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/random.hpp"
-#include "work/codec.hpp"
+#include "registry/work/codec.hpp"
 
 namespace cluster::test {
 

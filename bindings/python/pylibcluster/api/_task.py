@@ -69,7 +69,7 @@ class JobRef:
 
 @dataclass(slots=True, kw_only=True)
 class TaskSpec:
-    """The specification that a framework submits. It is encoded once (wire/spec_codec.hpp) and
+    """The specification that a framework submits. It is encoded once (api/wire/spec_codec.hpp) and
     forwarded as those bytes.
     """
     #: 1 to 255 of [A-Za-z0-9._-].

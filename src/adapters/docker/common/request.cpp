@@ -7,7 +7,7 @@
 #include "adapters/container/option_syntax.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
-#include "http/target.hpp"
+#include "runtime/http/target.hpp"
 
 namespace cluster::docker {
 

@@ -11,8 +11,8 @@
 #include "adapters/docker/resources/attachments.hpp"
 #include "adapters/marathon/declared_routes.hpp"
 #include "adapters/marathon/option_findings.hpp"
+#include "api/model/service_volumes.hpp"
 #include "cluster/rules.hpp"
-#include "model/service_volumes.hpp"
 
 namespace cluster::docker {
 namespace {

@@ -10,10 +10,10 @@
 #include "adapters/docker/engine/container_volumes.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/resources/resources.hpp"
+#include "api/model/colocation.hpp"
 #include "base/random.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/text/signal_name.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {

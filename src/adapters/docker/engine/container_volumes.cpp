@@ -7,7 +7,7 @@
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/resources/resources.hpp"
-#include "model/colocation.hpp"
+#include "api/model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {

@@ -9,8 +9,8 @@
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/resources/attachments.hpp"
 #include "adapters/marathon/option_findings.hpp"
+#include "api/model/colocation.hpp"
 #include "base/bytes/sha256.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {

@@ -4,10 +4,10 @@
 
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/resources/resources.hpp"
+#include "api/model/agent_network.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/text_pattern.hpp"
-#include "model/agent_network.hpp"
 
 namespace cluster::docker {
 namespace {

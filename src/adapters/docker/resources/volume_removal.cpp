@@ -10,8 +10,8 @@
 #include "adapters/docker/engine/container.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "adapters/docker/swarm/service_state.hpp"
+#include "api/model/service_volumes.hpp"
 #include "base/text/text_pattern.hpp"
-#include "model/service_volumes.hpp"
 
 namespace cluster::docker {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "adapters/docker/resources/resources.hpp"
+#include "api/model/colocation.hpp"
 #include "base/text/text_pattern.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {

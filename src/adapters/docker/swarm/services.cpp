@@ -8,9 +8,9 @@
 #include "adapters/docker/engine/engine_resources.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/resources/resources.hpp"
+#include "api/model/colocation.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/task/task_ports.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {

@@ -1,7 +1,7 @@
 // The cron library of Kubernetes reads some expressions differently from cron(8).
 #pragma once
 
-#include "model/schedule.hpp"
+#include "api/model/schedule.hpp"
 
 namespace cluster::importing {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/import/kubernetes/kubernetes_ingress_annotations.hpp"
-#include "model/service.hpp"
+#include "api/model/service.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {

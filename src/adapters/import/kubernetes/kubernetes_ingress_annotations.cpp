@@ -4,10 +4,10 @@
 #include <array>
 #include <utility>
 
+#include "api/model/service.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
-#include "model/service.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "api/model/colocation.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/setting_checks.hpp"
-#include "model/colocation.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {

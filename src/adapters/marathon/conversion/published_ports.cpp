@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "adapters/marathon/conversion/conversion_parts.hpp"
+#include "api/model/service.hpp"
 #include "base/text/lower_case.hpp"
-#include "model/service.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -15,7 +15,7 @@
 #include "agentlib/access/sandbox_files.hpp"
 #include "cluster/agent.hpp"
 #include "cluster/metrics.hpp"
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/agent.pb.h"
 

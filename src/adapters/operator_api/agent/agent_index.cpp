@@ -7,7 +7,7 @@
 #include "adapters/operator_api/app_tasks.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/task_facts.hpp"
-#include "wire/spec_codec.hpp"
+#include "api/wire/spec_codec.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -11,7 +11,7 @@
 #include "adapters/operator_api/old_json.hpp"
 #include "adapters/operator_api/usage_message.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -9,8 +9,8 @@
 #include "adapters/operator_api/agent/agent_index.hpp"
 #include "adapters/operator_api/named_values.hpp"
 #include "agentlib/access/sandbox_files.hpp"
+#include "api/model/records.hpp"
 #include "cluster/usage.hpp"
-#include "model/records.hpp"
 #include "schema/mesos/agent.pb.h"
 
 namespace cluster::gateway {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "adapters/mesos/codec.hpp"
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 #include "schema/mesos/agent.pb.h"
 
 namespace cluster::gateway {

@@ -5,7 +5,7 @@
 
 #include "adapters/operator_api/agent/agent_index.hpp"
 #include "agentlib/agent_parts.hpp"
-#include "wire/file_messages.hpp"
+#include "api/wire/file_messages.hpp"
 
 namespace cluster::gateway {
 namespace {

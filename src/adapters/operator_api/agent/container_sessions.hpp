@@ -14,13 +14,13 @@
 
 #include "adapters/operator_api/agent/container_input.hpp"
 #include "adapters/operator_api/api_request.hpp"
+#include "api/model/task_key.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/exec_messages.hpp"
 #include "cluster/agent.hpp"
-#include "gateway/http.hpp"
-#include "model/task_key.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/agent.pb.h"
-#include "wire/admin_body.hpp"
-#include "wire/exec_messages.hpp"
 
 namespace cluster::gateway {
 

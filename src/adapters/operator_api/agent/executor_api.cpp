@@ -11,7 +11,7 @@
 #include "adapters/operator_api/paths.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/core.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -12,9 +12,9 @@
 
 #include "adapters/operator_api/api_request.hpp"
 #include "agentlib/executor/executor_link.hpp"
+#include "api/model/records.hpp"
 #include "cluster/agent.hpp"
-#include "gateway/http.hpp"
-#include "model/records.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/executor.pb.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "agentlib/executor/executor_link.hpp"
+#include "api/wire/executor_messages.hpp"
 #include "schema/mesos/executor.pb.h"
-#include "wire/executor_messages.hpp"
 
 namespace cluster::gateway {
 

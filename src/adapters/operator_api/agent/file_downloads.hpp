@@ -8,7 +8,7 @@
 #include <string>
 
 #include "agentlib/access/sandbox_files.hpp"
-#include "gateway/http.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "adapters/operator_api/convert.hpp"
-#include "model/service.hpp"
-#include "operator/queries/tasks_of_view.hpp"
+#include "api/model/service.hpp"
+#include "master/operator/queries/tasks_of_view.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "adapters/operator_api/master/cluster_index.hpp"
-#include "operator/service.hpp"
+#include "master/operator/service.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {

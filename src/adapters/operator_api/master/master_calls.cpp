@@ -11,7 +11,7 @@
 #include "adapters/operator_api/master/master_endpoints.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
 #include "adapters/operator_api/master/master_metrics.hpp"
-#include "gateway/authentication.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -11,8 +11,8 @@
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/reservations.hpp"
 #include "base/task/spec_rules.hpp"
-#include "gateway/agent_address.hpp"
-#include "operator/queries/role_queries.hpp"
+#include "master/operator/queries/role_queries.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -1,13 +1,13 @@
 // Translates the calls of Mesos' operator API that change the cluster into requests of operators'
-// tools (src/operator). Pure.
+// tools (src/master/operator). Pure.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "registry/state/cluster_state.hpp"
+#include "api/wire/admin_body.hpp"
+#include "master/state/cluster_state.hpp"
 #include "schema/mesos/master.pb.h"
-#include "wire/admin_body.hpp"
 
 namespace cluster::gateway {
 

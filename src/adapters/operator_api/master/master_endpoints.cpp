@@ -13,8 +13,8 @@
 #include "adapters/operator_api/paths.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/json_writer.hpp"
-#include "http/parameters.hpp"
-#include "http/target.hpp"
+#include "runtime/http/parameters.hpp"
+#include "runtime/http/target.hpp"
 
 namespace cluster::gateway {
 namespace {

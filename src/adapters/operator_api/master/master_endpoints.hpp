@@ -2,7 +2,7 @@
 // scheduler API.
 //
 // Lists are made on another thread, from an immutable view of the cluster (cluster_reader.hpp).
-// Changes are requests of operators (src/operator), so they appear in the audit trail.
+// Changes are requests of operators (src/master/operator), so they appear in the audit trail.
 #pragma once
 
 #include <functional>
@@ -16,10 +16,10 @@
 #include "adapters/operator_api/master/master_facts.hpp"
 #include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
-#include "gateway/http.hpp"
 #include "master/driver.hpp"
-#include "operator/service.hpp"
-#include "registry/driver.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/master.pb.h"
 

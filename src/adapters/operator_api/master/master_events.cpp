@@ -11,9 +11,9 @@
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
 #include "adapters/operator_api/task_facts.hpp"
-#include "http/shared_chunks.hpp"
-#include "model/job_task_ids.hpp"
-#include "model/service.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/model/service.hpp"
+#include "runtime/http/shared_chunks.hpp"
 
 namespace cluster::gateway {
 namespace {

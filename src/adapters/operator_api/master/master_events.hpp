@@ -11,8 +11,8 @@
 
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/master/cluster_reader.hpp"
-#include "gateway/http.hpp"
-#include "registry/driver.hpp"
+#include "master/replica/driver.hpp"
+#include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/master.pb.h"
 

@@ -7,7 +7,7 @@
 #include "adapters/operator_api/master/master_facts.hpp"
 #include "adapters/operator_api/reservations.hpp"
 #include "adapters/operator_api/task_facts.hpp"
-#include "gateway/agent_address.hpp"
+#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {

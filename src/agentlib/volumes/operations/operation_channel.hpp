@@ -1,5 +1,5 @@
 // Connects the thread of a volume operation, which blocks, with the node thread, which serves its
-// client (wire/volume_messages.hpp).
+// client (api/wire/volume_messages.hpp).
 #pragma once
 
 #include <condition_variable>
@@ -11,8 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "api/wire/volume_messages.hpp"
 #include "cluster/result.hpp"
-#include "wire/volume_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -1,5 +1,5 @@
-// Serves the requests of wire/volume_messages.hpp: starts a thread for each operation, and cancels
-// those whose client has left. Node thread only.
+// Serves the requests of api/wire/volume_messages.hpp: starts a thread for each operation, and
+// cancels those whose client has left. Node thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// The steps of one snapshot, backup or restore (wire/volume_messages.hpp), on a thread of its own.
+// The steps of one snapshot, backup or restore (api/wire/volume_messages.hpp), on a thread of its
+// own.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/random.hpp"
-#include "net/tls/block_hash.hpp"
+#include "runtime/net/tls/block_hash.hpp"
 
 namespace cluster::agentlib {
 

@@ -12,7 +12,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
-#include "net/tls/block_hash.hpp"
+#include "runtime/net/tls/block_hash.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -1,0 +1,5 @@
+add_subdirectory(model)
+add_subdirectory(wire)
+add_subdirectory(admin)
+add_subdirectory(jobfile)
+add_subdirectory(scheduler)

@@ -1,0 +1,503 @@
+#include "api/admin/client.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "api/admin/relay/agent_connection.hpp"
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "runtime/leader_finder.hpp"
+#include "runtime/transport.hpp"
+
+namespace cluster::admin {
+namespace {
+
+using runtime::SessionId;
+
+// A master that has not responded after this time is replaced by the next one.
+constexpr Duration attempt_max = std::chrono::seconds(3);
+constexpr Duration retry_pause = std::chrono::milliseconds(100);
+constexpr Duration attempt_min = std::chrono::milliseconds(500);
+// In a large cluster it takes some time to simulate a deployment.
+constexpr Duration planning_max = std::chrono::seconds(30);
+constexpr Duration image_lookup_max = std::chrono::seconds(6);  // Before a deployment.
+constexpr Duration commit_max = std::chrono::seconds(4);  // For a command that a master forwards.
+// A peer that has been silent for this long is pinged, and has the same time again to respond.
+constexpr Duration silence_max = std::chrono::milliseconds(500);
+constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the request itself may wait.
+
+// Returns how long a live peer may wait before it responds, beyond the time that any request may
+// take.
+Duration wait_of(const wire::AdminBody& request) {
+  if (auto* get_job = request.get_if<wire::GetJob>()) return get_job->wait;
+  const bool is_planning = request.is<wire::PlanRequest, wire::GetExplanation>();
+  if (is_planning) return planning_max;
+  if (request.is<wire::DeployRequest>()) return image_lookup_max;
+  if (auto* read = request.get_if<wire::ReadTaskLog>()) return read->wait;
+  if (auto* watch = request.get_if<wire::WatchKeys>()) return watch->wait + commit_max;
+  if (auto* changes = request.get_if<wire::GetChanges>()) return changes->wait;
+  if (auto* services = request.get_if<wire::GetServices>()) return services->wait;
+  if (auto* instances = request.get_if<wire::GetInstances>()) return instances->wait;
+  if (auto* volume = request.get_if<wire::ChangeVolume>()) return volume->wait;
+  return {};
+}
+
+// Returns what is wrong with a request. A master closes the session if it cannot decode one, and
+// that would look like an outage. Bytes that the master passes on are not looked at.
+Result<void> check(const wire::AdminBody& request) {
+  const bool is_bytes = request.is<wire::AskKeys, wire::WriteExec>();
+  if (is_bytes) return {};
+  const Bytes bytes = wire::encode(wire::AdminMessage{.id = 1, .body = request});
+  if (auto decoded = wire::decode_admin_message(bytes.view()); !decoded) {
+    // "message on the admin lane: the id of the task is ..."
+    const std::string& problem = decoded.error().context;
+    return Error{Errc::invalid_argument, problem.substr(problem.find(": ") + 2)};
+  }
+  return {};
+}
+
+// Returns how long to wait for one master. A master forwards a command to the leader; if little
+// time is left, half of it is kept for another master.
+Duration attempt_of(const wire::AdminBody& request, Duration left) {
+  if (!request.is<wire::AskKeys>()) return attempt_max + wait_of(request);
+  return std::clamp<Duration>(left / 2, attempt_min, attempt_max + commit_max);
+}
+
+Duration silence_of(const wire::AdminBody& request) {
+  return wait_of(request) > Duration{} ? long_silence_max : silence_max;
+}
+
+// Returns the text of an error whose outcome is reported with that of the whole request.
+std::string problem_of(const Error& error) { return Error{error.code, error.context}.message(); }
+
+// True if the leader has changed or is about to change: a retry finds the new one.
+bool is_transient(Errc code) {
+  return code == Errc::no_leader || code == Errc::fenced || code == Errc::closed ||
+         code == Errc::overloaded || code == Errc::timed_out || code == Errc::unreachable;
+}
+
+}  // namespace
+
+Duration requested_wait(const wire::AdminBody& request) {
+  if (const auto* read = request.get_if<wire::ReadExec>()) return read->wait;
+  const bool only_computes =
+      request.is<wire::PlanRequest, wire::GetExplanation, wire::DeployRequest>();
+  return only_computes ? Duration{} : wait_of(request);
+}
+
+Duration answer_time_max(const wire::AdminBody& request) {
+  return attempt_max + commit_max + wait_of(request);
+}
+
+// Lives on the node thread.
+class Client::Impl final : public runtime::SessionHandler {
+ public:
+  Impl(runtime::Host& host, std::vector<Endpoint> masters, std::optional<Endpoint> gate,
+       std::string token)
+      : host_(host),
+        finder_(
+            {.candidates = std::move(masters), .pause_min = retry_pause, .pause_max = retry_pause},
+            host.random_seed()),
+        gate_(std::move(gate)),
+        token_(std::move(token)) {}
+
+  ~Impl() override {
+    for (const auto& [endpoint, link] : links_) host_.transport().close(link.session);
+  }
+
+  void add_masters(const std::vector<Endpoint>& masters) {
+    awaits_masters_ = true;
+    for (const Endpoint& master : masters) finder_.add_candidate(master);
+  }
+
+  void set_masters(const std::vector<Endpoint>& masters) { finder_.set_candidates(masters); }
+
+  void start(Envelope envelope, Promise<wire::AdminBody> promise) {
+    std::optional<Endpoint> only = envelope.agent ? envelope.agent->endpoint : envelope.at;
+    if (!only && finder_.candidates().empty() && !gate_ && !awaits_masters_) {
+      return promise.complete(Error{Errc::invalid_argument, "no master's address is known"});
+    }
+    if (auto valid = check(envelope.body); !valid)
+      return promise.complete(std::move(valid).error());
+    if (!alarm_) alarm_ = host_.make_alarm([this] { wake(); });
+    std::uint64_t id = ++last_id_;
+    Request& request = requests_[id];
+    request.only = std::move(only);
+    if (envelope.agent) request.agent = envelope.agent->id;
+    request.body = std::move(envelope.body);
+    request.token = envelope.token.empty() ? token_ : std::move(envelope.token);
+    request.guard = std::move(envelope.guard);
+    request.cancel = std::move(envelope.cancel);
+    request.promise = std::move(promise);
+    request.deadline = host_.now() + envelope.timeout;
+    attempt(id);
+    wake_for(request);
+  }
+
+  void on_open(SessionId session, const Endpoint&) override {
+    Link* link = find(session);
+    if (link == nullptr) return;
+    link->is_open = true;
+    note_message(*link);
+    for (auto& [id, request] : requests_) {
+      if (request.session == session) send(id, request, *link);
+    }
+  }
+
+  void on_message(SessionId session, Bytes bytes) override {
+    auto message = wire::decode_admin_message(bytes.view());
+    if (!message) {
+      drop(session);
+      return lose(session, std::move(message).error());
+    }
+    if (Link* link = find(session)) note_message(*link);
+    auto at = requests_.find(message->id);
+    // The request timed out, or this is the response to a ping.
+    if (at == requests_.end()) return;
+    if (at->second.session == session) {
+      return respond(at->first, at->second, std::move(message->body));
+    }
+    // A peer that seemed to hang may still respond. A refusal from it is ignored, because another
+    // master has the request now.
+    const bool is_refusal = message->body.is<wire::AdminRedirect, wire::Failure>();
+    if (!is_refusal) finish(at->first, std::move(message->body));
+  }
+
+  void on_close(SessionId session, const Error& why) override {
+    std::erase_if(links_, [&](const auto& link) { return link.second.session == session; });
+    lose(session, why);
+  }
+
+ private:
+  struct Link {
+    SessionId session;
+    bool is_open = false;
+    Time heard_at{};                  // When it connected or last sent a message.
+    Time awaited_since = time_never;  // Since when a response to dialing or a ping is due.
+    std::unique_ptr<relay::AgentConnection> agent{};  // If set, `session` is its id.
+  };
+  struct Request {
+    std::optional<Endpoint> only;
+    AgentId agent;  // The one at `only`, if it is known.
+    wire::AdminBody body;
+    std::string token;
+    std::optional<wire::ChangeGuard> guard;
+    std::stop_token cancel;
+    Promise<wire::AdminBody> promise;
+    Time deadline;
+    Endpoint at;        // Where it was sent last.
+    SessionId session;  // None while it waits for its next attempt.
+    Time attempt_ends = time_never;
+    Time check_at = time_never;  // When to check whether the peer hangs.
+    Time retry_at = time_never;
+    std::string last_problem;
+    Errc last_failure = Errc::no_leader;
+    bool is_sent = false;         // To `session`, which has not answered.
+    bool may_be_applied = false;  // It was sent, and its answer was lost.
+
+    // Called when nobody waits for the answer of `session` any more.
+    void give_up_answer() { may_be_applied |= std::exchange(is_sent, false); }
+    Outcome outcome() const {
+      const bool may_be = (is_sent || may_be_applied) && !wire::is_read_only(body);
+      return may_be ? Outcome::maybe : Outcome::not_applied;
+    }
+  };
+
+  void attempt(std::uint64_t id) {
+    Request& request = requests_.at(id);
+    request.give_up_answer();
+    if (!request.only && !gate_ && finder_.candidates().empty()) {
+      request.last_problem = "this node belongs to no cluster yet";
+      return retry(request, retry_pause);
+    }
+    request.retry_at = time_never;
+    request.at = request.only ? *request.only : next_master(request);
+    request.attempt_ends =
+        request.only ? time_never
+                     : host_.now() + attempt_of(request.body, request.deadline - host_.now());
+    const bool has_others = !request.only && !gate_ && finder_.candidates().size() > 1;
+    request.check_at = has_others ? host_.now() + silence_of(request.body) : time_never;
+    const AgentTarget to = gate_ ? AgentTarget{{}, *gate_} : AgentTarget{request.agent, request.at};
+    auto at = links_.find(to);
+    if (at == links_.end()) at = links_.emplace(to, dial(to)).first;
+    request.session = at->second.session;
+    if (at->second.is_open) send(id, request, at->second);
+  }
+
+  Link dial(const AgentTarget& to) {
+    Link link{.session = {}, .awaited_since = host_.now()};
+    if (to.id) link.agent = std::make_unique<relay::AgentConnection>(agents_, to);
+    link.session =
+        to.id ? link.agent->id() : host_.transport().dial(to.endpoint, runtime::Lane::admin, *this);
+    return link;
+  }
+
+  bool has_requests(SessionId session) const {
+    return std::ranges::any_of(requests_,
+                               [&](const auto& one) { return one.second.session == session; });
+  }
+
+  bool hangs(const Link& link) const {
+    return link.awaited_since != time_never && link.awaited_since + silence_max <= host_.now();
+  }
+
+  bool may_respond(const Endpoint& master) const {
+    auto link = links_.find({{}, master});
+    return link == links_.end() || !hangs(link->second);
+  }
+
+  void note_message(Link& link) {
+    link.heard_at = host_.now();
+    link.awaited_since = time_never;
+  }
+
+  // A slow response is awaited while the peer's process lives. A process that hangs does not close
+  // its connection, so the request is also sent to another master, and the first response counts.
+  void check_peer(std::uint64_t id) {
+    Request& request = requests_.at(id);
+    request.check_at = host_.now() + silence_max;
+    Link* link = find(request.session);
+    if (link == nullptr) return;
+    if (hangs(*link)) {
+      const auto& masters = finder_.candidates();
+      const bool has_other = std::any_of(masters.begin(), masters.end(),
+                                         [this](const Endpoint& one) { return may_respond(one); });
+      if (!has_other) return;
+      request.last_problem = to_string(request.at) + " does not answer";
+      finder_.on_failure(request.at);
+      return attempt(id);
+    }
+    const Time quiet_at = link->heard_at + silence_of(request.body);
+    if (link->awaited_since == time_never && quiet_at <= host_.now()) {
+      link->awaited_since = host_.now();
+      const wire::AdminMessage ping{.id = 0, .body = wire::GetStatus{}, .knows_projects = true};
+      host_.transport().send(link->session, wire::encode(ping));
+    }
+    const bool is_awaited = link->awaited_since != time_never;
+    request.check_at = is_awaited ? link->awaited_since + silence_max : quiet_at;
+  }
+
+  Endpoint next_master(const Request& request) {
+    if (gate_) return *gate_;
+    const bool is_for_leader = !request.body.is<wire::GetStatus>();
+    if (is_for_leader && finder_.leader()) return *finder_.leader();
+    return finder_.next_candidate([this](const Endpoint& master) { return may_respond(master); });
+  }
+
+  void send(std::uint64_t id, Request& request, const Link& link) {
+    if (request.cancel.stop_requested()) return;
+    // If the session is just closing, `on_close` reports it.
+    wire::AdminMessage message{.id = id,
+                               .body = request.body,
+                               .token = request.token,
+                               .guard = request.guard,
+                               .knows_projects = true};
+    if (gate_) {
+      message.at = request.only;
+      message.at_agent = request.agent;
+    }
+    request.is_sent = true;
+    if (link.agent)
+      return link.agent->send(wire::encode(message), wire::is_read_only(request.body));
+    host_.transport().send(request.session, wire::encode(message));
+  }
+
+  void respond(std::uint64_t id, Request& request, wire::AdminBody body) {
+    request.is_sent = false;
+    if (auto* redirect = body.get_if<wire::AdminRedirect>()) {
+      request.last_problem = to_string(request.at) + " does not lead";
+      if (request.only) return retry(request, retry_pause);
+      return retry(request, finder_.on_redirect(request.at, redirect->leader));
+    }
+    if (auto* failure = body.get_if<wire::Failure>()) {
+      if (!request.only && is_transient(failure->error.code)) {
+        request.last_problem = problem_of(failure->error);
+        request.last_failure = failure->error.code;
+        request.may_be_applied |= failure->error.outcome == Outcome::maybe;
+        return retry(request, finder_.on_failure(request.at));
+      }
+      return finish(id, std::move(failure->error));
+    }
+    if (!request.only && !body.is<wire::MasterStatus>()) {
+      finder_.on_served(request.at);
+    }
+    finish(id, std::move(body));
+  }
+
+  void finish(std::uint64_t id, Result<wire::AdminBody> result) {
+    auto node = requests_.extract(id);
+    node.mapped().promise.complete(std::move(result));
+  }
+
+  void retry(Request& request, Duration pause) {
+    request.session = {};
+    request.attempt_ends = request.check_at = time_never;
+    request.retry_at = host_.now() + pause;
+    wake_for(request);
+  }
+
+  // The session has ended: its requests go to another master, or fail.
+  void lose(SessionId session, const Error& why) {
+    std::vector<std::uint64_t> failed;
+    for (auto& [id, request] : requests_) {
+      if (request.session != session) continue;
+      std::string place = to_string(request.at);
+      request.last_problem = why.context.find(place) != std::string::npos
+                                 ? why.context
+                                 : place + ": " + problem_of(why);
+      if (request.only) {
+        failed.push_back(id);
+      } else {
+        retry(request, finder_.on_failure(request.at));
+      }
+    }
+    for (auto id : failed) {
+      auto at = requests_.find(id);
+      if (at != requests_.end()) {
+        finish(id, Error{Errc::unreachable, at->second.last_problem, at->second.outcome()});
+      }
+    }
+  }
+
+  void drop(SessionId session) {
+    std::erase_if(links_, [&](const auto& link) { return link.second.session == session; });
+    host_.transport().close(session);
+  }
+
+  Link* find(SessionId session) {
+    for (auto& [endpoint, link] : links_) {
+      if (link.session == session) return &link;
+    }
+    return nullptr;
+  }
+
+  void wake() {
+    Time now = host_.now();
+    std::vector<SessionId> silent;
+    std::vector<std::uint64_t> late, again, quiet;
+    for (auto& [id, request] : requests_) {
+      if (request.deadline <= now || request.cancel.stop_requested()) {
+        late.push_back(id);
+      } else if (request.attempt_ends <= now) {
+        request.last_problem = to_string(request.at) + " does not answer";
+        silent.push_back(request.session);
+      } else if (request.retry_at <= now) {
+        again.push_back(id);
+      } else if (request.check_at <= now) {
+        quiet.push_back(id);
+      }
+    }
+    for (auto session : silent) {
+      drop(session);
+      lose(session, Error{Errc::timed_out, "no answer"});
+    }
+    for (auto id : again) {
+      if (requests_.contains(id)) attempt(id);
+    }
+    for (auto id : quiet) {
+      auto at = requests_.find(id);
+      if (at != requests_.end() && at->second.check_at <= now) check_peer(id);
+    }
+    for (auto id : late) give_up(id);
+    wake_at_ = time_never;
+    for (const auto& [id, request] : requests_) wake_at_ = std::min(wake_at_, due(request));
+    alarm_->set(wake_at_);
+  }
+
+  void give_up(std::uint64_t id) {
+    auto at = requests_.find(id);
+    if (at == requests_.end()) return;
+    const Request& request = at->second;
+    if (request.only) {
+      return finish(id, Error{Errc::timed_out, to_string(request.at) + " did not answer in time",
+                              request.outcome()});
+    }
+    std::string tried;
+    for (const Endpoint& master : gate_ ? std::vector{*gate_} : finder_.candidates()) {
+      tried += (tried.empty() ? "" : ", ") + to_string(master);
+    }
+    std::string problem = request.last_problem.empty() ? to_string(request.at) + " does not answer"
+                                                       : request.last_problem;
+    const Errc code = request.last_failure == Errc::overloaded ? Errc::overloaded : Errc::no_leader;
+    finish(id,
+           Error{code, "no leading master answered (tried " + tried + "; last: " + problem + ")",
+                 request.outcome()});
+  }
+
+  static Time due(const Request& request) {
+    return std::min({request.deadline, request.attempt_ends, request.check_at, request.retry_at});
+  }
+  // The alarm may fire when nothing is due any more; then it does nothing.
+  void wake_for(const Request& request) {
+    if (due(request) >= wake_at_) return;
+    wake_at_ = due(request);
+    alarm_->set(wake_at_);
+  }
+
+  runtime::Host& host_;
+  runtime::LeaderFinder finder_;
+  const std::optional<Endpoint> gate_;
+  const std::string token_;
+  relay::ClientContext agents_{host_, finder_, *this,
+                               [this](SessionId session) { return has_requests(session); }};
+  std::map<AgentTarget, Link> links_;  // Only links to agents have an id.
+  std::map<std::uint64_t, Request> requests_;
+  bool awaits_masters_ = false;
+  std::uint64_t last_id_ = 0;
+  Time wake_at_ = time_never;
+  std::unique_ptr<runtime::Alarm> alarm_;
+};
+
+Client::Client(runtime::Host& host, std::vector<Endpoint> masters, std::optional<Endpoint> gate,
+               std::string token)
+    : host_(host),
+      impl_(std::make_shared<Impl>(host, std::move(masters), std::move(gate), std::move(token))) {}
+
+Client::~Client() {
+  // Requests that other threads have queued run first, while the object still exists.
+  runtime::run_on_node(host_, [this] { impl_.reset(); });
+}
+
+Op<wire::AdminBody> Client::ask(wire::AdminBody request, Duration timeout, std::string token) {
+  return send({.body = std::move(request), .timeout = timeout, .token = std::move(token)});
+}
+
+Op<wire::AdminBody> Client::ask_at(const Endpoint& at, wire::AdminBody request, Duration timeout,
+                                   std::string token) {
+  return send(
+      {.body = std::move(request), .timeout = timeout, .at = at, .token = std::move(token)});
+}
+
+Op<wire::AdminBody> Client::ask_agent(const AgentTarget& agent, wire::AdminBody request,
+                                      Duration timeout, std::string token) {
+  return send(
+      {.body = std::move(request), .timeout = timeout, .agent = agent, .token = std::move(token)});
+}
+
+Op<wire::AdminBody> Client::send(Envelope envelope) {
+  Promise<wire::AdminBody> promise(host_.delivery());
+  auto op = promise.op();
+  host_.post(
+      [impl = impl_, envelope = std::move(envelope), promise = std::move(promise)]() mutable {
+        impl->start(std::move(envelope), std::move(promise));
+      });
+  return op;
+}
+
+void Client::add_masters(std::vector<Endpoint> masters) {
+  host_.post([impl = impl_, masters = std::move(masters)] { impl->add_masters(masters); });
+}
+
+void Client::set_masters(std::vector<Endpoint> masters) {
+  host_.post([impl = std::weak_ptr(impl_), masters = std::move(masters)] {
+    if (const auto alive = impl.lock()) alive->set_masters(masters);
+  });
+}
+
+}  // namespace cluster::admin

@@ -1,0 +1,57 @@
+// Reads from a certificate who is at the other end of a connection. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/access.hpp"
+#include "api/model/task_token.hpp"
+
+namespace cluster {
+
+// The certificate "cluster:client:alice" is alice, and "cluster:agent:web-1" is agent:web-1, who
+// has only what somebody grants to this name or to everybody. `is_master`: the certificate is that
+// of a member, which is trusted. Without a certificate nobody has logged in.
+Caller caller_of(const std::vector<std::string>& certificate_names, bool is_master,
+                 std::string from);
+
+// A peer that uses TLS without a certificate has this name. It may do nothing without a valid
+// token, even while there are no grants.
+inline constexpr const char* anonymous_peer = "(no certificate)";
+
+// Returns the caller of a session. `peer` is its `runtime::PeerIdentity`.
+Caller caller_of_session(const auto& peer, const std::string& from) {
+  if (peer.is_anonymous) return {.name = anonymous_peer, .from = from};
+  return caller_of(peer.names, !peer.members.empty(), from);
+}
+
+// True if the caller's token must be verified even while there are no grants.
+inline bool needs_verification(const Caller& caller) {
+  return caller.name == anonymous_peer || is_task_token(caller.token);
+}
+
+// Returns why the caller has no permissions if its certificate names only members in `removed`,
+// which is sorted; otherwise "".
+std::string refusal_of_removed(const Caller&, const std::vector<NodeId>& removed);
+
+// Returns the token with which a master acts for a caller who has none. It is no secret: it counts
+// only together with a master's certificate, and can only reduce that master's permissions.
+std::string impersonation_token(const Caller&);
+// Returns the caller for whom a master acts with such a token, and none for all other senders.
+std::optional<Caller> impersonated_caller(const Caller& sender);
+
+// True if the caller has the certificate of an agent.
+inline bool is_agent(const Caller& caller) { return caller.name.starts_with("agent:"); }
+
+// True if the caller's certificate may be that of the agent with this id. One that is named after
+// an id which an agent has created, "agent-" and 16 hexadecimal digits, is only for that agent.
+inline bool may_be_agent(const Caller& caller, const std::string& id) {
+  const std::string created = "agent:agent-";
+  const std::string& name = caller.name;
+  const bool is_bound = name.starts_with(created) && name.size() == created.size() + 16 &&
+                        name.find_first_not_of("0123456789abcdef", created.size()) == name.npos;
+  return is_agent(caller) && (!is_bound || name == "agent:" + id);
+}
+
+}  // namespace cluster

@@ -1,0 +1,215 @@
+// Encodes the messages of the admin lane from the lists of their fields. Only types that their
+// schema describes in another way have functions here.
+#include <array>
+#include <utility>
+
+#include "api/wire/admin_messages.hpp"
+#include "api/wire/common_codec.hpp"
+#include "api/wire/field_codec.hpp"
+#include "schema/admin.capnp.h"
+
+namespace cluster::wire {
+namespace {
+
+namespace admin = schema::admin;
+
+template <class T>
+T read_number(Decoding& decoding, std::uint8_t number, std::string_view what) {
+  return read_enum(decoding, number, last_value(T{}), what);
+}
+
+void write_edit(admin::MemberEdit::Builder out, const MemberEdit& value) {
+  if (const auto* add = std::get_if<AddMember>(&value)) {
+    write_fields(out.initAdd(), *add);
+  } else if (const auto* role = std::get_if<SetMemberRole>(&value)) {
+    out.setId(role->id.value());
+    out.setSetRole(static_cast<std::uint8_t>(role->role));
+  } else if (const auto* endpoint = std::get_if<SetMemberEndpoint>(&value)) {
+    out.setId(endpoint->id.value());
+    write(out.initSetEndpoint(), endpoint->endpoint);
+  } else {
+    out.setId(std::get<RemoveMember>(value).id.value());
+    out.setRemove();
+  }
+}
+
+MemberEdit read_edit(Decoding& decoding, admin::MemberEdit::Reader in) {
+  const NodeId id(in.getId());
+  switch (in.which()) {
+    case admin::MemberEdit::NONE: break;
+    case admin::MemberEdit::ADD: return read_fields<AddMember>(decoding, in.getAdd());
+    case admin::MemberEdit::SET_ROLE:
+      return SetMemberRole{.id = id,
+                           .role = read_number<MemberRole>(decoding, in.getSetRole(), "role")};
+    case admin::MemberEdit::SET_ENDPOINT:
+      return SetMemberEndpoint{.id = id, .endpoint = read(decoding, in.getSetEndpoint())};
+    case admin::MemberEdit::REMOVE: return RemoveMember{.id = id};
+  }
+  decoding.fail("a change of a member is of a kind that is not known here");
+  return {};
+}
+
+void write_change(admin::ChangeAgent::Builder out, const ChangeAgentRequest& value) {
+  out.setAgent(to_text(value.agent.value()));
+  if (const auto* service = std::get_if<AgentRecord::Service>(&value.to)) {
+    out.setService(static_cast<schema::registry::AgentRecord::Service>(*service));
+  } else if (std::holds_alternative<ChangeAgentRequest::Gone>(value.to)) {
+    out.setGone();
+  } else if (const auto* labels = std::get_if<AgentLabelChange>(&value.to)) {
+    write_fields(out.initLabels(), *labels);
+  } else if (const auto& window = std::get<ChangeAgentRequest::Window>(value.to)) {
+    write_fields(out.initMaintenance(), *window);
+  } else {
+    out.setNoMaintenance();
+  }
+}
+
+ChangeAgentRequest read_change(Decoding& decoding, admin::ChangeAgent::Reader in) {
+  using Wire = admin::ChangeAgent;
+  ChangeAgentRequest request{.agent = read_id<AgentId>(decoding, in.getAgent(), "agent"),
+                             .to = ChangeAgentRequest::Window()};
+  switch (in.which()) {
+    case Wire::SERVICE:
+      request.to = read_enum(decoding, in.getService(), AgentRecord::Service::drained, "service");
+      return request;
+    case Wire::GONE: request.to = ChangeAgentRequest::Gone{}; return request;
+    case Wire::MAINTENANCE:
+      request.to =
+          ChangeAgentRequest::Window(read_fields<MaintenanceWindow>(decoding, in.getMaintenance()));
+      return request;
+    case Wire::LABELS:
+      request.to = read_fields<AgentLabelChange>(decoding, in.getLabels());
+      return request;
+    case Wire::NO_MAINTENANCE: return request;
+    case Wire::NONE: break;
+  }
+  decoding.fail("a change of an agent is of a kind that is not known here");
+  return request;
+}
+
+void write_backup(admin::BackupBegun::Builder out, const BackupBegun& value) {
+  out.setCluster(value.cluster.value());
+  out.setMember(value.member.value());
+  out.setFirst(value.first.value());
+  out.setEnd(value.end.value());
+  out.setTerm(value.term);
+  out.setHasSnapshot(value.snapshot.has_value());
+  if (!value.snapshot) return;
+  out.setSnapshotId(value.snapshot->id);
+  out.setSnapshotSize(value.snapshot->size);
+  out.setSnapshotChecksum(value.snapshot->checksum);
+}
+
+BackupBegun read_backup(Decoding&, admin::BackupBegun::Reader in) {
+  BackupBegun begun{.cluster = ClusterUid(in.getCluster()),
+                    .member = NodeId(in.getMember()),
+                    .first = Position(in.getFirst()),
+                    .end = Position(in.getEnd()),
+                    .term = in.getTerm(),
+                    .snapshot = {}};
+  if (in.getHasSnapshot()) {
+    begun.snapshot = {.id = in.getSnapshotId(),
+                      .size = in.getSnapshotSize(),
+                      .checksum = in.getSnapshotChecksum()};
+  }
+  return begun;
+}
+
+std::string print_token(const JoinToken& token) { return to_string(token); }
+std::string print_settings(const ServiceSettings& settings) { return to_json(settings); }
+
+// Tools that know no schedules send no text.
+std::string print_schedule(const ScheduleSettings& settings) {
+  return settings == ScheduleSettings() ? "" : to_json(settings);
+}
+Result<ScheduleSettings> parse_schedule(std::string_view json) {
+  return json.empty() ? ScheduleSettings() : parse_schedule_settings(json);
+}
+
+template <class Message>
+CustomForm json_form() {
+  return text_form<Message, to_json<Message>, parse_message<Message>>();
+}
+
+std::span<const CustomForm> admin_forms() {
+  static const std::array forms{
+      struct_form<MemberEdit, admin::MemberEdit, write_edit, read_edit>(),
+      struct_form<ChangeAgentRequest, admin::ChangeAgent, write_change, read_change>(),
+      struct_form<BackupBegun, admin::BackupBegun, write_backup, read_backup>(),
+      text_form<JoinToken, print_token, parse_join_token>(),
+      text_form<ServiceSettings, print_settings, parse_service_settings>(),
+      text_form<ScheduleSettings, print_schedule, parse_schedule>(),
+      json_form<GetServices>(),
+      json_form<ChangeServiceRequest>(),
+      json_form<ServiceRows>(),
+      json_form<GetInstances>(),
+      json_form<InstanceRows>(),
+      json_form<GetExplanation>(),
+      json_form<Explanation>(),
+      json_form<Deployed>(),
+      json_form<PlanAnswer>(),
+      json_form<GetEventHistory>(),
+      json_form<EventHistory>(),
+      json_form<GetVersionDiff>(),
+      json_form<VersionDiff>(),
+      json_form<GetSchedules>(),
+      json_form<ChangeScheduleRequest>(),
+      json_form<ScheduleRows>(),
+      json_form<GetProjects>(),
+      json_form<ChangeProjectRequest>(),
+      json_form<ProjectRows>(),
+      json_form<GetPools>(),
+      json_form<ChangePoolRequest>(),
+      json_form<PoolRows>(),
+      json_form<GetMigrations>(),
+      json_form<DescribeProject>(),
+      json_form<PlanMigration>(),
+      json_form<ChangeMigration>(),
+      json_form<MigrationRows>(),
+      json_form<ProjectReport>(),
+      json_form<GetBookings>(),
+      json_form<ChangeBookingRequest>(),
+      json_form<BookingRows>()};
+  return forms;
+}
+
+// Bulk data is announced to the encoder, which would otherwise copy it twice.
+unsigned expected_words(const AdminBody& body) {
+  std::size_t size = 0;
+  if (const auto* input = body.get_if<WriteExec>()) size = input->data.size();
+  if (const auto* exec = body.get_if<ExecOutput>()) size = exec->output.size() + exec->error.size();
+  if (const auto* chunk = body.get_if<LogChunk>()) size = chunk->data.size();
+  return usual_words_max + static_cast<unsigned>(size / sizeof(capnp::word));
+}
+
+const FieldCodec& admin_codec() {
+  // This is never destroyed, like the description.
+  static const FieldCodec& codec = *new FieldCodec(
+      shape_of<AdminMessage>(), capnp::Schema::from<admin::AdminMessage>(), admin_forms());
+  return codec;
+}
+
+}  // namespace
+
+Bytes encode(const AdminMessage& message) {
+  return encode_as<admin::AdminMessage>(
+      [&](auto root) { admin_codec().write(std::move(root), &message); },
+      expected_words(message.body));
+}
+
+Result<AdminMessage> decode_admin_message(ByteView bytes) {
+  return decode_as<admin::AdminMessage>(bytes, Errc::protocol, "message on the admin lane",
+                                        [](auto in, Decoding& decoding) {
+                                          AdminMessage message;
+                                          admin_codec().read(decoding, in, &message);
+                                          return message;
+                                        });
+}
+
+bool is_read_only(const AdminBody& body) {
+  return body.visit([]<class T>(const T&) { return IsReadOnly<T>; });
+}
+
+VariantKinds AdminBodyTypes::kinds() { return kinds_of(AdminBodies()); }
+
+}  // namespace cluster::wire

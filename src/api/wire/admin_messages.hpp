@@ -1,0 +1,57 @@
+// Lists all messages of the admin lane (admin_body.hpp). Only code that treats every one of them
+// includes this; other code includes the headers of its subjects.
+#pragma once
+
+#include "api/wire/access_messages.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/agent_history_messages.hpp"
+#include "api/wire/backup_messages.hpp"
+#include "api/wire/event_messages.hpp"
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/identity_messages.hpp"
+#include "api/wire/image_messages.hpp"
+#include "api/wire/input_messages.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/migration_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "api/wire/pool_messages.hpp"
+#include "api/wire/project_messages.hpp"
+#include "api/wire/receipt_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/schedule_messages.hpp"
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "api/wire/volume_messages.hpp"
+
+namespace cluster::wire {
+
+// Agents answer these; masters answer the others.
+using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests, VolumeRequests,
+                                  AgentHistoryRequests, ImageRequests>::List;
+using MasterRequests =
+    JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
+                ScheduleRequests, InputRequests, IdentityRequests, BackupRequests, ProjectRequests,
+                PoolRequests, MigrationRequests, ImageQueries, EventRequests,
+                ReceiptRequests>::List;
+using AdminAnswers =
+    JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
+                ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
+                ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers, PoolAnswers,
+                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
+                ReceiptAnswers>::List;
+
+using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
+
+template <class T, class... Entries>
+constexpr bool is_read_only_in(const NamedTypes<Entries...>&) {
+  return ((std::is_same_v<T, typename Entries::Type> && requires { Entries::is_read_only; }) ||
+          ...);
+}
+template <class T>
+concept IsReadOnly = is_read_only_in<T>(AdminBodies());
+
+}  // namespace cluster::wire
+
+template <>
+struct cluster::Alternatives<cluster::wire::AdminBody> : wire::AdminBodies {};

@@ -1,0 +1,137 @@
+// Commands that operators run inside running tasks, and copies of files into and out of them.
+// Agents also copy what ended tasks have left for later stages. The messages belong to the admin
+// lane of agents (admin_body.hpp).
+//
+//   client                              agent
+//   StartExec     ------------------->  enters the task and starts the command; Done
+//   WriteExec     ------------------->  Done, once there is room for more input
+//   ReadExec      ------------------->  ExecOutput, once there is output, or after `wait`
+//   ControlExec   ------------------->  passes on a signal or the terminal's size; Done
+//
+// Each message names the command by a random number that the client has chosen. Input and output
+// have offsets, so that a request may be sent again after a lost connection.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/wire/admin_body.hpp"
+#include "cluster/client/exec.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/task.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::wire {
+
+enum class ExecKind : std::uint8_t {
+  command = 0,
+  terminal = 1,     // A command with a terminal as its input and output.
+  read_files = 2,   // Sends the file or directory `arguments[0]` in the format of file_stream.hpp.
+  write_files = 3,  // Receives such a stream, and creates it at `arguments[0]`.
+  // Sends what an ended task has left for later stages (TaskSettings::outputs) as such a stream.
+  // `arguments[0]` is the id of the task that gets it.
+  read_outputs = 4,
+  // Runs nothing new, but connects to the task's own command, which gets its input from a client
+  // (`TaskSettings::standard_input`) and starts now. Fails with `not_found` until the task is ready
+  // for it. Unlike other kinds, it outlives a lost connection for a minute: after StartExec with
+  // the same session, the client continues.
+  input = 5,
+  // Kinds 6, 7, 9 and 10 serve peers that do not know volume_messages.hpp.
+  //
+  // Sends a persistent volume as an archive: tar, compressed with zstd. `arguments` are the
+  // volume's name, and "force" if the tasks that use it are ended first. No task uses it meanwhile.
+  read_volume = 6,
+  write_volume = 7,  // Replaces the volume's contents by such an archive, which it receives.
+  // Answers an rsync client that reads a volume, which moves to another agent. `arguments` are the
+  // volume's name, and "alone" if no task may use it meanwhile.
+  serve_volume = 8,
+  // Copies volumes on one agent as they are at one moment: MODE FROM TO [FROM TO...]. "begin" only
+  // prepares that. With "new", tasks that use FROM stand still for the last difference. "replace"
+  // also allows a TO that exists, and "force" ends the tasks that use it.
+  copy_volume = 9,
+  create_volume = 10,  // As `write_volume`, for a volume that does not exist yet.
+  // Opens a TCP connection as the task would: PORT ADDRESS. Writes why it failed, or nothing. Only
+  // for agents that list the feature "network.cluster".
+  connect = 11,
+  // These are like kinds 0 and 1, but `arguments` begin with a directory and a user. An earlier
+  // agent refuses them, whereas it would ignore new fields.
+  command_as = 12,
+  terminal_as = 13,
+  archive = 14,  // Sends or receives a tar archive: read|stat|extract PATH.
+  signal = 15,   // Sends the signal with the number `arguments[0]` to the task's own command.
+  // Like `archive`, with actions that earlier agents would misread: export|extract-as-user PATH.
+  archive_as = 16,
+  pause = 17,    // pause|resume
+  inspect = 18,  // processes|changes. Each field of the output ends with a NUL byte.
+};
+constexpr ExecKind last_value(ExecKind) { return ExecKind::inspect; }
+
+using WindowSize = TerminalSize;
+
+struct StartExec {
+  std::uint64_t session = 0;
+  FrameworkId framework;
+  TaskId task;
+  ExecKind kind = ExecKind::command;
+  std::vector<std::string> arguments{};
+  std::vector<std::string> variables{};  // "TERM=xterm", added to the task's environment.
+  WindowSize size{};
+  std::string container{};    // One of `TaskSettings::containers`. Empty: the task's own command.
+  bool wants_stamps = false;  // For `serve_volume`: see agentlib/volumes/file_stamps.hpp.
+  // A copy of a volume belongs to no task.
+  CLUSTER_FIELDS(session, framework | may_be_empty, task | may_be_empty, kind, arguments, variables,
+                 size, container, wants_stamps)
+  friend bool operator==(const StartExec&, const StartExec&) = default;
+};
+
+struct WriteExec {
+  std::uint64_t session = 0;
+  std::uint64_t offset = 0;  // The offset of `data` in the whole input.
+  Bytes data{};
+  bool ended = false;  // The input ends after `data`.
+  CLUSTER_FIELDS(session, offset, data, ended)
+  friend bool operator==(const WriteExec&, const WriteExec&) = default;
+};
+
+// Names the end of what the client has received; the agent keeps what comes after it.
+struct ReadExec {
+  std::uint64_t session = 0;
+  std::uint64_t output = 0;
+  std::uint64_t error = 0;
+  Duration wait{};
+  CLUSTER_FIELDS(session, output, error, wait)
+  friend bool operator==(const ReadExec&, const ReadExec&) = default;
+};
+
+// A message without content only tells the agent that the client is still there.
+struct ControlExec {
+  std::uint64_t session = 0;
+  std::uint8_t signal = 0;  // 0: none.
+  WindowSize size{};        // 0: unchanged.
+  bool close = false;       // Ends the command if it still runs, and forgets it.
+  // Names no command. Only agents that know volume_messages.hpp respond with Done.
+  bool probe = false;
+  CLUSTER_FIELDS(session, signal, size, close, probe)
+  friend bool operator==(const ControlExec&, const ControlExec&) = default;
+};
+
+struct ExecOutput {
+  Bytes output{};
+  Bytes error{};
+  bool ended = false;  // The command has ended, and this is the last of its output.
+  std::optional<TaskExit> exit{};
+  std::string problem{};  // Why the command could not run, or did not end by itself.
+  CLUSTER_FIELDS(output, error, ended, exit, problem)
+  friend bool operator==(const ExecOutput&, const ExecOutput&) = default;
+};
+
+// These messages, and the union members of `AdminMessage` that encode them.
+using ExecRequests = NamedTypes<Named<"startExec", StartExec>, Named<"writeExec", WriteExec>,
+                                ReadOnly<"readExec", ReadExec>, Named<"controlExec", ControlExec>>;
+using ExecAnswers = NamedTypes<Named<"execOutput", ExecOutput>>;
+template <In<ExecRequests, ExecAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
+
+}  // namespace cluster::wire

@@ -1,0 +1,62 @@
+// Requests about node pools, on the admin lane (admin_body.hpp). They are encoded as JSON. Masters
+// know them once the state has format 10.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/wire/admin_body.hpp"
+#include "cluster/client/pools.hpp"
+#include "cluster/fields.hpp"
+
+namespace cluster::wire {
+
+// The response is PoolRows.
+struct GetPools {
+  std::string name{};  // Empty: all pools.
+  CLUSTER_FIELDS(name)
+  friend bool operator==(const GetPools&, const GetPools&) = default;
+};
+
+enum class PoolAction : std::uint8_t {
+  set = 0,
+  remove = 1,
+  pause = 2,
+  resume = 3,
+  drain = 4,           // Adds the attribute `subject` to `PoolInfo::drained`.
+  activate = 5,        // Removes it from there.
+  remove_machine = 6,  // `subject` is the machine's id.
+};
+// The response is Done.
+struct ChangePoolRequest {
+  PoolAction action = PoolAction::set;
+  PoolSpec pool{};  // Only `set` reads more than its name.
+  std::string subject{};
+  bool is_forced = false;
+  CLUSTER_FIELDS(action, pool, subject, is_forced)
+  friend bool operator==(const ChangePoolRequest&, const ChangePoolRequest&) = default;
+};
+
+struct PoolRows {
+  std::vector<PoolInfo> rows{};
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const PoolRows&, const PoolRows&) = default;
+};
+
+// These messages, and the union members of `AdminMessage` that encode them.
+using PoolRequests =
+    NamedTypes<ReadOnly<"getPools", GetPools>, Named<"changePool", ChangePoolRequest>>;
+using PoolAnswers = NamedTypes<Named<"pools", PoolRows>>;
+template <In<PoolRequests, PoolAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
+
+}  // namespace cluster::wire
+
+template <>
+struct cluster::Words<cluster::wire::PoolAction> {
+  static constexpr std::array<std::string_view, 7> all{
+      "set", "remove", "pause", "resume", "drain", "activate", "remove_machine"};
+};

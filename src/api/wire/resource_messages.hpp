@@ -1,0 +1,172 @@
+// Requests of operators' tools about agents, frameworks and roles, on the admin lane of masters
+// (admin_body.hpp).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "api/model/booking.hpp"
+#include "api/model/records.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/agent_problem.hpp"
+#include "base/task/task_needs.hpp"
+#include "cluster/client/certificate_expiry.hpp"
+#include "cluster/client/roles.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/resources.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::wire {
+
+struct GetAgents {
+  friend bool operator==(const GetAgents&, const GetAgents&) = default;
+};
+struct GetFrameworks {
+  friend bool operator==(const GetFrameworks&, const GetFrameworks&) = default;
+};
+struct GetRoles {
+  friend bool operator==(const GetRoles&, const GetRoles&) = default;
+};
+// The response is Done, once the change is made.
+struct ChangeAgentRequest {
+  struct Gone {
+    friend bool operator==(const Gone&, const Gone&) = default;
+  };
+  using Window = std::optional<MaintenanceWindow>;  // None: removes the maintenance window.
+
+  AgentId agent;
+  std::variant<AgentRecord::Service, Gone, Window, AgentLabelChange> to;
+  CLUSTER_FIELDS(agent, to)
+  friend bool operator==(const ChangeAgentRequest&, const ChangeAgentRequest&) = default;
+};
+struct SetWeightRequest {
+  std::string role;
+  Scalar weight;
+  CLUSTER_FIELDS(role, weight | any_amount)
+  friend bool operator==(const SetWeightRequest&, const SetWeightRequest&) = default;
+};
+// Sets what a role is guaranteed, and the most that it may have. The response is Done.
+struct SetQuotaRequest {
+  std::string role;
+  std::map<std::string, Scalar> guarantee;
+  std::map<std::string, Scalar> limit;  // 0 is a limit; a resource that is missing has none.
+  // These two stay as they are, whatever is said above.
+  bool keeps_guarantee = false;
+  bool keeps_limit = false;
+  bool is_forced = false;  // Also guarantees more than the registered agents have.
+  ImportanceLimit importance{};
+  bool sets_class = false;  // False: the limit for the class stays as it is.
+  bool sets_priority = false;
+  CLUSTER_FIELDS(role, guarantee, limit, keeps_guarantee, keeps_limit, is_forced, importance,
+                 sets_class, sets_priority)
+  friend bool operator==(const SetQuotaRequest&, const SetQuotaRequest&) = default;
+};
+// Performs an operation on an agent's reservations or volumes. The response is Done.
+struct ChangeReservationRequest {
+  AgentId agent;
+  OperationRecord::Kind kind = OperationRecord::Kind::reserve;
+  Reservation reservation;  // See `OperationRecord`.
+  Volume volume;
+  CLUSTER_FIELDS(agent, kind, reservation, volume)
+  friend bool operator==(const ChangeReservationRequest&,
+                         const ChangeReservationRequest&) = default;
+};
+// Kills the framework's tasks and refuses its scheduler from now on.
+struct RemoveFrameworkRequest {
+  FrameworkId framework;
+  CLUSTER_FIELDS(framework)
+  friend bool operator==(const RemoveFrameworkRequest&, const RemoveFrameworkRequest&) = default;
+};
+
+// Asks for the agents that roles have reserved for themselves. The response is BookingRows. These
+// three messages are encoded as JSON.
+struct GetBookings {
+  std::string role{};  // Only those of this role and of those within it. Empty: all.
+  CLUSTER_FIELDS(role)
+  friend bool operator==(const GetBookings&, const GetBookings&) = default;
+};
+// The response is Done.
+struct ChangeBookingRequest {
+  // The master chooses the agents, and a name if there is none. `from` may be 0: now.
+  BookingRecord booking{};
+  bool is_removal = false;    // Removes the booking with this name.
+  bool wants_record = false;  // Asks for BookingRows with the new booking instead of Done.
+  CLUSTER_FIELDS(booking, is_removal, wants_record)
+  friend bool operator==(const ChangeBookingRequest&, const ChangeBookingRequest&) = default;
+};
+struct BookingRows {
+  std::vector<BookingRecord> rows{};
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const BookingRows&, const BookingRows&) = default;
+};
+
+struct AgentRow {
+  AgentRecord record;
+  bool connected = false;
+  Resources used;
+  std::uint32_t tasks = 0;
+  // Why it gets no tasks, or fewer than others: reported by the agent, or observed by the leader.
+  std::vector<AgentProblem> problems{};
+  // Supported features, and missing ones with the reason. Empty for agents that know no settings.
+  std::vector<AgentFeature> features{};
+  std::string version{};
+  std::optional<CertificateExpiry> certificate{};
+  CLUSTER_FIELDS(record, connected, used, tasks, problems, features, version, certificate)
+  friend bool operator==(const AgentRow&, const AgentRow&) = default;
+};
+struct AgentRows {
+  std::vector<AgentRow> rows;
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const AgentRows&, const AgentRows&) = default;
+};
+struct FrameworkRow {
+  FrameworkRecord record;
+  bool connected = false;
+  std::uint32_t tasks = 0;
+  Resources used;
+  CLUSTER_FIELDS(record, connected, tasks, used)
+  friend bool operator==(const FrameworkRow&, const FrameworkRow&) = default;
+};
+struct FrameworkRows {
+  std::vector<FrameworkRow> rows;
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const FrameworkRows&, const FrameworkRows&) = default;
+};
+// A role that has its own weight or quota, a framework or tasks.
+struct RoleRow {
+  RoleRecord record;
+  std::uint32_t frameworks = 0;
+  // These three include the roles within it.
+  std::uint32_t tasks = 0;
+  Resources used;
+  // The largest part that it uses of any resource of the registered agents, 0 to 1. Negative: not
+  // known.
+  double share = 0;
+  std::optional<StoredData> stored{};
+  CLUSTER_FIELDS(record, frameworks, tasks, used, share, stored)
+  friend bool operator==(const RoleRow&, const RoleRow&) = default;
+};
+struct RoleRows {
+  std::vector<RoleRow> rows;
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const RoleRows&, const RoleRows&) = default;
+};
+
+// These messages, and the union members of `AdminMessage` that encode them.
+using ResourceRequests =
+    NamedTypes<ReadOnly<"getAgents", GetAgents>, ReadOnly<"getFrameworks", GetFrameworks>,
+               ReadOnly<"getRoles", GetRoles>, Named<"changeAgent", ChangeAgentRequest>,
+               Named<"setWeight", SetWeightRequest>, Named<"setQuota", SetQuotaRequest>,
+               Named<"removeFramework", RemoveFrameworkRequest>,
+               Named<"changeReservation", ChangeReservationRequest>,
+               ReadOnly<"getBookings", GetBookings>, Named<"changeBooking", ChangeBookingRequest>>;
+using ResourceAnswers = NamedTypes<Named<"agents", AgentRows>, Named<"frameworks", FrameworkRows>,
+                                   Named<"roles", RoleRows>, Named<"bookings", BookingRows>>;
+template <In<ResourceRequests, ResourceAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
+
+}  // namespace cluster::wire

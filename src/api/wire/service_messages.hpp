@@ -1,0 +1,276 @@
+// Requests of operators' tools about services (api/model/service.hpp), on the admin lane. They are
+// encoded as JSON, so that they can grow with the services. Fields that a receiver does not know
+// are ignored.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/schedule.hpp"
+#include "api/model/service.hpp"
+#include "api/model/service_volumes.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/network_rows.hpp"
+#include "api/wire/task_standing.hpp"
+#include "base/task/task_settings_fields.hpp"
+#include "cluster/client/plans.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/project_names.hpp"
+#include "cluster/result.hpp"
+
+namespace cluster::wire {
+
+// The response is ServiceRows.
+struct GetServices {
+  std::string name{};       // Empty: all services.
+  std::uint64_t after = 0;  // With a name: responds once the service's revision exceeds this.
+  Duration wait{};          // ... or after this time.
+  bool volumes = false;     // Also says where their volumes are, and those of removed services.
+  CLUSTER_FIELDS(name, after, wait, volumes)
+  friend bool operator==(const GetServices&, const GetServices&) = default;
+};
+
+// Deploys a new version of the service `job.name`, or creates the service. With a schedule, it
+// creates or replaces the schedule `job.name`, whose runs are copies of the job. The response is
+// Done.
+struct DeployRequest {
+  JobSpec job;  // Its id is not used.
+  ServiceSettings settings;
+  ScheduleSettings schedule{};  // Without `times`, there is none.
+  // The digests to pin, by the names of images. The leader looks up those that are missing, and
+  // says in `image_problem` why it could not. An empty digest prevents the look-up.
+  std::map<std::string, std::string> images{};
+  std::string image_problem{};
+  // A new schedule also gets a run for a time that has passed by at most this much.
+  Duration start_grace{};
+  bool wants_version = false;  // For a service, the response is Deployed. Older masters send Done.
+  bool is_forced = false;      // Instances may be stopped for a version that cannot fit.
+  // For `TaskSettings::image_volumes`: the `image_volumes_text` of the image, or any other text if
+  // its volumes are unknown. Empty: the leader looks them up.
+  std::string image_volumes{};
+  CLUSTER_FIELDS(job, settings, schedule, images, image_problem, start_grace, wants_version,
+                 is_forced, image_volumes)
+  friend bool operator==(const DeployRequest&, const DeployRequest&) = default;
+};
+
+// The state of a service directly after a change.
+struct Deployed {
+  std::uint32_t version = 0;  // The version that it has, or that is being deployed.
+  bool is_deploying = false;
+  bool is_rolling_back = false;  // The deployment of `version` is being undone.
+  bool is_same = false;          // The request has changed nothing.
+  std::vector<std::string> warnings{};
+  CLUSTER_FIELDS(version, is_deploying, is_rolling_back, is_same, warnings)
+  friend bool operator==(const Deployed&, const Deployed&) = default;
+};
+
+enum class ServiceAction : std::uint8_t {
+  scale = 0,     // To `number` instances. Also for jobs of kind `service` that are no service's.
+  rollback = 1,  // To the version `number`; 0: the one before the current.
+  pause = 2,     // The current deployment.
+  resume = 3,
+  promote = 4,  // Continues a deployment that waits for it.
+  cancel = 5,   // Goes back to the version before the current deployment.
+  restart = 6,  // Deploys the current version again.
+  remove = 7,   // Stops all instances, then removes the service.
+  // Forgets where `volume` is, which its instance must not need any more. Also for services that
+  // were removed.
+  forget_volume = 8,
+  // Moves the instance `volume.instance` with all its volumes to the agent `volume.agent`; empty:
+  // to any that has room.
+  move_volumes = 9,
+  cancel_move = 10,  // That of the instance `volume.instance`.
+  // The instance of `volume` uses the copies on the agent `volume.agent`; empty: it starts with
+  // this volume empty. Refused if `volume.generation` is neither 0 nor the current one.
+  use_volume = 11,
+  grow_volume = 12,  // Deploys the current version with `size` for `volume`.
+};
+// The response is Done.
+struct ChangeServiceRequest {
+  std::string name{};
+  ServiceAction action = ServiceAction::scale;
+  std::uint32_t number = 0;
+  bool is_forced = false;  // An ordered service may lose the majority of its instances at once.
+  VolumeHome volume{};
+  std::uint64_t size = 0;      // In bytes.
+  bool wants_version = false;  // If the service's record is changed, the response is Deployed.
+  std::string reason{};  // For `scale` and `remove`: it is appended to `ScalingDecision::why`.
+  CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume, size, wants_version,
+                 reason)
+  friend bool operator==(const ChangeServiceRequest&, const ChangeServiceRequest&) = default;
+};
+
+using cluster::VersionCount;
+struct ServiceRow {
+  ServiceRecord record{};
+  std::uint64_t revision = 0;
+  std::vector<VersionCount> counts{};  // Only versions with instances are in it.
+  TaskStanding standing{};             // That of the version that serves.
+  std::uint64_t restarts = 0;
+  CLUSTER_FIELDS(record | named("service"), revision, counts, standing, restarts)
+  friend bool operator==(const ServiceRow&, const ServiceRow&) = default;
+};
+struct ServiceRows {
+  std::vector<ServiceRow> rows{};
+  std::vector<ServiceVolumes> volumes{};  // If the request asks for them.
+  std::vector<VolumeHome> unassigned{};   // With them: the first volumes that belong to no role.
+  // With them: says for evacuated agents, by id, which volumes have yet to leave.
+  std::map<std::string, std::string> leaving{};
+  CLUSTER_FIELDS(rows, volumes, unassigned, leaving)
+  friend bool operator==(const ServiceRows&, const ServiceRows&) = default;
+};
+
+// Asks for the addresses of services. The response is InstanceRows.
+struct GetInstances {
+  std::string service{};   // Empty: all services and all jobs of kind `service`.
+  std::string cursor{};    // Comes from the last response. The next is sent after a change ...
+  Duration wait{};         // ... or after this time.
+  bool addressed = false;  // Only instances with a `service_port`.
+  bool exposed = false;    // Only services that people outside the cluster reach.
+  // With `addressed`: the response may have only what has changed since the cursor.
+  bool changes = false;
+  bool routes = false;  // With `exposed`: all routes with their `targets`, and no rows.
+  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes)
+  friend bool operator==(const GetInstances&, const GetInstances&) = default;
+};
+struct InstancePort {
+  std::string name{};
+  std::uint16_t port = 0;  // Leads to the instance on its machine.
+  std::string protocol = "tcp";
+  std::uint16_t service_port = 0;  // At the address of the service; 0: it has none.
+  bool is_exposed = false;         // People outside the cluster are led there; see `exposed`.
+  std::uint16_t own_port = 0;      // Where an instance with a network of its own listens there.
+  CLUSTER_FIELDS(name, port, protocol, service_port, is_exposed | named("exposed"), own_port)
+  friend bool operator==(const InstancePort&, const InstancePort&) = default;
+};
+// A running instance. Clients should use only those that are ready.
+struct InstanceRow {
+  std::string service{};  // The service, or the name of the job.
+  std::uint32_t version = 0;
+  std::string job{};
+  std::string task{};
+  std::string agent{};
+  std::string hostname{};
+  std::string address{};  // Leads to its machine.
+  std::vector<InstancePort> ports{};
+  bool is_ready = false;
+  std::optional<std::uint32_t> index{};  // Its number, if the service is ordered.
+
+  // Only in the response to a request for `changes`.
+  std::string group{};    // The instances of a group change together. Empty: its name is `service`.
+  std::string network{};  // The word of its NetworkMode. Empty: not known.
+  bool is_near = false;   // Clients prefer instances that are near.
+  std::string rack{};     // If they do: these attributes of its agent.
+  std::string zone{};
+  // Only these may connect, from these machines. Only the first row of each job has the machines.
+  std::vector<std::string> allow_from{};
+  std::vector<std::string> client_machines{};
+  // Set in every response if the instance has an address of its own. Then `address` and `ports` are
+  // the instance's own, and this is the address of its machine.
+  std::string machine{};
+  // Only for `changes`, from the job's network settings. There a service with the network mode
+  // "cluster" and no running instance has one row without a `task`, so that its names exist.
+  std::vector<ServiceAlias> aliases{};
+  std::vector<PublishedPort> publish{};
+  bool routes_unready = false;
+  // Replaces the resolver's settings after a change of the job's network
+  // (agentlib/dns/task_zone.hpp).
+  std::string dns_scope{};
+  std::string local_address{};  // The instance's own, if its agent `is_local_network`.
+  CLUSTER_FIELDS(service, version, job, task, agent, hostname, address, ports,
+                 is_ready | named("ready"), index, group, network, is_near | named("near"), rack,
+                 zone, allow_from, client_machines, machine, aliases, publish, routes_unready,
+                 dns_scope, local_address)
+
+  // Returns "kafka-0.kafka" for number 0 of the ordered service kafka; empty: it has no such name.
+  std::string own_name() const {
+    return index ? service + "-" + std::to_string(*index) + "." +
+                       std::string(unqualified_name(service))
+                 : std::string();
+  }
+  friend bool operator==(const InstanceRow&, const InstanceRow&) = default;
+};
+inline const std::string& group_of(const InstanceRow& row) {
+  return row.group.empty() ? row.service : row.group;
+}
+struct RouteTarget {
+  std::string address{};
+  std::uint16_t port = 0;
+  CLUSTER_FIELDS(address, port)
+  friend bool operator==(const RouteTarget&, const RouteTarget&) = default;
+};
+struct ExposedService {
+  std::string service{};
+  ExposeSettings expose{};
+  // The following are only in the response to a request for `routes`.
+  std::uint32_t index = 0;  // The position among the service's routes.
+  std::string owner{};
+  std::string problem{};  // Its host, path or port has another owner, so it must not be served.
+  std::vector<RouteTarget> targets{};  // The ready instances.
+  CLUSTER_FIELDS(service, expose, index, owner, problem, targets)
+  friend bool operator==(const ExposedService&, const ExposedService&) = default;
+};
+struct InstanceRows {
+  std::string cursor{};
+  std::vector<InstanceRow> rows{};
+  // If the request asks for exposed services: all of them, also those without instances.
+  std::vector<ExposedService> exposed{};
+  // True: `rows` are all instances of the groups in `changed`, and the others stay as they were.
+  bool is_change = false;
+  std::vector<std::string> changed{};
+  // Only for `changes`. With `is_change`, these are the rows that have changed.
+  std::vector<NetworkRow> network{};
+  std::string cluster{};  // Only for `changes`: tells clusters on one machine apart.
+  CLUSTER_FIELDS(cursor, rows, exposed, is_change, changed, network, cluster)
+  friend bool operator==(const InstanceRows&, const InstanceRows&) = default;
+};
+
+// Says why something does not run or does not progress. The response is Explanation.
+struct GetExplanation {
+  std::string name{};  // A task, a job or a service.
+  CLUSTER_FIELDS(name)
+  friend bool operator==(const GetExplanation&, const GetExplanation&) = default;
+};
+using cluster::Explanation;
+
+// Says what a change would do, without doing it. The response is PlanAnswer.
+struct PlanRequest {
+  std::optional<DeployRequest> deploy{};  // Also for batches, which are submitted.
+  std::vector<std::string> drain{};       // Agents, or all with an attribute: "rack=3".
+  CLUSTER_FIELDS(deploy, drain)
+  friend bool operator==(const PlanRequest&, const PlanRequest&) = default;
+};
+using cluster::PlannedStep;
+using PlanAnswer = ChangePlan;
+
+// Conversions of the messages above, except DeployRequest and PlanRequest, and of those about
+// schedules.
+template <class Message>
+std::string to_json(const Message&);
+template <class Message>
+Result<Message> parse_message(std::string_view json);
+
+// These messages, and the union members of `AdminMessage` that encode them.
+using ServiceRequests =
+    NamedTypes<ReadOnly<"getServices", GetServices>, Named<"deploy", DeployRequest>,
+               Named<"changeService", ChangeServiceRequest>, ReadOnly<"getInstances", GetInstances>,
+               ReadOnly<"explain", GetExplanation>, ReadOnly<"plan", PlanRequest>>;
+using ServiceAnswers = NamedTypes<Named<"services", ServiceRows>, Named<"instances", InstanceRows>,
+                                  Named<"explanation", Explanation>,
+                                  Named<"planAnswer", PlanAnswer>, Named<"deployed", Deployed>>;
+template <In<ServiceRequests, ServiceAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
+
+}  // namespace cluster::wire
+
+template <>
+struct cluster::Words<cluster::wire::ServiceAction> {
+  static constexpr std::array<std::string_view, 13> all{
+      "scale",       "rollback",   "pause",      "resume",        "promote",
+      "cancel",      "restart",    "remove",     "forget_volume", "move_volumes",
+      "cancel_move", "use_volume", "grow_volume"};
+};

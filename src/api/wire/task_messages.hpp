@@ -1,0 +1,161 @@
+// Requests of operators' tools about tasks and jobs, and about changes of any rows, on the admin
+// lane of masters (admin_body.hpp).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/job.hpp"
+#include "api/model/records.hpp"
+#include "api/wire/admin_body.hpp"
+#include "api/wire/task_span.hpp"
+#include "api/wire/task_standing.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/task.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::wire {
+
+struct GetTasks {
+  JobId job;          // Empty: the tasks of all jobs.
+  bool ended = true;  // Also returns the latest `limit` ended tasks.
+  std::uint32_t limit = 1000;
+  CLUSTER_FIELDS(job | may_be_empty, ended, limit)
+  friend bool operator==(const GetTasks&, const GetTasks&) = default;
+};
+struct GetJobs {
+  friend bool operator==(const GetJobs&, const GetJobs&) = default;
+};
+// The response is JobAnswer, sent once the job's revision exceeds `after`, or after `wait`.
+struct GetJob {
+  JobId job;
+  std::uint64_t after = 0;
+  Duration wait{};
+  CLUSTER_FIELDS(job, after, wait)
+  friend bool operator==(const GetJob&, const GetJob&) = default;
+};
+struct SubmitJobRequest {
+  JobSpec job;
+  CLUSTER_FIELDS(job)
+  friend bool operator==(const SubmitJobRequest&, const SubmitJobRequest&) = default;
+};
+struct StopJobRequest {
+  JobId job;
+  CLUSTER_FIELDS(job)
+  friend bool operator==(const StopJobRequest&, const StopJobRequest&) = default;
+};
+// Runs what has not succeeded of an ended batch again, and `stage` with all that come after it.
+struct RetryJobRequest {
+  JobId job;
+  std::string stage;
+  CLUSTER_FIELDS(job, stage)
+  friend bool operator==(const RetryJobRequest&, const RetryJobRequest&) = default;
+};
+struct SetJobNetwork {
+  JobId job;
+  std::string network;  // JSON: api/model/job_network.hpp
+  CLUSTER_FIELDS(job, network)
+  friend bool operator==(const SetJobNetwork&, const SetJobNetwork&) = default;
+};
+// If `framework` is empty, the task's id must be unique.
+struct KillTaskRequest {
+  FrameworkId framework;
+  TaskId task;
+  CLUSTER_FIELDS(framework | may_be_empty, task)
+  friend bool operator==(const KillTaskRequest&, const KillTaskRequest&) = default;
+};
+// Everything about one task. The response is TaskAnswer.
+struct GetTask {
+  TaskKey task;  // Without a framework, the task's id must be unique.
+  CLUSTER_FIELDS(task)
+  friend bool operator==(const GetTask&, const GetTask&) = default;
+};
+// The response is ChangesAnswer: the rows that changed since `cursor`, sent once there are any, or
+// after `wait`.
+struct GetChanges {
+  std::string cursor;  // Comes from the last answer. Empty: all rows.
+  Duration wait{};
+  std::uint32_t size_max = 1 << 20;  // An answer has more only if one row needs it.
+  CLUSTER_FIELDS(cursor, wait, size_max)
+  friend bool operator==(const GetChanges&, const GetChanges&) = default;
+};
+
+// A task, or an instance of a job that is not launched; then `agent` is empty, and `why` says what
+// the instance waits for.
+struct TaskRow {
+  TaskKey key;
+  std::string name;
+  AgentId agent;
+  std::string hostname;
+  Endpoint agent_endpoint;
+  Resources resources;
+  TaskStatus status;
+  std::optional<JobRef> job;
+  std::string why;
+  WallTime launched_at{};
+  TaskStanding standing{};    // A framework's task has the role of the framework, and no class.
+  std::uint32_t address = 0;  // On the task network; 0: none.
+  CLUSTER_FIELDS(key, name, agent | may_be_empty, hostname, agent_endpoint, resources, status, job,
+                 why, launched_at, standing, address)
+  friend bool operator==(const TaskRow&, const TaskRow&) = default;
+};
+struct TaskRows {
+  std::vector<TaskRow> rows;
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const TaskRows&, const TaskRows&) = default;
+};
+struct JobAnswer {
+  JobRecord job;
+  CLUSTER_FIELDS(job)
+  friend bool operator==(const JobAnswer&, const JobAnswer&) = default;
+};
+struct JobRows {
+  std::vector<JobRecord> jobs;
+  CLUSTER_FIELDS(jobs)
+  friend bool operator==(const JobRows&, const JobRows&) = default;
+};
+struct TaskAnswer {
+  TaskRow row;
+  std::string role;
+  Bytes spec;  // An encoded TaskSpec. Empty for tasks in the history.
+  std::vector<TaskDetails::Step> steps;
+  std::vector<TaskSpan> spans;  // Where the time of its launch went, by the beginning.
+  CLUSTER_FIELDS(row, role, spec, steps, spans)
+  friend bool operator==(const TaskAnswer&, const TaskAnswer&) = default;
+};
+struct ChangedRow {
+  std::string table;  // "agents", "frameworks", "tasks", "jobs", "roles" ...
+  std::string key;
+  std::string row;  // JSON, as the tools print it. Empty: the row was removed.
+  CLUSTER_FIELDS(table, key, row)
+  friend bool operator==(const ChangedRow&, const ChangedRow&) = default;
+};
+struct ChangesAnswer {
+  std::string cursor;  // For the next request.
+  std::uint64_t position =
+      0;  // After these changes, the client has the state at this log position.
+  // True if the client must forget all rows first: it has none, or was away for too long.
+  bool is_reset = false;
+  // True if more rows follow before the state is that of `position`.
+  bool is_partial = false;
+  std::vector<ChangedRow> rows;
+  CLUSTER_FIELDS(cursor, position, is_reset, is_partial, rows)
+  friend bool operator==(const ChangesAnswer&, const ChangesAnswer&) = default;
+};
+
+// These messages, and the union members of `AdminMessage` that encode them.
+using TaskRequests =
+    NamedTypes<ReadOnly<"getTasks", GetTasks>, ReadOnly<"getJobs", GetJobs>,
+               ReadOnly<"getJob", GetJob>, Named<"submitJob", SubmitJobRequest>,
+               Named<"stopJob", StopJobRequest>, Named<"killTask", KillTaskRequest>,
+               ReadOnly<"getTask", GetTask>, ReadOnly<"getChanges", GetChanges>,
+               Named<"retryJob", RetryJobRequest>, Named<"setJobNetwork", SetJobNetwork>>;
+using TaskAnswers =
+    NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>, Named<"jobs", JobRows>,
+               Named<"task", TaskAnswer>, Named<"changes", ChangesAnswer>>;
+template <In<TaskRequests, TaskAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
+
+}  // namespace cluster::wire

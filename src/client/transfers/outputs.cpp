@@ -1,0 +1,87 @@
+#include "client/transfers/outputs.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+
+#include "agentlib/container/remove_tree.hpp"
+#include "agentlib/files/owned_file.hpp"
+#include "agentlib/preparation/stage_copies.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/model/lost_outputs.hpp"
+
+namespace cluster::transfers {
+namespace {
+
+Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& job,
+                                 std::uint32_t number, const std::string& directory) {
+  const StageSpec& stage = job.spec.stages[number];
+  const JobTasks& tasks = job.tasks[number];
+  std::size_t count = 0;
+  for (std::uint32_t i = 0; i < tasks.size(); ++i) {
+    const AgentId& agent = tasks[i].output->agent;
+    if (!agent) continue;
+    const auto endpoint = agents.endpoints.find(agent);
+    const agentlib::StageCopyOptions options{
+        .ask =
+            [&](const std::optional<admin::AgentTarget>& at, wire::AdminBody request,
+                std::function<void(Result<wire::AdminBody>)> on_answer) {
+              agents.ask({agent, at->endpoint}, std::move(request)).then(std::move(on_answer));
+            },
+        .patience = agents.patience};
+    const StageFiles from{
+        .task = task_id_of(job.spec, {job.spec.id, number, i, tasks[i].attempt}).value(),
+        .agent = endpoint == agents.endpoints.end() ? "" : to_string(endpoint->second),
+        .path =
+            tasks.size() > 1 || is_array(stage) ? fmt::format("{}/{}", stage.name, i) : stage.name};
+    const auto copied =
+        from.agent.empty()
+            ? Result<void>(
+                  Error{Errc::not_found,
+                        fmt::format("the outputs of task {} were on agent {}, which is gone",
+                                    from.task, agent.value())})
+            : agentlib::copy_stage_files(
+                  options, {.task = {jobs_framework(), TaskId()}, .sandbox = directory}, from,
+                  {.cancel = agents.cancel});
+    ++count;
+    if (copied) continue;
+    Error error = copied.error();
+    if (from.agent.empty() || error.code == Errc::unreachable ||
+        error.context.ends_with(outputs_not_kept)) {
+      error.context += fmt::format("; `cluster retry {} --stage {}` computes them again",
+                                   job.spec.id.value(), stage.name);
+    }
+    return error;
+  }
+  return count;
+}
+
+}  // namespace
+
+Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord& job,
+                                     std::size_t stage, const std::string& directory) {
+  if (std::ranges::all_of(job.tasks[stage],
+                          [](const JobTask& task) { return task.output->agent.empty(); }))
+    return std::size_t{0};
+  const std::string& name = job.spec.stages[stage].name;
+  const std::string target = directory + "/" + name;
+  std::error_code error;
+  if (std::filesystem::exists(target, error))
+    return Error{Errc::already_exists, target + " exists; remove it, or choose another directory"};
+  std::filesystem::create_directories(directory, error);
+  if (error) return agentlib::system_error("create " + directory, error.value());
+  std::string staging = directory + "/.partial-XXXXXX";
+  if (::mkdtemp(staging.data()) == nullptr)
+    return agentlib::system_error("write to " + directory, errno);
+  auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging);
+  if (count) std::filesystem::rename(staging + "/" + name, target, error);
+  agentlib::remove_tree(staging);
+  if (error) return agentlib::system_error("create " + target, error.value());
+  return count;
+}
+
+}  // namespace cluster::transfers

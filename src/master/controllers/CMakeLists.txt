@@ -1,0 +1,5 @@
+add_subdirectory(services)
+add_subdirectory(schedules)
+add_subdirectory(notices)
+add_subdirectory(pools)
+add_subdirectory(pki)

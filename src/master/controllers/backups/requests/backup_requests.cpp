@@ -1,0 +1,72 @@
+// Requests that show, set and remove the schedule for backups of the masters.
+#include "api/wire/backup_messages.hpp"
+#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/operator/requests/request_kinds.hpp"
+#include "master/state/access_objects.hpp"
+
+namespace cluster::operators {
+namespace {
+
+RequestNeeds needs_for(const Context&, const wire::GetBackupSchedule&) {
+  return needs("see the schedule of backups", Right::view);
+}
+
+void get_backup_schedule(const Call& call, const wire::GetBackupSchedule&) {
+  auto schedule = decode_backup_schedule(call.state.documents().get(backup_schedule_document));
+  if (!schedule) return call.reply(wire::Failure{schedule.error()});
+  call.reply(*std::move(schedule));
+}
+
+RequestNeeds needs_for(const Context&, const wire::SetBackupScheduleRequest& set) {
+  RequestNeeds all = needs("schedule backups", Right::members);
+  const std::string& secret = set.settings.credentials_secret;
+  if (!secret.empty()) all.needs.push_back({Right::secrets, registry::object_of_secret(secret)});
+  return all;
+}
+
+void set_backup_schedule(const Call& call, const wire::SetBackupScheduleRequest& set) {
+  if (!call.has_format(format_of_backup_schedules) || !call.has_room()) return;
+  const auto checked = check_backup_schedule(set.place, set.settings);
+  if (!checked) return call.reply(wire::Failure{checked.error()});
+  const auto variables =
+      open_s3_credentials(call.state, call.secrets, set.settings.credentials_secret);
+  if (!variables) return call.reply(wire::Failure{variables.error()});
+  const auto make = [set,
+                     now = call.at.wall](const DocumentRecord* known) -> Result<ChangedDocument> {
+    const auto before = decode_backup_schedule(known);
+    BackupSchedule schedule = before ? *before : BackupSchedule();
+    schedule.place = set.place;
+    schedule.settings = set.settings;
+    schedule.next_at = now;
+    schedule.attempted_at = {};
+    schedule.problem.clear();
+    return ChangedDocument{.value = encode_backup_schedule(schedule), .response = schedule};
+  };
+  call.change_document(backup_schedule_document, "schedule backups to " + set.place, make);
+}
+
+RequestNeeds needs_for(const Context&, const wire::RemoveBackupScheduleRequest&) {
+  return needs("remove the schedule of backups", Right::members);
+}
+
+void remove_backup_schedule(const Call& call, const wire::RemoveBackupScheduleRequest&) {
+  if (!call.has_format(format_of_backup_schedules) || !call.has_room()) return;
+  const auto make = [](const DocumentRecord* known) -> Result<ChangedDocument> {
+    if (known == nullptr) return decode_backup_schedule(known).error();
+    return ChangedDocument();
+  };
+  call.change_document(backup_schedule_document, "remove the schedule of backups", make);
+}
+
+}  // namespace
+
+RequestKinds backup_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::GetBackupSchedule, needs_for, get_backup_schedule>(),
+      request_kind<wire::SetBackupScheduleRequest, needs_for, set_backup_schedule>(),
+      request_kind<wire::RemoveBackupScheduleRequest, needs_for, remove_backup_schedule>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

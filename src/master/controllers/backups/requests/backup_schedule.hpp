@@ -1,0 +1,36 @@
+// The document that schedules backups of the masters, and its rules. It does no IO;
+// node/backup_scheduler.hpp takes the backups.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes/secret_box.hpp"
+#include "cluster/client/backup_schedule.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::operators {
+
+inline constexpr const char* backup_schedule_document = "settings/master-backups";
+inline constexpr std::uint32_t format_of_backup_schedules = 10;
+
+Bytes encode_backup_schedule(const BackupSchedule&);
+Result<BackupSchedule> decode_backup_schedule(const DocumentRecord*);  // `not_found` for null.
+
+Result<void> check_backup_schedule(const std::string& place, const BackupScheduleOptions&);
+// Records the end of an attempt, and sets the time of the next. `problem` is empty after a success.
+void end_backup_attempt(BackupSchedule&, std::string problem, WallTime now);
+
+using S3Variables = std::map<std::string, std::string>;
+// Parses lines of NAME=VALUE. It accepts only variables that cannot make rclone read files or run
+// programs on a master.
+Result<S3Variables> parse_s3_credentials(std::string_view text);
+// Returns no variables for an empty name. The box may be null.
+Result<S3Variables> open_s3_credentials(const ClusterState&, SecretBox*, const std::string& secret);
+
+// Returns the ids of the keys that encrypt something in this state, sorted.
+std::vector<std::string> secrets_keys_of(const ClusterState&);
+
+}  // namespace cluster::operators

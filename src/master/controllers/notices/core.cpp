@@ -1,0 +1,197 @@
+#include "master/controllers/notices/core.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "api/model/host_privileges.hpp"
+#include "base/check.hpp"
+#include "cluster/text.hpp"
+#include "master/controllers/schedules/times.hpp"
+
+namespace cluster::notices {
+namespace {
+
+constexpr std::size_t message_size_max = 2'000;
+
+FailureNotice notice_of(const JobRecord& job) {
+  const JobSpec& spec = job.spec;
+  const std::string& id = spec.id.value();
+  const bool is_scheduled = schedules::time_of_run(spec.name, id).has_value();
+  // A job that is retried may fail again, which is another failure.
+  FailureReport report{.id = id + "-" + std::to_string(job.revision),
+                       .job = id,
+                       .name = spec.name,
+                       .schedule = is_scheduled ? spec.name : "",
+                       .state = std::string(to_string(job.state)),
+                       .message = job.message.substr(0, message_size_max),
+                       .submitted_at = utc_text(job.submitted_at),
+                       .ended_at = utc_text(job.ended_at)};
+  return {.id = report.id,
+          .url = spec.settings.on_failure,
+          .body = to_json(report),
+          .is_confined = has_confined_stage(spec)};
+}
+
+// Returns the position with which `notice_of` ends the id.
+std::uint64_t position_in(const std::string& id) {
+  std::uint64_t position = 0;
+  std::from_chars(id.data() + id.rfind('-') + 1, id.data() + id.size(), position);
+  return position;
+}
+
+}  // namespace
+
+NoticeCore::NoticeCore(const ClusterState& state, Time now, Logger logger, NoticeTuning tuning)
+    : state_(state), logger_(std::move(logger)), tuning_(tuning) {
+  if (const DocumentRecord* document = state.documents().get(std::string(notices_document))) {
+    auto stored = parse_notice_record(document->value.view());
+    if (!stored || !stored->newer.empty()) {
+      logger_.warning("URLs of failed jobs are not called", "why",
+                      stored ? "a newer version manages them; start all masters with it"
+                             : stored.error().context);
+      is_able_ = false;
+      return;
+    }
+    position_ = stored->position;
+    for (FailureNotice& notice : stored->open) {
+      std::string id = notice.id;
+      order_.emplace(now, id);
+      const std::uint64_t position = position_in(id);
+      notices_.emplace(std::move(id), Live{.notice = std::move(notice), .position = position});
+    }
+  }
+  const std::uint64_t dealt_with = position_;
+  for (const auto& [id, job] : state.jobs()) {
+    if (job.revision > dealt_with) note(now, job);
+  }
+}
+
+void NoticeCore::on(Time now, const std::vector<ClusterEvent>& events) {
+  // Several jobs may fail with one entry of the log.
+  const std::uint64_t dealt_with = position_;
+  for (const ClusterEvent& event : events) {
+    // A job may fail when it is submitted, because others have ended in another way.
+    const bool is_of_job = event.kind == ClusterEvent::Kind::job_changed ||
+                           event.kind == ClusterEvent::Kind::job_submitted;
+    const JobRecord* job = is_of_job ? state_.find(event.job) : nullptr;
+    if (job != nullptr && job->revision > dealt_with) note(now, *job);
+  }
+}
+
+void NoticeCore::note(Time now, const JobRecord& job) {
+  if (!is_able_ || job.state != JobState::failed || job.spec.settings.on_failure.empty()) return;
+  position_ = std::max(position_, job.revision);
+  if (notices_.size() >= tuning_.notices_max) {
+    ++given_up_;
+    logger_.warning("a failed job's URL is not called: too many others wait", "job",
+                    job.spec.id.value());
+    return;
+  }
+  FailureNotice notice = notice_of(job);
+  std::string id = notice.id;
+  const bool is_new =
+      notices_.emplace(id, Live{.notice = std::move(notice), .position = job.revision}).second;
+  if (!is_new) return;
+  order_.emplace(now, std::move(id));
+}
+
+void NoticeCore::on_answer(master::Timestamp at, const std::string& notice,
+                           const Result<services::HttpAnswer>& answer) {
+  const auto found = notices_.find(notice);
+  CLUSTER_CHECK(found != notices_.end() && calls_ > 0, "a call has one answer", notice);
+  --calls_;
+  is_changed_ = true;
+  if (answer && answer->status / 100 == 2) {
+    ++delivered_;
+    notices_.erase(found);
+    return;
+  }
+  FailureNotice& known = found->second.notice;
+  if (known.failing_since == WallTime()) known.failing_since = at.wall;
+  const auto host = services::host_of(known.url);
+  const std::string why = answer ? "it responded with status " + std::to_string(answer->status)
+                                 : answer.error().context;
+  if (at.wall - known.failing_since >= tuning_.failing_max) {
+    logger_.warning("a failed job's URL is not called any more", "notice", notice, "host", host,
+                    "why", why);
+    ++given_up_;
+    notices_.erase(found);
+    return;
+  }
+  Duration& pause = found->second.pause;
+  if (pause == Duration::zero()) {
+    logger_.info("a failed job's URL will be called again", "notice", notice, "host", host, "why",
+                 why);
+  }
+  pause = std::clamp(2 * pause, tuning_.pause_min, tuning_.pause_max);
+  order_.emplace(at.now + pause, notice);
+}
+
+void NoticeCore::on_result(Time now, const Result<void>& result) {
+  is_proposed_ = false;
+  rest_until_ = now + tuning_.store_interval;
+  if (result) return;
+  is_changed_ = true;
+  logger_.info("proposal refused", "why", result.error().context);
+}
+
+Time NoticeCore::deadline() const {
+  const Time call_at =
+      order_.empty() || calls_ >= tuning_.calls_max ? time_never : order_.begin()->first;
+  return is_changed_ && !is_proposed_ ? std::min(call_at, rest_until_) : call_at;
+}
+
+void NoticeCore::settle(master::Timestamp at, NoticeEffects& effects) {
+  while (!order_.empty() && order_.begin()->first <= at.now && calls_ < tuning_.calls_max) {
+    effects.calls.push_back(notices_.at(order_.begin()->second).notice);
+    order_.erase(order_.begin());
+    ++calls_;
+  }
+  if (is_changed_ && !is_proposed_ && rest_until_ <= at.now) store(at, effects);
+}
+
+void NoticeCore::store(master::Timestamp at, NoticeEffects& effects) {
+  std::vector<const Live*> oldest;  // They come first.
+  for (const auto& [id, live] : notices_) oldest.push_back(&live);
+  std::ranges::sort(oldest, {}, &Live::position);
+  NoticeRecord record{.position = position_};
+  std::size_t size = 0;
+  for (const Live* live : oldest) {
+    size += to_json(NoticeRecord{.open = {live->notice}}).size();
+    if (size > tuning_.record_size_max) {
+      // The next leader finds the rest among the jobs again.
+      record.position = std::min(record.position, live->position - 1);
+      break;
+    }
+    record.open.push_back(live->notice);
+  }
+  std::string text = to_json(record);
+  is_changed_ = false;
+  const std::string name(notices_document);
+  const DocumentRecord* document = state_.documents().get(name);
+  if (document != nullptr && document->value.view() == text) return;
+  is_proposed_ = true;
+  effects.command = SetDocument{.name = name,
+                                .value = Bytes(std::move(text)),
+                                .replaces = document == nullptr ? 0 : document->revision,
+                                .jobs = {},
+                                .at = at.wall};
+}
+
+Metrics NoticeCore::metrics() const {
+  constexpr const char* help = "Calls to URLs because jobs have failed, by their end.";
+  return {{.name = "cluster_failure_notices",
+           .help = "Calls to URLs that are still to be made because jobs have failed.",
+           .kind = Metric::Kind::gauge,
+           .value = static_cast<double>(notices_.size())},
+          {.name = "cluster_failure_notices_total{result=\"delivered\"}",
+           .help = help,
+           .kind = Metric::Kind::counter,
+           .value = static_cast<double>(delivered_)},
+          {.name = "cluster_failure_notices_total{result=\"given_up\"}",
+           .help = help,
+           .kind = Metric::Kind::counter,
+           .value = static_cast<double>(given_up_)}};
+}
+
+}  // namespace cluster::notices

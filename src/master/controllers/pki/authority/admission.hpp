@@ -1,0 +1,31 @@
+// Decides joins, renewals and departures at the leading master. Pure.
+//
+// A request may take several commits. `admit` returns the next one and is then called again, so it
+// has no memory, and any leader can continue a request that is repeated.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "cluster/members.hpp"
+#include "master/controllers/pki/authority/documents.hpp"
+
+namespace cluster::pki {
+
+struct Applicant {
+  Request request{};
+  std::string key{};    // The fingerprint of the key that it has proved to hold.
+  std::string token{};  // The hash of the request's secret.
+  std::string from{};
+  WallTime at{};
+  // Its certificate names this identity, if that is valid and from a trusted CA.
+  std::optional<IdentityRecord> certified{};
+};
+
+// A refusal, a change to make first, or the committed identity to respond with.
+using Admission = std::variant<Error, ClusterCommand, AddMember, IdentityRecord>;
+
+Admission admit(const ClusterState&, const Documents&, const Members&, const Applicant&);
+
+}  // namespace cluster::pki

@@ -1,0 +1,133 @@
+#include "master/controllers/pki/authority/documents.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "cluster/project_names.hpp"
+
+namespace cluster::pki {
+namespace {
+
+template <class Record>
+void update_entry(std::map<std::string, Record>& all, const std::string& name,
+                  const DocumentRecord* document) {
+  const std::string id = name.substr(name.rfind('/') + 1);
+  all.erase(id);
+  if (auto record = record_in<Record>(document)) all.emplace(id, *std::move(record));
+}
+
+std::uint64_t document_revision(const ClusterState& state, const std::string& name) {
+  const DocumentRecord* known = state.documents().get(name);
+  return known == nullptr ? 0 : known->revision;
+}
+
+}  // namespace
+
+Documents Documents::of(const ClusterState& state) {
+  Documents all;
+  for (auto at = state.documents().lower_bound(std::string(document_prefix));
+       at != state.documents().end() && at->first.starts_with(document_prefix); ++at) {
+    all.update(at->first, &at->second);
+  }
+  return all;
+}
+
+void Documents::update(const std::string& name, const DocumentRecord* document) {
+  if (name == authority_document) {
+    authority = record_in<AuthorityRecord>(document);
+  } else if (name == revocation_document) {
+    revoked = record_in<RevocationRecord>(document).value_or(RevocationRecord()).revoked;
+  } else if (name.starts_with(token_document(""))) {
+    update_entry(tokens, name, document);
+  } else if (name.starts_with(identity_document(""))) {
+    update_entry(identities, name, document);
+  }
+}
+
+std::vector<std::string> Documents::unconfirmed(const std::vector<std::string>& registered) const {
+  if (!authority || !authority->trusts_two()) return {};
+  std::map<std::string, bool> is_confirmed;
+  std::set<std::string> awaited;
+  for (const auto& [id, identity] : identities) {
+    if (identity.info.is_revoked) continue;
+    const bool is_current = identity.step == authority->step;
+    for (const std::string& agent : identity.agents) is_confirmed["agent " + agent] = is_current;
+    if (identity.info.kind != IdentityKind::master) continue;
+    is_confirmed["master " + identity.info.name] = is_current;
+    awaited.insert("master " + identity.info.name);
+  }
+  for (const std::string& member : authority->members) awaited.insert("master " + member);
+  if (!authority->is_forced) {
+    for (const std::string& agent : registered) awaited.insert("agent " + agent);
+  }
+  std::vector<std::string> missing;
+  for (const std::string& name : awaited) {
+    const auto found = is_confirmed.find(name);
+    if (found == is_confirmed.end()) {
+      missing.push_back(name + " (its certificate is not managed)");
+    } else if (!found->second) {
+      missing.push_back(name);
+    }
+  }
+  return missing;
+}
+
+ClusterCommand set_document(const ClusterState& state, std::string name, std::string value,
+                            WallTime now) {
+  const std::uint64_t revision = document_revision(state, name);
+  return SetDocument{.name = std::move(name),
+                     .value = Bytes(std::move(value)),
+                     .replaces = revision,
+                     .jobs = {},
+                     .at = now};
+}
+
+ClusterCommand remove_document(const ClusterState& state, std::string name) {
+  const std::uint64_t revision = document_revision(state, name);
+  return RemoveDocument{.name = std::move(name), .replaces = revision};
+}
+
+std::vector<SealedKey> signing_keys_of(const ClusterState& state) {
+  const auto authority = record_in<AuthorityRecord>(state.documents().get(authority_document));
+  if (!authority) return {};
+  if (authority->next_key.data.empty()) return {authority->signing_key};
+  return {authority->signing_key, authority->next_key};
+}
+
+IdentityRecord revoked(IdentityRecord identity, WallTime now) {
+  if (!std::exchange(identity.info.is_revoked, true)) identity.revoked_at = now;
+  return identity;
+}
+
+GrantRecord grant_of(const JoinTokenInfo& token) {
+  GrantRecord grant{.principal = token.user, .role = token.role, .rights = token.rights};
+  if (!token.project.empty()) grant.job = token.project + project_separator + "*";
+  grant.id = grant_id(grant);
+  return grant;
+}
+
+std::string describe(const IdentityInfo& identity) {
+  return std::string(word_of(identity.kind)) + " " + identity.name + " (identity " + identity.id +
+         ")";
+}
+
+std::string problem_of_settings(const AuthoritySettings& settings) {
+  const auto is_within = [](Duration value, Duration least, Duration most) {
+    return value == Duration() || (value >= least && value <= most);
+  };
+  if (!is_within(settings.certificate_lifetime, std::chrono::seconds(4), std::chrono::years(5))) {
+    return "the lifetime of certificates must be from 4 seconds to 5 years";
+  }
+  if (!is_within(settings.renewal_grace, std::chrono::seconds(1), std::chrono::years(10))) {
+    return "the grace period for renewals must be from 1 second to 10 years";
+  }
+  return {};
+}
+
+Error no_authority() {
+  return {Errc::not_found,
+          "this cluster has no CA of its own; `cluster create` makes a cluster with one, and "
+          "`cluster ca import` adds one to a cluster that uses TLS"};
+}
+
+}  // namespace cluster::pki

@@ -1,0 +1,61 @@
+// Serves the enrollment lane of a master. Each master greets newcomers and tells holders when the
+// trust changes; changes go to the leader. Node thread only.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "master/controllers/pki/authority/leader.hpp"
+#include "master/replica/driver.hpp"
+#include "runtime/transport.hpp"
+
+namespace cluster::pki {
+
+class Service final : private runtime::SessionHandler {
+ public:
+  Service(runtime::ListenerId, registry::RegistryDriver&, MasterParts);
+  Service(const Service&) = delete;
+  Service& operator=(const Service&) = delete;
+  ~Service() override;
+
+ private:
+  using SessionId = runtime::SessionId;
+
+  struct Session {
+    std::string from{};
+    std::string key{};
+    Time deadline{};
+    bool is_stranger = true;  // Its key has no identity, as far as this session has shown.
+    bool is_busy = false;     // A request is open.
+    bool is_greeted = false;
+    std::optional<std::string> watched{};  // The version of the trust that it has.
+  };
+
+  void on_open(SessionId, const Endpoint& peer) override;
+  void on_message(SessionId, Bytes) override;
+  void on_close(SessionId, const Error&) override;
+  void on_applied(const std::vector<ClusterEvent>&);
+  void on_alarm();
+  void watch(SessionId, const Request&);
+  Response news_for(const Session&, const std::string& version);
+  void respond(SessionId, Response);
+  void forget_stranger(Session&);
+  void drop(SessionId);
+  Response redirect();
+  const Trust& trust();
+
+  const MasterParts parts_;
+  runtime::ListenerId listener_;
+  std::map<SessionId, Session> sessions_;
+  std::multiset<std::string> strangers_;  // Their addresses.
+  Trust trust_;
+  std::vector<Root> roots_;
+  std::unique_ptr<Leader> leader_;
+  std::unique_ptr<runtime::Alarm> alarm_;
+  runtime::Lifeline lifeline_;
+};
+
+}  // namespace cluster::pki

@@ -1,0 +1,60 @@
+#include "master/controllers/pki/requests/authority_query.hpp"
+
+#include <algorithm>
+
+#include "master/controllers/pki/authority/documents.hpp"
+#include "runtime/net/tls/certificates.hpp"
+#include "runtime/net/tls/signing.hpp"
+
+namespace cluster::operators {
+namespace {
+
+AuthorityInfo authority_info(const pki::AuthorityRecord& record) {
+  const auto facts = net::describe_certificate(record.signer().certificate);
+  return {.fingerprint = net::fingerprint_of(record.oldest().certificate),
+          .certificates = record.trusted(),
+          .expires_at = facts ? facts->validity.end : WallTime(),
+          .settings = record.settings,
+          .secrets_key = record.signing_key.key,
+          .rotations = record.rotations,
+          .rotation = record.stage};
+}
+
+}  // namespace
+
+wire::AdminBody authority_answer(const View& view, const wire::GetAuthority& query,
+                                 const registry::CallerRights& rights) {
+  const auto authority =
+      pki::record_in<pki::AuthorityRecord>(view.state.documents.get(pki::authority_document));
+  if (!authority) return wire::Failure{pki::no_authority()};
+  wire::AuthorityAnswer response;
+  response.authority = authority_info(*authority);
+  if (!query.wants_tokens && !query.wants_identities && !authority->trusts_two()) return response;
+  pki::Documents documents;
+  for (const auto& [name, document] : view.state.documents) documents.update(name, &document);
+  std::vector<std::string> registered;
+  for (const auto& [id, agent] : view.state.agents) {
+    if (agent.state == AgentRecord::State::registered) registered.push_back(id.value());
+  }
+  if (rights.allows_some(Right::view))
+    response.authority.waiting_for = documents.unconfirmed(registered);
+  std::map<std::string, std::uint32_t> uses;
+  for (const auto& [id, identity] : documents.identities) {
+    ++uses[identity.token];
+    const IdentityInfo& info = identity.info;
+    const bool is_own = info.kind == IdentityKind::user && info.name == rights.caller().name;
+    if (query.wants_identities &&
+        (is_own || rights.allows(Right::view, {}) || rights.allows(right_over(info.kind), {})))
+      response.identities.push_back(info);
+  }
+  std::ranges::stable_sort(response.identities, {}, &IdentityInfo::joined_at);
+  for (const auto& [id, token] : documents.tokens) {
+    if (!query.wants_tokens || !rights.allows(right_over(token.info.kind), {})) continue;
+    response.tokens.push_back(token.info);
+    response.tokens.back().used =
+        std::max(uses[token.hash], static_cast<std::uint32_t>(token.used_by.size()));
+  }
+  return response;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,232 @@
+// Requests about the cluster's own CA. They record an intent, and its controller
+// (src/master/controllers/pki) does the rest.
+#include <algorithm>
+#include <utility>
+
+#include "api/model/project.hpp"
+#include "base/text/hex.hpp"
+#include "master/controllers/pki/authority/documents.hpp"
+#include "master/controllers/pki/requests/authority_query.hpp"
+#include "master/controllers/pki/signer.hpp"
+#include "master/controllers/pki/token.hpp"
+#include "master/operator/requests/request_kinds.hpp"
+#include "master/state/format.hpp"
+
+namespace cluster::operators {
+namespace {
+
+constexpr std::uint32_t join_token_uses_max = 1000;
+
+// If this returns false, it has failed the request.
+bool can_change_authority(const Call& call) {
+  if (call.state.documents().contains(pki::authority_document)) return call.has_room();
+  call.reply(wire::Failure{pki::no_authority()});
+  return false;
+}
+
+// The answer has only what the caller may see.
+RequestNeeds needs_for(const Context&, const wire::GetAuthority&) { return {}; }
+
+void get_authority(const Call& call, const wire::GetAuthority&) { call.query(); }
+
+std::string problem_of_token_scope(const wire::AddJoinTokenRequest& add) {
+  if (add.role.empty() && add.project.empty())
+    return add.scoped_rights.empty() ? "" : "scoped rights need a role or a project";
+  if (add.scoped_rights.empty() || !add.rights.empty())
+    return "a role or a project limits the rights of a user's token; add some, as in `--rights "
+           "developer`";
+  return add.project.empty() ? "" : problem_of_project_name(add.project);
+}
+
+std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const GrantRecord& grant,
+                                  const ClusterState& state) {
+  if (add.hash.size() != 64 || add.hash.find_first_not_of(hex_digits) != std::string::npos)
+    return "the hash of a join token has 64 hexadecimal digits";
+  if (add.lifetime < std::chrono::seconds(1) || add.lifetime > std::chrono::years(10))
+    return "a join token lasts from one second to ten years";
+  if (add.uses > join_token_uses_max)
+    return "a join token has at most 1,000 uses; 0 allows any number";
+  const bool is_for_ingress =
+      add.kind == IdentityKind::agent && add.rights == std::vector<std::string>{"ingress"};
+  if (add.kind != IdentityKind::user &&
+      (!add.user.empty() || (!grant.rights.empty() && !is_for_ingress)))
+    return "only a token for a user has a name and rights, except `--rights ingress` for agents";
+  if (add.kind == IdentityKind::user && !pki::is_user_name(add.user))
+    return "a token for a user needs a name of 1 to 64 letters, digits, '.', '-' or '_', other "
+           "than 'master'";
+  if (grant.rights.empty()) return "";
+  if (state.grants().empty())
+    return "permissions are off, so a token cannot grant rights; see `cluster rights --help`";
+  return is_for_ingress ? "" : problem_of(grant);
+}
+
+std::string join_token_text(const wire::AddJoinTokenRequest& add) {
+  return "create join token " + pki::id_of(add.hash) + " for " + std::string(word_of(add.kind)) +
+         (add.user.empty() ? "s" : " " + add.user);
+}
+
+RequestNeeds needs_for(const Context&, const wire::AddJoinTokenRequest& add) {
+  return needs(join_token_text(add),
+               add.rights.empty() ? right_over(add.kind) : Right::permissions);
+}
+
+void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
+  if (!can_change_authority(call) || !call.is_valid(problem_of_token_scope(add))) return;
+  const bool is_scoped = !add.scoped_rights.empty();
+  // A master of an earlier version would grant the rights for the whole cluster, and knows no
+  // `host` and `ingress`.
+  const bool is_new = is_scoped || has_right_of_format_11(add.rights);
+  if (is_new && !call.has_format(registry::format_of_teams)) return;
+  const pki::JoinTokenRecord token{.info = {.id = pki::id_of(add.hash),
+                                            .kind = add.kind,
+                                            .user = add.user,
+                                            .rights = is_scoped ? add.scoped_rights : add.rights,
+                                            .expires_at = pki::after(call.at.wall, add.lifetime),
+                                            .uses = add.uses,
+                                            .created_by = call.request.who,
+                                            .role = add.role,
+                                            .project = add.project},
+                                   .hash = add.hash,
+                                   .creator = call.request.caller.name,
+                                   .created_at = call.at.wall};
+  if (!call.is_valid(problem_of_join_token(add, pki::grant_of(token.info), call.state))) return;
+  call.change_document(
+      pki::token_document(token.info.id), join_token_text(add),
+      [token](const DocumentRecord* known) -> Result<ChangedDocument> {
+        if (known != nullptr)
+          return Error{Errc::already_exists, "there is a join token " + token.info.id};
+        return ChangedDocument{Bytes(pki::encode_record(token))};
+      });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::RemoveJoinTokenRequest& remove) {
+  const auto token = pki::record_in<pki::JoinTokenRecord>(
+      context.state.documents().get(pki::token_document(remove.id)));
+  return needs("remove join token " + remove.id,
+               token ? right_over(token->info.kind) : Right::permissions);
+}
+
+void remove_join_token(const Call& call, const wire::RemoveJoinTokenRequest& remove) {
+  if (!can_change_authority(call)) return;
+  const std::string name = pki::token_document(remove.id);
+  if (!call.state.documents().contains(name))
+    return call.fail(Errc::not_found, "there is no join token " + remove.id);
+  call.change_document(name, "remove join token " + remove.id,
+                       [](const DocumentRecord*) -> Result<ChangedDocument> {
+                         return ChangedDocument{std::nullopt};
+                       });
+}
+
+std::optional<pki::IdentityRecord> stored_identity(const ClusterState& state,
+                                                   const std::string& id) {
+  return pki::record_in<pki::IdentityRecord>(state.documents().get(pki::identity_document(id)));
+}
+
+RequestNeeds needs_for(const Context& context, const wire::RevokeIdentityRequest& revoke) {
+  const auto identity = stored_identity(context.state, revoke.id);
+  return needs("revoke identity " + revoke.id,
+               identity ? right_over(identity->info.kind) : Right::permissions);
+}
+
+void revoke_identity(const Call& call, const wire::RevokeIdentityRequest& revoke) {
+  if (!can_change_authority(call)) return;
+  const auto identity = stored_identity(call.state, revoke.id);
+  if (!identity) return call.fail(Errc::not_found, "there is no identity " + revoke.id);
+  if (identity->info.kind == IdentityKind::master && !identity->info.is_revoked) {
+    return call.fail(
+        Errc::invalid_argument,
+        "a master is revoked by its removal: cluster members remove " + identity->info.name);
+  }
+  call.change_document(
+      pki::identity_document(revoke.id), "revoke " + pki::describe(identity->info),
+      [first = *identity,
+       now = call.at.wall](const DocumentRecord* known) -> Result<ChangedDocument> {
+        auto next = pki::record_in<pki::IdentityRecord>(known).value_or(first);
+        // A thief must not save a user's tokens by leaving first.
+        if (next.info.kind == IdentityKind::user && std::exchange(next.has_left, false))
+          next.revoked_at = now;
+        return ChangedDocument{Bytes(pki::encode_record(pki::revoked(next, now)))};
+      });
+}
+
+std::string authority_change_text(const wire::ChangeAuthorityRequest& change) {
+  if (change.rotates) return "rotate the CA";
+  return change.settings == AuthoritySettings() ? "encrypt the CA's signing key again"
+                                                : "change the CA's settings";
+}
+
+RequestNeeds needs_for(const Context&, const wire::ChangeAuthorityRequest& change) {
+  const bool only_reseals = change == wire::ChangeAuthorityRequest{.reseals = true};
+  return needs(authority_change_text(change), only_reseals ? Right::secrets : Right::permissions);
+}
+
+Result<ChangedDocument> changed_authority(const DocumentRecord* known,
+                                          const wire::ChangeAuthorityRequest& change,
+                                          SecretBox* box) {
+  auto next = pki::record_in<pki::AuthorityRecord>(known);
+  if (!next) return pki::no_authority();
+  for (const auto field :
+       {&AuthoritySettings::certificate_lifetime, &AuthoritySettings::renewal_grace}) {
+    if (change.settings.*field != Duration()) next->settings.*field = change.settings.*field;
+  }
+  if (change.rotates) {
+    if (const auto key = pki::open_key(box, next->signing_key); !key) return key.error();
+    next->stage = std::max(next->stage, RotationStage::requested);
+    next->disconnects |= change.disconnects;
+    next->is_forced |= change.is_forced;
+  }
+  for (pki::SealedKey* sealed : {&next->signing_key, &next->next_key}) {
+    if (!change.reseals || sealed->data.empty()) continue;
+    const auto key = pki::open_key(box, *sealed);
+    if (!key) return key.error();
+    const auto again = pki::seal_key(box, *key);
+    if (!again) return again.error();
+    if (again->key != sealed->key) *sealed = *again;
+  }
+  return ChangedDocument{Bytes(pki::encode_record(*next))};
+}
+
+void change_authority(const Call& call, const wire::ChangeAuthorityRequest& change) {
+  if (!can_change_authority(call) || !call.is_valid(pki::problem_of_settings(change.settings)))
+    return;
+  call.change_document(pki::authority_document, authority_change_text(change),
+                       [change, box = call.secrets](const DocumentRecord* known) {
+                         return changed_authority(known, change, box);
+                       });
+}
+
+RequestNeeds needs_for(const Context&, const wire::ImportAuthorityRequest&) {
+  return needs("import a CA", Right::permissions);
+}
+
+void import_authority(const Call& call, const wire::ImportAuthorityRequest& request) {
+  if (!call.has_format(pki::state_format_min) || !call.has_room()) return;
+  const auto record =
+      pki::import_authority(call.secrets, request.certificates, request.key, call.at.wall);
+  if (!record) return call.reply(wire::Failure{record.error()});
+  call.change_document(
+      pki::authority_document, "import a CA",
+      [next = *record](const DocumentRecord* known) -> Result<ChangedDocument> {
+        if (known == nullptr) return ChangedDocument{Bytes(pki::encode_record(next))};
+        const auto present = pki::record_in<pki::AuthorityRecord>(known);
+        if (present && present->roots.front().certificate == next.signer().certificate)
+          return ChangedDocument{known->value};
+        return Error{Errc::already_exists, "the cluster has another CA already"};
+      });
+}
+
+}  // namespace
+
+RequestKinds identity_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::GetAuthority, needs_for, get_authority>(),
+      request_kind<wire::AddJoinTokenRequest, needs_for, add_join_token>(),
+      request_kind<wire::RemoveJoinTokenRequest, needs_for, remove_join_token>(),
+      request_kind<wire::RevokeIdentityRequest, needs_for, revoke_identity>(),
+      request_kind<wire::ChangeAuthorityRequest, needs_for, change_authority>(),
+      request_kind<wire::ImportAuthorityRequest, needs_for, import_authority>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,68 @@
+#include "master/controllers/pools/requests/pool_query.hpp"
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "api/model/pool.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::operators {
+namespace {
+
+PoolInfo describe_pool(const ClusterView& state, const std::string& name,
+                       const DocumentRecord& document) {
+  const DocumentRecord* stored = state.documents.get(pool_document<PoolStatusRecord>(name));
+  const auto record = parse_pool_document<PoolRecord>(document.value.view());
+  const auto status =
+      parse_pool_document<PoolStatusRecord>(stored == nullptr ? "{}" : stored->value.view());
+  PoolInfo pool{.spec = {.name = name}, .revision = document.revision};
+  if (!record || !status) {
+    pool.problems.push_back((record ? status.error() : record.error()).context);
+    return pool;
+  }
+  pool.spec = record->spec;
+  const bool is_suspended = status->is_suspended && status->resumes == record->resumes;
+  pool.state = is_suspended ? PoolState::paused : record->state;
+  pool.drained = record->drained;
+  if (status->observed != document.revision) return pool;
+  pool.is_full = status->is_full;
+  pool.is_settled = record->state != PoolState::removing;
+  if (!status->problem.empty()) pool.problems.push_back(status->problem);
+  for (const auto& [type, its] : status->types) {
+    if (its.problem.empty()) continue;
+    pool.problems.push_back("type " + type + " is not used until " + utc_text(its.retry_at) + ": " +
+                            its.problem);
+  }
+  return pool;
+}
+
+}  // namespace
+
+wire::PoolRows pool_rows(const View& view, const wire::GetPools& request,
+                         const registry::CallerRights&) {
+  std::map<std::string, PoolInfo> pools;
+  for (const auto& [key, document] : view.state.documents) {
+    if (!key.starts_with(PoolRecord::prefix)) continue;
+    const std::string name = key.substr(PoolRecord::prefix.size());
+    if (request.name.empty() || name == request.name)
+      pools[name] = describe_pool(view.state, name, document);
+  }
+  for (const auto& [key, document] : view.state.documents) {
+    if (!key.starts_with(PoolMachineRecord::prefix)) continue;
+    auto machine = parse_pool_document<PoolMachineRecord>(document.value.view());
+    if (!machine || !pools.contains(machine->pool)) continue;
+    const PoolMachineState state = machine->info.state;
+    if (state == PoolMachineState::deleted) continue;
+    PoolInfo& pool = pools.at(machine->pool);
+    pool.is_settled &= machine->must_leave.empty() &&
+                       (state == PoolMachineState::joined || state == PoolMachineState::unknown);
+    pool.cost_per_hour += machine->info.price;
+    pool.machines.push_back(std::move(machine->info));
+  }
+  wire::PoolRows response;
+  for (auto& [name, pool] : pools) response.rows.push_back(std::move(pool));
+  return response;
+}
+
+}  // namespace cluster::operators

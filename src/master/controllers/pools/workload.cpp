@@ -1,0 +1,248 @@
+#include "master/controllers/pools/workload.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "api/model/migration.hpp"
+#include "api/model/schedule.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "base/task/task_needs.hpp"
+#include "base/text/base64.hpp"
+#include "master/jobs/bookings/bookings.hpp"
+#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/task.hpp"
+
+namespace cluster::pools {
+namespace {
+
+bool has_built_image(const JobSpec& job) {
+  return std::ranges::any_of(job.stages, [](const StageSpec& stage) {
+    return std::ranges::count(needs_of(stage.settings), need_of_built_images) > 0;
+  });
+}
+
+// True if a connected agent has the generation that has replaced this copy.
+bool is_replaced(const master::LiveView& live, const std::string& name, const VolumeCopy& copy) {
+  if (copy.identity.superseded_by == 0) return false;
+  return std::ranges::any_of(live.volumes, [&](const auto& report) {
+    const auto other = report.second->copies.find(name);
+    return other != report.second->copies.end() && other->second.exists &&
+           other->second.problem.empty() && other->second.identity.id == copy.identity.id &&
+           other->second.identity.generation >= copy.identity.superseded_by;
+  });
+}
+
+bool keeps_apart(const StageSpec& stage) {
+  return std::ranges::count(stage.settings.placement, PlacementOperator::apart,
+                            &PlacementRule::rule) > 0;
+}
+
+WallTime end_of_job(const JobRecord& job) {
+  return is_terminal(job.state) ? job.ended_at : WallTime::max();
+}
+
+}  // namespace
+
+Workload::Workload(const ClusterState& state, const master::LiveView& live)
+    : state_(state), live_(live) {
+  for (const auto& [name, document] : state.documents()) read_document(document);
+  for (const auto& [id, job] : state.jobs()) read_job(job);
+  read_evacuations();
+  uses_built_images_ |= needs_.contains(need_of_built_images);
+  for (const ServiceVolumes& volumes : volumes_) {
+    for (const VolumeHome& home : volumes.homes) {
+      if (!can_move(volumes.service, home) && !home.csi.driver.empty()) continue;
+      homes_[AgentId(home.agent)].insert(home.volume);
+      if (const VolumeMove* move = move_under_way(volumes, home.instance))
+        homes_[AgentId(move->to)].insert(home.volume);
+    }
+  }
+  for (const auto& [key, task] : live.tasks) {
+    if (!task.committed) launching_.insert(task.agent);
+  }
+  const jobs::Bookings bookings(bookings_in(state.documents()));
+  for (const auto& [id, agent] : state.agents()) {
+    if (!bookings.of(id).empty()) booked_.insert(id);
+  }
+}
+
+void Workload::read_document(const DocumentRecord& document) {
+  if (const auto name = service_of_document(document.name)) {
+    if (auto service = parse_service_record(document.value.view()))
+      services_[*name] = *std::move(service);
+  } else if (service_of_volumes(document.name)) {
+    if (auto volumes = parse_service_volumes(document.value.view()))
+      volumes_.push_back(*std::move(volumes));
+  } else if (document.name.starts_with(migration_documents)) {
+    // Agents do not report a copy before it is complete.
+    const auto migration = decode_migration(document.value.view());
+    if (!migration || migration->info.state != MigrationState::receiving) return;
+    for (const MigratedVolume& volume : migration->volumes) receiving_.insert(AgentId(volume.to));
+  } else if (!uses_built_images_ && schedule_of_document(document.name)) {
+    const auto schedule = parse_schedule_record(document.value.view());
+    const auto encoded = schedule ? from_base64(schedule->job) : std::nullopt;
+    if (!encoded) return;
+    const auto job = wire::decode_job_spec(ByteView(*encoded));
+    uses_built_images_ = job && has_built_image(*job);
+  }
+}
+
+void Workload::read_evacuations() {
+  for (const auto& [agent, record] : evacuations_.all()) {
+    for (const VolumeSet& set : record.sets) {
+      homes_[agent].insert(set.volumes.begin(), set.volumes.end());
+      if (set.to.empty()) continue;
+      set_targets_.emplace(set.to);
+      if (set.is_committed())
+        homes_[AgentId(set.to)].insert(set.volumes.begin(), set.volumes.end());
+    }
+  }
+  for (const jobs::SetDemand& set : jobs::demand_of_sets(state_)) {
+    needs_.insert(set.needs.begin(), set.needs.end());
+    moving_sets_.emplace(set.job.id, set);
+  }
+}
+
+void Workload::read_job(const JobRecord& job) {
+  if (!is_terminal(job.state) && std::ranges::any_of(job.spec.stages, keeps_apart))
+    apart_.push_back(&job.spec);
+  for (std::size_t i = 0; i < job.tasks.size(); ++i) {
+    const TaskSettings& settings = job.spec.stages[i].settings;
+    if (job.state == JobState::active) {
+      for (std::string& need : jobs::needs_of_stage(job.spec, i)) needs_.insert(std::move(need));
+      for (const VolumeMount& mount : settings.volumes) {
+        if (mount.kind == VolumeKind::persistent)
+          stays_.try_emplace(mount.source, true).first->second &= runs_everywhere(job.spec);
+      }
+      uses_task_network_ |= settings.network.mode == NetworkMode::cluster;
+    }
+    if (settings.outputs.empty()) continue;
+    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      if (!task.output->agent) return;
+      const JobRecord*& known = outputs_[task.output->agent];
+      if (known == nullptr || end_of_job(*known) < end_of_job(job)) known = &job;
+    });
+  }
+}
+
+bool Workload::is_connected(const AgentRecord* agent) const {
+  return agent != nullptr && agent->state == AgentRecord::State::registered &&
+         std::ranges::binary_search(live_.agents, agent->id);
+}
+
+const std::vector<AgentFeature>& Workload::features_of(const AgentId& agent) const {
+  static const std::vector<AgentFeature> none;
+  const auto found = live_.features.find(agent);
+  return found == live_.features.end() ? none : found->second.get();
+}
+
+std::string Workload::blocking_problem(const AgentId& agent) const {
+  const auto problems = live_.problems.find(agent);
+  if (problems == live_.problems.end()) return {};
+  const auto found = std::ranges::find_if(problems->second, &AgentProblem::blocks_launches);
+  return found == problems->second.end() ? "" : found->message;
+}
+
+AgentLoad Workload::load_of(const AgentRecord& agent, Duration keep_outputs) const {
+  AgentLoad load;
+  add_volumes(agent, load);
+  if (const auto found = outputs_.find(agent.id); found != outputs_.end()) {
+    const JobRecord& job = *found->second;
+    if (!is_terminal(job.state) || live_.at - job.ended_at < keep_outputs)
+      load.outputs = "it has outputs of job " + job.spec.id.value() + " (keep_outputs)";
+  }
+  const auto is_dynamic = [](const Reservation& one) { return !one.holders.back().is_static; };
+  if (booked_.contains(agent.id) || std::ranges::any_of(agent.reservations, is_dynamic))
+    load.pinned = "it is reserved for a role";
+  if (receiving_.contains(agent.id)) load.pinned = "it receives a volume of a migration";
+  if (set_targets_.contains(agent.id)) load.pinned = "volumes or a group are moving to it";
+  if (launching_.contains(agent.id)) load.finishing = "it is starting a task";
+  if (const TasksOfAgent* its = state_.tasks_of(agent.id)) {
+    for (const TaskKey& key : its->keys) add_task(*state_.find(key), load);
+  }
+  return load;
+}
+
+void Workload::add_volumes(const AgentRecord& agent, AgentLoad& load) const {
+  const auto homes = homes_.find(agent.id);
+  auto volumes = homes == homes_.end() ? std::set<std::string>() : homes->second;
+  if (const auto report = live_.volumes.find(agent.id); report != live_.volumes.end()) {
+    for (const auto& [name, copy] : report->second->copies) {
+      if (copy.csi.driver.empty() && !is_replaced(live_, name, copy)) volumes.insert(name);
+    }
+  } else if (is_connected(&agent)) {
+    load.data = "its agent has not reported its volumes";
+  }
+  for (const std::string& name : volumes) {
+    load.data = "it has the only copy of volume " + name;
+    if (stays_.contains(name) && stays_.at(name)) load.immovable = load.data;
+  }
+  for (const Volume& volume : agent.volumes)
+    load.immovable = load.data = "it has the only copy of volume " + volume.id.value();
+}
+
+void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
+  if (is_terminal(task.status.state)) return;
+  const JobRecord* job = task.job ? state_.find(task.job->job) : nullptr;
+  if (job != nullptr && runs_everywhere(job->spec)) return;
+  load.tasks.push_back(&task);
+  if (job == nullptr) {
+    load.pinned = "it runs a task of framework " + task.key.framework.value();
+    return;
+  }
+  const TaskSettings& settings = job->spec.stages[task.job->stage].settings;
+  const ServiceRecord* service = find_service(job->spec.service);
+  const std::string runs = "it runs " + (service == nullptr ? job->spec.id.value() : service->name);
+  const bool stops_first = service == nullptr || settings.ordered || settings.gang ||
+                           std::ranges::any_of(settings.volumes, is_lone);
+  if (!settings.colocate.empty()) {
+    load.pinned = runs + ", which stays with its co-location group";
+  } else if (job->spec.kind == JobKind::batch || task.kill_requested ||
+             !is_wanted(job->tasks[task.job->stage][task.job->index])) {
+    load.finishing = runs;
+  } else if (stops_first) {
+    load.pinned = runs + ", which would have to stop before it is replaced";
+  } else if (is_deploying(*service)) {
+    load.pinned = runs + ", which is being deployed";
+  }
+}
+
+const ServiceRecord* Workload::find_service(const std::string& name) const {
+  const auto found = services_.find(name);
+  return found == services_.end() ? nullptr : &found->second;
+}
+
+const JobSpec* Workload::find_job(const JobId& id) const {
+  if (const JobRecord* job = state_.find(id)) return &job->spec;
+  const auto set = moving_sets_.find(id);
+  return set == moving_sets_.end() ? nullptr : &set->second.job;
+}
+
+bool Workload::can_move(const std::string& name, const VolumeHome& home) const {
+  const ServiceRecord* service = find_service(name);
+  return service != nullptr && home.instance < service->instances &&
+         owner_of_volume(home.volume) == name;
+}
+
+bool Workload::runs_everywhere(const JobSpec& job) const {
+  const ServiceRecord* service = find_service(job.service);
+  const ServiceVersion* version =
+      service == nullptr ? nullptr : find_version(*service, job.version);
+  return version != nullptr && version->settings.every_agent;
+}
+
+Resources Workload::overhead_on(const AgentRecord& agent) const {
+  Resources sum;
+  for (const auto& [name, service] : services_) {
+    const ServiceVersion* version = find_version(service, intended_version(service));
+    if (version == nullptr || !version->settings.every_agent) continue;
+    const JobRecord* job = state_.find(JobId(version->job));
+    if (job != nullptr && jobs::has_room_for(job->spec.stages.front(), agent.total) &&
+        jobs::PlacementRules::why_never(job->spec, 0, agent).empty())
+      sum += job->spec.stages.front().resources;
+  }
+  return sum;
+}
+
+}  // namespace cluster::pools

@@ -1,0 +1,84 @@
+// Finds out what depends on an agent: tasks, volumes, outputs and images. Pure.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/model/service.hpp"
+#include "api/model/service_volumes.hpp"
+#include "master/jobs/evacuations.hpp"
+#include "master/live_view.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::pools {
+
+// Each text is a sentence about "it", the agent, and names one example. Empty: there is none.
+struct AgentLoad {
+  std::string data{};       // This would be lost with the machine.
+  std::string immovable{};  // This is data that a drain does not move.
+  std::string outputs{};
+  std::string pinned{};                    // A task that a drain would interrupt, or a reservation.
+  std::string finishing{};                 // A task that ends by itself.
+  std::vector<const TaskRecord*> tasks{};  // Instances that run on every agent are left out.
+};
+
+class Workload {
+ public:
+  // Both must outlive this object, and must not change.
+  Workload(const ClusterState&, const master::LiveView&);
+
+  const ClusterState& state() const { return state_; }
+  const master::LiveView& live() const { return live_; }
+  bool is_connected(const AgentRecord*) const;  // False for null.
+  const std::vector<AgentFeature>& features_of(const AgentId&) const;
+  std::string blocking_problem(const AgentId&) const;
+  bool is_reserved(const AgentId& agent) const { return booked_.contains(agent); }
+
+  AgentLoad load_of(const AgentRecord&, Duration keep_outputs) const;
+
+  const ServiceRecord* find_service(const std::string& name) const;
+  const std::vector<ServiceVolumes>& volumes() const { return volumes_; }
+  // True if the volume is that of a wanted instance of an ordered service.
+  bool can_move(const std::string& service, const VolumeHome&) const;
+  const jobs::Evacuations& evacuations() const { return evacuations_; }
+  // Each of these jobs stands in for volumes and tasks that wait to move to one agent together.
+  const std::map<JobId, jobs::SetDemand>& moving_sets() const { return moving_sets_; }
+  const JobSpec* find_job(const JobId&) const;  // It also finds those of `moving_sets`.
+  const std::vector<const JobSpec*>& jobs_that_keep_apart() const { return apart_; }
+  bool runs_everywhere(const JobSpec&) const;
+  // Returns what services with `every_agent` would use of this agent.
+  Resources overhead_on(const AgentRecord&) const;
+  // Returns the features of a machine that supports all active jobs.
+  std::vector<std::string> needed_features() const { return {needs_.begin(), needs_.end()}; }
+  bool uses_built_images() const { return uses_built_images_; }
+  bool uses_task_network() const { return uses_task_network_; }
+
+ private:
+  void read_document(const DocumentRecord&);
+  void read_job(const JobRecord&);
+  void read_evacuations();
+  void add_volumes(const AgentRecord&, AgentLoad&) const;
+  void add_task(const TaskRecord&, AgentLoad&) const;
+
+  const ClusterState& state_;
+  const master::LiveView& live_;
+  std::map<std::string, ServiceRecord> services_;
+  std::vector<ServiceVolumes> volumes_;
+  const jobs::Evacuations evacuations_{state_};
+  std::map<JobId, jobs::SetDemand> moving_sets_;
+  std::set<AgentId> set_targets_;
+  std::vector<const JobSpec*> apart_;
+  std::map<AgentId, std::set<std::string>> homes_;
+  std::map<std::string, bool> stays_;  // True: only services with `every_agent` mount the volume.
+  std::map<AgentId, const JobRecord*> outputs_;  // The job that needs them the longest.
+  std::set<AgentId> launching_;
+  std::set<AgentId> receiving_;
+  std::set<AgentId> booked_;
+  std::set<std::string> needs_;
+  bool uses_built_images_ = false;
+  bool uses_task_network_ = false;
+};
+
+}  // namespace cluster::pools

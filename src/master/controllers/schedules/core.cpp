@@ -1,0 +1,303 @@
+#include "master/controllers/schedules/core.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+#include "master/controllers/schedules/changes.hpp"
+#include "master/controllers/schedules/followers.hpp"
+#include "master/state/project_gate.hpp"
+
+namespace cluster::schedules {
+namespace {
+
+constexpr WallTime at_once = WallTime::min();
+constexpr WallTime never = WallTime::max();
+
+// Returns the name of the schedule whose run this may be.
+std::string schedule_of_run(const JobId& job) {
+  const std::string& id = job.value();
+  return id.substr(0, std::min(id.rfind('.'), id.size()));
+}
+
+// Anybody may create a schedule with the name of a removed one, which must not start its followers.
+void pause_if_orphaned(const ClusterState& state, ScheduleRecord& record) {
+  for (const FollowedSchedule& other : record.followed) {
+    if (state.documents().contains(document_of_schedule(other.name))) continue;
+    record.is_paused = true;
+    record.waiting.clear();
+    record.message = "paused, because schedule " + other.name + " was removed";
+  }
+}
+
+}  // namespace
+
+ScheduleCore::ScheduleCore(const ClusterState& state, Time now, Logger logger,
+                           ScheduleTuning tuning)
+    : state_(state), logger_(std::move(logger)), tuning_(tuning), at_{.now = now, .wall = {}} {
+  for (const auto& [name, document] : state.documents()) {
+    if (const auto schedule = schedule_of_document(name)) {
+      wake(*schedule, schedules_[*schedule], at_once);
+    }
+  }
+}
+
+void ScheduleCore::wake(const std::string& name, Live& live, WallTime due) {
+  if (!live.is_proposed) {
+    order_.erase({live.due, name});
+    if (due != never) order_.emplace(due, name);
+  }
+  live.due = due;
+}
+
+void ScheduleCore::note_clock(master::Timestamp at) {
+  // If the wall clock was set back, schedules may be due earlier than they seemed to be.
+  const bool is_set_back = at_.wall - at.wall > std::chrono::minutes(1);
+  at_ = at;
+  if (!is_set_back) return;
+  for (auto& [name, live] : schedules_) {
+    live.proposed = {};
+    wake(name, live, at_once);
+  }
+}
+
+void ScheduleCore::wake_followers(const std::string& schedule) {
+  auto pair = followers_.lower_bound({schedule, ""});
+  for (; pair != followers_.end() && pair->first == schedule; ++pair) {
+    const auto follower = schedules_.find(pair->second);
+    if (follower == schedules_.end()) continue;
+    follower->second.proposed = {};
+    wake(follower->first, follower->second, at_once);
+  }
+}
+
+void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
+  using Kind = ClusterEvent::Kind;
+  for (const ClusterEvent& event : events) {
+    if (event.kind == Kind::document_changed && event.document.starts_with(migration_documents)) {
+      for (auto& [name, live] : schedules_) {
+        if (registry::is_migration_of(event.document, name)) wake(name, live, at_once);
+      }
+    } else if (event.kind == Kind::document_changed) {
+      const auto name = schedule_of_document(event.document);
+      if (!name) continue;
+      Live& live = schedules_[*name];
+      const DocumentRecord* document = state_.documents().get(event.document);
+      // `on_result` may have dealt with this change already.
+      const bool is_known = document != nullptr && document->revision == live.revision;
+      if (!is_known) wake(*name, live, at_once);
+      if (document == nullptr) wake_followers(*name);
+    } else if (event.kind == Kind::job_changed && !schedules_.empty()) {
+      const JobRecord* job = state_.find(event.job);
+      if (job != nullptr && job->state == JobState::succeeded)
+        wake_followers(schedule_of_run(event.job));
+      const auto found = schedules_.find(schedule_of_run(event.job));
+      if (found == schedules_.end() || !found->second.is_blocked) continue;
+      if (job == nullptr || is_terminal(job->state)) wake(found->first, found->second, at_once);
+    }
+  }
+}
+
+void ScheduleCore::on_result(master::Timestamp at, const std::string& schedule,
+                             const Result<void>& result) {
+  const auto found = schedules_.find(schedule);
+  if (found == schedules_.end() || !found->second.is_proposed) return;
+  Live& live = found->second;
+  live.is_proposed = false;
+  --proposed_;
+  note_clock(at);
+  const Bytes proposed = std::exchange(live.proposed, {});
+  const DocumentRecord* document = state_.documents().get(document_of_schedule(schedule));
+  if (result && !proposed.empty() && document != nullptr && document->value == proposed) {
+    live.revision = document->revision;
+    return wake(schedule, live, live.next);
+  }
+  const auto refusal_interval =
+      std::chrono::duration_cast<WallTime::duration>(tuning_.refusal_interval);
+  wake(schedule, live, result ? at_once : std::min(live.due, at.wall + refusal_interval));
+  // An operator may have changed the record at the same time, which is no problem.
+  if (!result) {
+    logger_.info("proposal refused", "schedule", schedule, "why", result.error().context);
+  }
+}
+
+Time ScheduleCore::deadline() const {
+  if (order_.empty() || proposed_ >= tuning_.proposals_max) return time_never;
+  const WallTime due = order_.begin()->first;
+  if (due <= at_.wall) return at_.now;
+  return at_.now + std::min<Duration>(due - at_.wall, tuning_.look_interval);
+}
+
+void ScheduleCore::settle(master::Timestamp at, ScheduleEffects& effects) {
+  note_clock(at);
+  for (std::size_t i = 0; i < tuning_.looks_max && proposed_ < tuning_.proposals_max; ++i) {
+    if (order_.empty() || order_.begin()->first > at.wall) return;
+    const std::string name = order_.begin()->second;
+    const auto found = schedules_.find(name);
+    wake(name, found->second, never);
+    if (state_.documents().contains(document_of_schedule(name))) {
+      look(name, found->second, at, effects);
+    } else {
+      schedules_.erase(found);
+    }
+  }
+}
+
+void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp at,
+                        ScheduleEffects& effects) {
+  live.is_blocked = false;
+  const DocumentRecord& document = *state_.documents().get(document_of_schedule(name));
+  const auto stored = parse_schedule_record(document.value.view());
+  if (!stored || !stored->newer.empty()) {
+    logger_.warning(
+        "schedule left as it is", "schedule", name, "why",
+        stored ? "a newer version manages it; start all masters with it" : stored.error().context);
+    return;
+  }
+  if (stored->is_paused) return;
+  if (registry::project_gate(state_.tables(), project_of_name(name)) != ProjectGate::open) return;
+  const auto times = Times::parse(stored->settings);
+  if (!times) {
+    // The rules of time zones may be missing on this machine only. They are read once, so the next
+    // leader tries again.
+    logger_.warning("schedule left as it is", "schedule", name, "why", times.error().context);
+    return;
+  }
+
+  ScheduleRecord record = *stored;
+  for (const FollowedSchedule& other : record.followed) followers_.emplace(other.name, name);
+  const std::vector<std::string> going_on = runs_going_on(state_, record);
+  take_times(record, *times, at.wall, !going_on.empty());
+  pause_if_orphaned(state_, record);
+  std::vector<JobSpec> jobs;
+  const RunOverlap overlap = record.settings.overlap;
+  const std::size_t most = overlap == RunOverlap::allow ? runs_max : 1;
+  if (!record.waiting.empty() && going_on.size() < most) {
+    auto begun = begin_run(state_, record, record.waiting.front());
+    if (!begun && begun.error().code != Errc::permission) {
+      logger_.error("a run can't begin", "schedule", name, "why", begun.error().context);
+      return;
+    }
+    if (begun) {
+      jobs = *std::move(begun);
+      ++started_;
+    } else {
+      leave_out(record, record.waiting.front(), begun.error().context);
+    }
+    record.waiting.erase(record.waiting.begin());
+  }
+  if (record != *stored) {
+    const bool is_done = record.waiting.empty();
+    live.next = is_done ? times->next(record.last).value_or(never) : at_once;
+    live.proposed = Bytes(to_json(record));
+    return propose(name, live,
+                   SetDocument{.name = document.name,
+                               .value = live.proposed,
+                               .replaces = document.revision,
+                               .jobs = std::move(jobs),
+                               .at = at.wall,
+                               .is_progress = true},
+                   effects);
+  }
+  live.is_blocked = !record.waiting.empty();
+  // Missed runs that follow each other do not replace each other.
+  const bool follows = record.settings.missed == MissedRuns::all && live.is_blocked &&
+                       at.wall - record.waiting.front() > tuning_.missed_after;
+  if (live.is_blocked && overlap == RunOverlap::replace && !follows) {
+    for (const std::string& id : going_on) {
+      if (state_.find(JobId(id))->state != JobState::active) continue;
+      return propose(name, live,
+                     StopJob{.job = JobId(id), .reason = "replaced by the next run", .at = at.wall},
+                     effects);
+    }
+  }
+  wake(name, live, times->next(record.last).value_or(never));
+}
+
+void ScheduleCore::take_times(ScheduleRecord& record, const Times& times, WallTime now,
+                              bool goes_on) {
+  LeftOut left_out;
+  for (const WallTime time : take_successes(state_, record)) {
+    take_time(record, time, false, goes_on, left_out);
+  }
+  if (record.last - now > tuning_.clock_error_max) {
+    logger_.warning("the clock was set back", "schedule", record.name, "last time",
+                    iso_time(record.last));
+    record.last = now;
+    // These will be due again, unless they are those of other schedules.
+    if (record.followed.empty()) {
+      std::erase_if(record.waiting, [now](WallTime time) { return time > now; });
+    }
+  }
+  const bool takes_all = record.settings.missed == MissedRuns::all;
+  const std::size_t most = takes_all ? tuning_.waiting_max : 1;
+  std::vector<WallTime> passed = times.latest(record.last, now, most + 1);
+  if (passed.size() > most) {
+    left_out.emplace(passed.front(), takes_all ? "so many were missed that only the latest " +
+                                                     std::to_string(most) + " are run"
+                                               : "a later one was due before it could begin");
+    passed.erase(passed.begin());
+  }
+  for (const WallTime time : passed) {
+    record.last = time;
+    take_time(record, time, now - time > tuning_.missed_after, goes_on, left_out);
+  }
+  if (record.waiting.size() > tuning_.waiting_max) {
+    const auto kept = record.waiting.end() - static_cast<std::ptrdiff_t>(tuning_.waiting_max);
+    left_out.emplace(*std::prev(kept), "too many runs waited");
+    record.waiting.erase(record.waiting.begin(), kept);
+  }
+  for (const auto& [time, why] : left_out) leave_out(record, time, why);
+}
+
+void ScheduleCore::take_time(ScheduleRecord& record, WallTime time, bool is_missed, bool goes_on,
+                             LeftOut& left_out) {
+  if (is_missed && record.settings.missed == MissedRuns::skip) {
+    left_out.emplace(time, "no master led");
+    return;
+  }
+  const bool takes_all = record.settings.missed == MissedRuns::all;
+  // Missed runs follow each other, because the first of them would else be the only one.
+  const bool must_wait = is_missed && takes_all;
+  const bool is_busy = goes_on || !record.waiting.empty();
+  if (record.settings.overlap == RunOverlap::skip && is_busy && !must_wait) {
+    left_out.emplace(time, "the run before it went on");
+    return;
+  }
+  if (!takes_all && record.settings.overlap != RunOverlap::allow) {
+    for (const WallTime earlier : std::exchange(record.waiting, {})) {
+      left_out.emplace(earlier, "a later one was due before it could begin");
+    }
+  }
+  record.waiting.push_back(time);
+}
+
+void ScheduleCore::leave_out(ScheduleRecord& record, WallTime time, std::string_view why) {
+  ++left_out_;
+  record.message = "no run at " + iso_time(time) + ": " + std::string(why);
+  logger_.info("run left out", "schedule", record.name, "time", iso_time(time), "why", why);
+}
+
+void ScheduleCore::propose(const std::string& name, Live& live, ClusterCommand command,
+                           ScheduleEffects& effects) {
+  wake(name, live, never);
+  live.is_proposed = true;
+  ++proposed_;
+  effects.proposals.push_back({.schedule = name, .command = std::move(command)});
+}
+
+Metrics ScheduleCore::metrics() const {
+  return {{.name = "cluster_schedules",
+           .help = "Schedules.",
+           .kind = Metric::Kind::gauge,
+           .value = static_cast<double>(schedules_.size())},
+          {.name = "cluster_schedule_runs_total{result=\"started\"}",
+           .help = "Nominal times of schedules, by what became of them.",
+           .kind = Metric::Kind::counter,
+           .value = static_cast<double>(started_)},
+          {.name = "cluster_schedule_runs_total{result=\"left_out\"}",
+           .help = "Nominal times of schedules, by what became of them.",
+           .kind = Metric::Kind::counter,
+           .value = static_cast<double>(left_out_)}};
+}
+
+}  // namespace cluster::schedules

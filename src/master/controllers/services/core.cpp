@@ -1,0 +1,470 @@
+#include "master/controllers/services/core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/image_volumes.hpp"
+#include "base/metrics/metrics.hpp"
+#include "master/controllers/services/departures.hpp"
+#include "master/controllers/services/evacuation/facts.hpp"
+#include "master/controllers/services/rollout.hpp"
+#include "master/controllers/services/round.hpp"
+#include "master/jobs/kept_files.hpp"
+#include "master/state/project_gate.hpp"
+
+namespace cluster::services {
+
+struct ServiceCore::Part {
+  std::uint32_t version = 0;
+  const Instances* now = nullptr;
+  std::uint32_t missing = 0;
+  std::uint32_t leaving = 0;  // Includes the surplus.
+  std::uint32_t surplus = 0;  // More than the goal, on agents where they could stay.
+};
+
+ServiceCore::ServiceCore(const ClusterState& state, Time now, Logger logger, ServiceTuning tuning)
+    : state_(state),
+      logger_(std::move(logger)),
+      tuning_(tuning),
+      homes_(state),
+      bookings_(bookings_in(state.documents())),
+      evacuator_(state, tuning_, now, logger_),
+      balance_at_(now + tuning_.balance_after) {
+  for (const auto& [name, document] : state.documents()) {
+    if (const auto service = service_of_document(name)) wake(services_[*service], now);
+  }
+  for (const auto& [id, agent] : state.agents()) static_cast<void>(has_begun_to_drain(id, now));
+}
+
+void ServiceCore::wake(Live& live, Time due) {
+  live.due = std::min(live.due, due);
+  if (!live.is_waiting) next_due_ = std::min(next_due_, live.due);
+}
+
+void ServiceCore::mark(const JobId& id, Time now, std::optional<std::uint32_t> index,
+                       bool is_awaited) {
+  const JobRecord* job = state_.find(id);
+  if (job == nullptr || job->spec.service.empty()) return;
+  const auto service = services_.find(job->spec.service);
+  if (service == services_.end()) return;
+  Live& live = service->second;
+  for (auto& [version, known] : live.readiness) {
+    if (index && *index < known.size()) known[*index].unchanged.reset();
+  }
+  const bool is_last = is_awaited && live.awaited > 0 && --live.awaited == 0;
+  wake(live, is_last ? now : std::max(now + tuning_.settle_interval, live.interval_end));
+}
+
+void ServiceCore::mark_all_on(const AgentId& agent, Time now) {
+  const TasksOfAgent* its = state_.tasks_of(agent);
+  if (its == nullptr) return;
+  for (const TaskKey& key : its->keys) {
+    const TaskRecord* task = state_.find(key);
+    if (task != nullptr && task->job) mark(task->job->job, now, task->job->index);
+  }
+}
+
+// Instances have to leave the agents that other roles have reserved, or may stay again.
+void ServiceCore::on_bookings(Time now) {
+  const jobs::Bookings before =
+      std::exchange(bookings_, jobs::Bookings(bookings_in(state_.documents())));
+  for (const jobs::Bookings* one : {&before, &std::as_const(bookings_)}) {
+    for (const auto& [agent, role] : one->offered_to()) mark_all_on(agent, now);
+  }
+}
+
+void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
+  using Kind = ClusterEvent::Kind;
+  for (const ClusterEvent& event : events) {
+    evacuator_.on(now, event);
+    if (event.kind == Kind::document_changed) {
+      if (event.document.starts_with(evacuation_documents)) on_evacuation(now);
+      if (booking_of_document(event.document)) on_bookings(now);
+      if (event.document.starts_with(migration_documents)) on_migration(now, event.document);
+      if (const auto owner = service_of_volumes(event.document)) {
+        if (const auto its = services_.find(*owner); its != services_.end()) wake(its->second, now);
+      }
+      const auto name = service_of_document(event.document);
+      if (!name) continue;
+      if (state_.documents().contains(event.document)) {
+        wake(services_[*name], now);
+      } else {
+        services_.erase(*name);
+      }
+    } else if (event.job) {
+      const JobRecord* job = state_.find(event.job);
+      if (job == nullptr || job->spec.service.empty()) continue;  // Finding a task takes longer.
+      const TaskRecord* task = event.task.task ? state_.find(event.task) : nullptr;
+      if (task != nullptr && event.kind == Kind::task_ended &&
+          parse_image_volumes(task->status.message) && services_.contains(job->spec.service))
+        services_[job->spec.service].missing_volumes = {job->spec.version, task->status.message};
+      const bool has_index = task != nullptr && task->job;
+      mark(event.job, now, has_index ? std::optional(task->job->index) : std::nullopt,
+           event.kind == Kind::task_ended);
+    } else if (event.kind == Kind::agent_lost) {
+      on_volumes(now, event.agent, {});
+      static_cast<void>(has_begun_to_drain(event.agent, now));
+      mark_all_on(event.agent, now);
+      for (auto& [name, live] : services_) {
+        if (!live.volume_moves.empty() || live.follows_agents) wake(live, now);
+      }
+    } else if (event.kind == Kind::agent_registered || event.kind == Kind::agent_changed) {
+      const bool was_draining = drains_.contains(event.agent);
+      if (has_begun_to_drain(event.agent, now) || was_draining) mark_all_on(event.agent, now);
+      const AgentRecord* agent = state_.find(event.agent);
+      on_volumes(now, event.agent, {});
+      const bool may_lose_volumes = agent != nullptr && is_leaving(*agent);
+      for (auto& [name, live] : services_) {
+        const bool may_move = !live.volume_moves.empty() || (may_lose_volumes && live.is_ordered);
+        if (may_move || live.follows_agents || live.away.contains(event.agent)) wake(live, now);
+      }
+      balance_at_ = now + tuning_.balance_after;  // The agent may have joined.
+    }
+  }
+}
+
+void ServiceCore::on_report(Time now, const TaskKey& key, const TaskStatus& status) {
+  if (services_.empty() || key.framework != jobs_framework()) return;
+  const TaskRecord* task = state_.find(key);
+  if (task == nullptr || !task->job) return;
+  const JobRecord* job = state_.find(task->job->job);
+  if (job == nullptr) return;
+  mark(task->job->job, now, task->job->index, is_ready(status, job->spec.stages.front().settings));
+}
+
+void ServiceCore::on_result(Time now, const std::string& service, const Result<void>& result) {
+  if (const AgentId agent = agent_of_evacuation(service)) evacuator_.on_result(now, agent, result);
+  const auto found = services_.find(service);
+  if (found == services_.end()) return;
+  found->second.is_waiting = false;
+  wake(found->second, result ? now : now + tuning_.refusal_interval);
+  // An operator may have changed the record at the same time, which is no problem.
+  if (!result) logger_.debug("proposal refused", "service", service, "why", result.error().context);
+}
+
+Time ServiceCore::deadline() const {
+  return std::min({next_due_, balance_at_, next_drain(), evacuator_.deadline()});
+}
+
+void ServiceCore::settle(master::Timestamp at, const StatusOf& status_of,
+                         const IsConnected& is_connected, ServiceEffects& effects,
+                         const AgentNews& news) {
+  end_drains(at.now, effects);
+  evacuator_.settle({state_, homes_, bookings_, tuning_, at, status_of, is_connected, news},
+                    effects);
+  Time turn = at.now;
+  const bool is_joined = at.now >= balance_at_;
+  if (is_joined) balance_at_ = time_never;
+  next_due_ = time_never;
+  for (auto& [name, live] : services_) {
+    if (is_joined) {
+      live.balance_at = turn;
+      live.unevenness.reset();
+      live.due = std::min(live.due, turn);
+      turn += tuning_.balance_interval;
+    }
+    if (live.is_waiting) continue;
+    if (live.due <= at.now) {
+      live.due = time_never;
+      if (!read_record(name, live)) continue;
+      Round round{.name = name,
+                  .live = live,
+                  .at = at,
+                  .status_of = status_of,
+                  .is_connected = is_connected,
+                  .news = news,
+                  .effects = effects,
+                  .service = live.stored->record};
+      examine(round);
+      live.due = std::min(live.due, round.next);
+      live.interval_end =
+          at.now + tuning_.settle_interval + live.instances * tuning_.settle_interval_each;
+    }
+    if (!live.is_waiting) next_due_ = std::min(next_due_, live.due);
+  }
+}
+
+// Reads the record if it has changed. Returns false if this version can't manage the service.
+bool ServiceCore::read_record(const std::string& name, Live& live) {
+  const DocumentRecord* document = state_.documents().get(document_of_service(name));
+  if (document == nullptr) return false;
+  if (document->revision != live.revision) {
+    live.revision = document->revision;
+    live.size = document->value.size();
+    auto stored = find_service(state_, name);
+    live.stored.reset();
+    if (stored) {
+      live.stored = *std::move(stored);
+    } else {
+      logger_.warning("service left as it is", "why", stored.error().message());
+    }
+  }
+  return live.stored.has_value();
+}
+
+void ServiceCore::examine(Round& round) {
+  round.goals = goals_of(round.service);
+  count_instances(round);
+  keep_set_members(round);
+  keep_versions_apart(round);
+  round.live.is_ordered = round.is_ordered;
+  if (!round.service.is_stopping && registry::is_fenced(state_.tables(), round.name))
+    return stop_fenced(round);
+  if (check_volumes(round)) return;
+  if (round.is_ordered && !round.are_homes_changing && move_volumes(round)) return;
+  if (round.service.is_stopping) {
+    remove(round);
+    return;
+  }
+  if (round.is_ordered && !round.are_homes_changing && give_up_homes(round)) return;
+  if (add_image_mounts(round) || follow_agents(round)) return;
+  const bool is_active = is_deploying(round.service);
+  if (is_active && (postpone_deployment(round) || check_deployment(round))) return;
+  // An instance can take over the files of another only after that one has ended.
+  const bool is_in_order =
+      round.is_ordered || (is_active && !round.is_alone && round.goals.size() == 1 &&
+                           jobs::passes_files_on(state_, round.service));
+  if (is_in_order ? adjust_in_order(round) : adjust(round)) return;
+  if (is_active && advance(round)) return;
+  if (!is_active && (adopt(round) || plan_moves(round))) return;
+  if (!prune(round)) record_homes(round);
+}
+
+void ServiceCore::count_instances(Round& round) {
+  round.live.instances = 0;
+  round.live.awaited = 0;
+  std::vector<wire::VersionCount> counts;
+  for (const ServiceVersion& version : round.service.versions) {
+    const JobRecord* job = state_.find(JobId(version.job));
+    if (job == nullptr || job->state != JobState::active) continue;
+    const TaskSettings& settings = job->spec.stages.front().settings;
+    round.is_ordered = round.is_ordered || settings.ordered;
+    std::vector<Live::Readiness>& readiness = round.live.readiness[version.number];
+    readiness.resize(job->tasks.front().size());
+    const auto judge = [&](const TaskRecord& task, Instance& one) {
+      const std::string& role = role_of(job->spec.stages.front());
+      if (bookings_.that_ends(task.agent, role) != nullptr) one.must_leave = true;
+      const std::optional<TaskStatus> status = round.status_of(task);
+      if (!status) {
+        round.wake(round.at.now + tuning_.silence_interval);
+        one.health = Instance::Health::doubtful;
+        return;
+      }
+      one.is_up = status->state == TaskState::running;
+      Live::Readiness& known = readiness[task.job->index];
+      if (!is_ready(*status, settings)) {
+        known.since = time_never;
+        return;
+      }
+      if (known.attempt != task.job->attempt || known.since == time_never) {
+        known = {.attempt = task.job->attempt, .since = round.at.now};
+      }
+      const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
+          is_checked(*status, settings) ? Duration::zero() : tuning_.healthy_for);
+      const bool is_proven = round.at.now >= known.since + healthy_for;
+      one.health = is_proven ? Instance::Health::ready : Instance::Health::doubtful;
+      if (!is_proven) {
+        round.wake(std::max(known.since + healthy_for, round.at.now + tuning_.settle_interval));
+      }
+    };
+    const auto find_unchanged = [&](std::uint32_t index, const JobTask& task) -> const Instance* {
+      const Live::Readiness& known = readiness[index];
+      const bool is_known = known.unchanged && known.attempt == task.attempt &&
+                            round.is_connected(known.unchanged->agent);
+      return is_known ? &*known.unchanged : nullptr;
+    };
+    Instances now = instances_of(state_, *job, judge, find_unchanged);
+    for (const Instance& one : now.all) {
+      std::optional<Instance>& unchanged = readiness[one.index].unchanged;
+      if (one.health != Instance::Health::ready || one.must_leave) {
+        unchanged.reset();
+      } else if (!unchanged) {
+        unchanged = one;
+      }
+    }
+    if (version.number == round.service.current) mark_moves(round, now);
+    round.live.instances += now.wanted + now.stopping;
+    round.live.awaited += now.wanted - now.ready + now.stopping;
+    if (now.wanted > 0) {
+      counts.push_back({.version = version.number,
+                        .wanted = now.wanted,
+                        .running = now.up,
+                        .ready = now.ready - now.completed,
+                        .completed = now.completed,
+                        .failed = now.failed});
+    }
+    round.versions.emplace(version.number, std::move(now));
+  }
+  std::erase_if(round.live.readiness,
+                [&](const auto& entry) { return !round.versions.contains(entry.first); });
+  round.live.desired = round.service.is_stopping ? 0 : round.service.instances;
+  for (const wire::VersionCount& count : counts)
+    round.live.desired -= std::min(round.live.desired, count.completed);
+  if (std::exchange(round.live.counts, counts) != counts) {
+    round.effects.changed_counts.push_back(round.name);
+  }
+  // Without the old version's job, the new one gets all instances.
+  if (round.goals.size() > 1 && round.find(round.goals.back().version) == nullptr) {
+    round.goals = {{round.goals.front().version, round.service.instances}};
+  }
+}
+
+// Chooses one version if two would have instances that write to the same persistent volumes. Until
+// the last batch of a deployment that is the old one, so what the deployment waits for still comes
+// before the replacement.
+void ServiceCore::keep_versions_apart(Round& round) {
+  if (round.is_ordered) return;
+  bool has_choice = false;
+  for (const auto& [version, now] : round.versions) {
+    const bool has_instances = !now.all.empty() || round.goal_of(version) > 0;
+    if (!has_instances || !writes_alone(now.job->spec.stages.front().settings)) continue;
+    round.is_alone = true;
+    // All other versions are ending, and the current batch begins after that.
+    has_choice =
+        has_choice || std::ranges::find(round.goals, version, &Goal::version) != round.goals.end();
+  }
+  if (!has_choice || round.goals.size() < 2) return;
+  Goal& fresh = round.goals.front();
+  const std::optional<ServiceDeployment>& deployment = round.service.deployment;
+  const bool is_paused = deployment && deployment->state == DeploymentState::paused;
+  const bool has_failed = deployment && deployment->state == DeploymentState::failed;
+  // Both versions may run if a master of an earlier version began the deployment.
+  const Instances* old = round.find(round.goals.back().version);
+  const bool is_replaced = old == nullptr || old->wanted == 0;
+  if ((is_paused || has_failed) && fresh.count > 0 && is_replaced) {
+    if (has_failed) fresh.count = round.service.instances;
+    round.goals.resize(1);
+    return;
+  }
+  fresh.count = 0;
+  round.goals.back().count = round.service.instances;
+}
+
+// Starts missing instances and stops those that others replace, as far as the service's settings
+// allow now.
+bool ServiceCore::adjust(Round& round) {
+  const DeploymentSettings& settings = round.settings().deployment;
+  RolloutCounts counts{.wanted = round.service.instances};
+  std::vector<Part> parts;
+  for (const auto& [version, now] : round.versions) {
+    const std::uint32_t goal = round.goal_of(version);
+    const std::uint32_t staying = std::min(goal, now.wanted - now.leaving);
+    const Part part{.version = version,
+                    .now = &now,
+                    .missing = goal - staying,
+                    .leaving = now.wanted - staying,
+                    .surplus = now.wanted - now.leaving - staying};
+    // No client misses the instances of such a version.
+    if (!round.is_alone && !serves_clients(round.service, version)) {
+      if (start_missing(round, {part}, part.missing)) return true;
+      if (stop_leaving(round, {part}, part.leaving, part.leaving)) return true;
+      continue;
+    }
+    const std::uint32_t staying_ready = std::min(staying, now.ready - now.leaving_ready);
+    counts.missing += part.missing;
+    counts.staying_ready += staying_ready;
+    counts.leaving += part.leaving;
+    counts.leaving_ready += now.ready - staying_ready;
+    // A task on an agent that cannot be reached may still write.
+    counts.running +=
+        round.is_alone ? static_cast<std::uint32_t>(now.all.size()) : now.wanted + now.stopping;
+    if (goal == 0) {
+      counts.old += static_cast<std::uint32_t>(now.all.size());
+      counts.old_away += static_cast<std::uint32_t>(std::ranges::count_if(
+          now.all, [](const Instance& one) { return !one.agent.empty() && !one.is_running; }));
+    }
+    parts.push_back(part);
+  }
+  round.live.is_healthy =
+      counts.staying_ready + counts.leaving_ready >= ready_min(settings, counts.wanted);
+  round.is_even = counts.missing == 0 && counts.leaving == 0;
+  // New versions get instances first, and lose them last.
+  std::ranges::stable_sort(parts, {}, [&](const Part& part) {
+    return std::ranges::find(round.goals, part.version, &Goal::version) - round.goals.begin();
+  });
+  const RolloutStep step =
+      round.is_alone ? next_step_alone(counts, settings) : next_step(counts, settings);
+  if (start_missing(round, parts, step.start)) return true;
+  std::ranges::reverse(parts);
+  return stop_leaving(round, parts, step.stop, 0) ||
+         stop_leaving(round, parts, step.stop, step.stop_ready_max);
+}
+
+bool ServiceCore::start_missing(Round& round, const std::vector<Part>& parts, std::uint32_t count) {
+  for (const Part& part : parts) {
+    const std::uint32_t number = std::min(part.missing, count);
+    if (number == 0) continue;
+    SetInstances command = start(*part.now, number, round.at.wall);
+    if (command.ranges.empty()) continue;  // Others must end first.
+    propose(round, std::move(command));
+    return true;
+  }
+  return false;
+}
+
+bool ServiceCore::stop_leaving(Round& round, const std::vector<Part>& parts, std::uint32_t count,
+                               std::uint32_t ready_max) {
+  for (const Part& part : parts) {
+    const Choice choice{
+        .count = std::min(part.leaving, count), .ready_max = ready_max, .surplus = part.surplus};
+    if (choice.count == 0) continue;
+    SetInstances command = stop(state_, *part.now, choice, round.at.wall);
+    if (command.ranges.empty()) continue;
+    if (round.live.moves.empty()) {  // The other instances may be unevenly spread now.
+      round.live.balance_at = round.at.now + tuning_.balance_after;
+      round.live.unevenness.reset();
+    }
+    propose(round, std::move(command));
+    return true;
+  }
+  return false;
+}
+
+void ServiceCore::save(Round& round, const ServiceRecord& changed) {
+  const bool has_same_goal = changed.instances == round.service.instances &&
+                             intended_version(changed) == intended_version(round.service);
+  propose(round, SetDocument{.name = document_of_service(round.name),
+                             .value = Bytes(to_json(changed)),
+                             .replaces = round.live.revision,
+                             .jobs = {},
+                             .at = round.at.wall,
+                             .is_progress = has_same_goal});
+}
+
+void ServiceCore::propose(Round& round, ClusterCommand command) {
+  round.live.is_waiting = true;
+  round.effects.proposals.push_back({.service = round.name, .command = std::move(command)});
+}
+
+std::vector<wire::VersionCount> ServiceCore::counts(const std::string& service) const {
+  const auto found = services_.find(service);
+  return found == services_.end() ? std::vector<wire::VersionCount>() : found->second.counts;
+}
+
+Metrics ServiceCore::metrics() const {
+  Metrics all{{.name = "cluster_services",
+               .help = "Services.",
+               .kind = Metric::Kind::gauge,
+               .value = static_cast<double>(services_.size())}};
+  for (const DeploymentState state :
+       {DeploymentState::succeeded, DeploymentState::rolled_back, DeploymentState::failed}) {
+    const auto count = ended_.find(state);
+    all.push_back({.name = "cluster_deployments_" + std::string(to_string(state)) + "_total",
+                   .help = "Deployments that ended so, in this term.",
+                   .kind = Metric::Kind::counter,
+                   .value = count == ended_.end() ? 0 : static_cast<double>(count->second)});
+  }
+  for (const auto& [name, live] : services_) {
+    all.push_back(gauge(labelled("cluster_service_instances_desired", "service", name),
+                        "Instances that a service should have.", live.desired));
+  }
+  for (const auto& [name, live] : services_) {
+    std::uint32_t ready = 0;
+    for (const wire::VersionCount& count : live.counts) ready += count.ready;
+    all.push_back(gauge(labelled("cluster_service_instances_ready", "service", name),
+                        "Ready instances of a service, of all versions.", ready));
+  }
+  return all;
+}
+
+}  // namespace cluster::services

@@ -1,0 +1,199 @@
+#include "master/controllers/services/evacuation/evacuator.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "master/controllers/services/evacuation/set_move.hpp"
+#include "master/controllers/services/move_requests.hpp"
+#include "master/jobs/colocations.hpp"
+#include "master/state/volume_sets.hpp"
+
+namespace cluster::services {
+namespace {
+
+bool has_same_parts(const VolumeSet& a, const VolumeSet& b) {
+  return std::tie(a.volumes, a.external, a.groups) == std::tie(b.volumes, b.external, b.groups);
+}
+
+std::string key_of_set(const VolumeSet& set) {
+  std::string key;
+  for (const auto* names : {&set.volumes, &set.external, &set.groups}) {
+    for (const std::string& name : *names) key += name + ',';
+    key += ';';
+  }
+  return key;
+}
+
+// Sets that have a target stay until their moves end. The others follow the survey.
+std::vector<VolumeSet> merge_survey(const std::vector<VolumeSet>& stored,
+                                    const std::vector<SurveyedSet>& survey) {
+  std::vector<VolumeSet> sets = stored;
+  std::erase_if(sets, [](const VolumeSet& set) { return set.step == VolumeSetStep::waiting; });
+  for (const SurveyedSet& one : survey) {
+    const auto known = std::ranges::find_if(
+        stored, [&](const VolumeSet& set) { return has_same_parts(set, one.set); });
+    if (known == stored.end()) {
+      sets.push_back(one.set);
+    } else if (known->step == VolumeSetStep::waiting) {
+      sets.push_back(*known);
+    }
+  }
+  return sets;
+}
+
+// Tasks without a home follow a volume that exists only once. This is stored before the volume is
+// listed, because they wait for an unlisted agent anyway.
+std::optional<SetDocument> follow_new_volumes(const EvacuationRound& round,
+                                              const std::vector<SurveyedSet>& survey) {
+  std::set<std::string> listed;
+  for (const VolumeSet& set : round.sets()) listed.insert(set.volumes.begin(), set.volumes.end());
+  std::map<std::string, FollowedVolume> volumes;
+  for (const SurveyedSet& one : survey) {
+    for (const std::string& name : one.set.volumes) {
+      auto others = round.facts.live_copies(name);
+      const auto own = others.extract(round.from);
+      if (listed.contains(name) || !others.empty() || owner_of_volume(name)) continue;
+      volumes[name] = {round.from.value(), own ? own.mapped()->identity.role : ""};
+    }
+  }
+  return jobs::follow_volumes(round.facts.state, volumes);
+}
+
+}  // namespace
+
+Evacuator::Evacuator(const ClusterState& state, const ServiceTuning& tuning, Time now,
+                     Logger logger)
+    : state_(state), tuning_(tuning), logger_(std::move(logger)) {
+  const jobs::Evacuations evacuations(state);
+  for (const auto& [agent, record] : evacuations.all()) wake(agent, now);
+  for (const AgentId& agent : evacuations.unlisted()) wake(agent, now);
+}
+
+void Evacuator::wake(const AgentId& agent, Time due) {
+  Source& source = sources_[agent];
+  source.due = std::min(source.due, due);
+}
+
+void Evacuator::on(Time now, const ClusterEvent& event) {
+  if (event.kind == ClusterEvent::Kind::task_ended && sources_.contains(event.agent))
+    wake(event.agent, now + tuning_.settle_interval);
+}
+
+void Evacuator::on_volumes(Time now, const AgentId& agent) {
+  if (sources_.contains(agent) || registry::moves_volume_sets(state_.find(agent))) wake(agent, now);
+  for (auto& [id, source] : sources_) {
+    if (!source.sets.empty()) wake(id, now + tuning_.settle_interval);
+  }
+}
+
+void Evacuator::on_result(Time now, const AgentId& agent, const Result<void>& result) {
+  Source& source = sources_[agent];
+  if (source.proposals > 0) --source.proposals;
+  if (source.proposals == 0) source.proposed.reset();
+  wake(agent, result ? now : now + tuning_.refusal_interval);
+}
+
+void Evacuator::on_answer(Time now, const VolumeRequest& asked,
+                          const Result<wire::VolumeProgress>& answer) {
+  const auto source = sources_.find(agent_of_evacuation(asked.service));
+  if (source == sources_.end()) return;
+  const wire::ChangeVolume& change = asked.change;
+  for (auto& [key, live] : source->second.sets) {
+    const auto found = live.requests[change.action].find(change.name);
+    if (found == live.requests[change.action].end()) continue;
+    LiveSet::Request& request = found->second;
+    if (request.change != change || request.agent != asked.agent) continue;
+    wake(source->first, now);
+    request.is_open = false;
+    // No task has created this volume yet, so there is nothing to mark.
+    const bool is_unused = !answer && answer.error().code == Errc::not_found &&
+                           change.action >= wire::VolumeAction::supersede;
+    request.is_done = answer ? answer->is_done : is_unused;
+    if (answer || is_unused) continue;
+    const Error& error = answer.error();
+    request.trouble_since = std::min(request.trouble_since, now);
+    request.retry_at = now + tuning_.refusal_interval;
+    if (may_pass_in_move(error.code) && now < request.trouble_since + tuning_.copy_trouble_max)
+      continue;
+    live.failure = Error{error.code, "agent " + asked.agent.value() + " failed at " + change.name +
+                                         ": " + Error{error.code, error.context}.message()};
+  }
+}
+
+Time Evacuator::deadline() const {
+  Time next = time_never;
+  for (const auto& [agent, source] : sources_) {
+    if (source.proposals == 0) next = std::min(next, source.due);
+  }
+  return next;
+}
+
+void Evacuator::settle(const EvacuationFacts& facts, ServiceEffects& effects) {
+  if (deadline() > facts.at.now) return;
+  const VolumeUsers users(state_);
+  PlannedSets planned = facts.homes.evacuations().all();
+  for (const auto& [agent, source] : sources_) {
+    if (source.proposed) planned[agent] = *source.proposed;
+  }
+  for (auto& [agent, source] : sources_) {
+    if (source.proposals > 0 || source.due > facts.at.now) continue;
+    const std::size_t before = effects.proposals.size();
+    EvacuationRound round{facts, users, planned, agent, effects, logger_};
+    examine(round, source);
+    source.proposals = effects.proposals.size() - before;
+    source.due = round.next;
+  }
+  std::erase_if(sources_, [&](const auto& one) {
+    return one.second.proposals == 0 && !registry::moves_volume_sets(state_.find(one.first)) &&
+           !state_.documents().contains(document_of_evacuation(one.first));
+  });
+}
+
+void Evacuator::examine(EvacuationRound& round, Source& source) const {
+  const std::string name = document_of_evacuation(round.from);
+  const DocumentRecord* document = state_.documents().get(name);
+  if (document != nullptr && !round.planned.contains(round.from)) return;  // It is too new.
+  round.revision = document == nullptr ? 0 : document->revision;
+  const AgentRecord* agent = state_.find(round.from);
+  const bool is_wanted = registry::moves_volume_sets(agent);
+  std::vector<SurveyedSet> survey;
+  if (is_wanted) {
+    const bool will_report =
+        agent->state == AgentRecord::State::registered && !round.facts.is_connected(round.from);
+    if (document == nullptr && will_report) return round.wake_after(tuning_.silence_interval);
+    survey = survey_agent(round.facts, round.users, round.planned, *agent);
+    if (auto follow = follow_new_volumes(round, survey)) return round.propose(*std::move(follow));
+  }
+
+  std::vector<VolumeSet>& sets = round.sets();
+  const std::vector<VolumeSet> stored = sets;
+  sets = merge_survey(stored, survey);
+  std::map<std::string, LiveSet> lives;
+  for (auto set = sets.begin(); set != sets.end();) {
+    const auto found = std::ranges::find_if(
+        survey, [&](const SurveyedSet& one) { return has_same_parts(one.set, *set); });
+    const std::string key = key_of_set(*set);
+    lives.insert(source.sets.extract(key));
+    const bool has_left =
+        advance_set(round, *set, found == survey.end() ? nullptr : &*found, lives[key]);
+    set = has_left ? sets.erase(set) : set + 1;
+  }
+  source.sets = std::move(lives);
+
+  // Jobs and free room change without waking it.
+  if (!sets.empty()) round.wake_after(tuning_.move_pause / 10);
+  if (sets.empty() && !is_wanted) {
+    if (document != nullptr) round.propose(RemoveDocument{name, round.revision});
+  } else if (sets != stored || document == nullptr) {
+    source.proposed = round.planned[round.from];
+    round.propose(SetDocument{.name = name,
+                              .value = Bytes(to_json(*source.proposed)),
+                              .replaces = round.revision,
+                              .jobs = {},
+                              .at = round.facts.at.wall});
+  }
+}
+
+}  // namespace cluster::services

@@ -1,0 +1,77 @@
+// The part of `ServiceCore` that empties evacuated agents: it keeps their lists of volume sets up
+// to date (survey.hpp), and lets each set take its next step (set_move.hpp). Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "api/model/volume_set.hpp"
+#include "api/wire/monitor_messages.hpp"
+#include "cluster/logger.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::services {
+
+struct EvacuationFacts;
+struct EvacuationRound;
+struct ServiceEffects;
+struct ServiceTuning;
+struct VolumeRequest;
+
+// Says how far the present step of a set is. Another leader repeats the step.
+struct LiveSet {
+  struct Request {
+    wire::ChangeVolume change{};
+    AgentId agent{};
+    bool is_open = false;
+    bool is_done = false;
+    Time retry_at{};
+    Time trouble_since = time_never;
+  };
+  std::uint64_t number = 0;
+  VolumeSetStep step = VolumeSetStep::waiting;
+  std::map<wire::VolumeAction, std::map<std::string, Request>> requests{};  // Then by volume.
+  std::optional<Error> failure{};  // A request has failed for good, or for too long.
+  std::uint32_t copies = 1;        // Counts the one that is under way.
+  Time copy_began{};
+  // These outlast the steps.
+  std::map<AgentId, Time> avoided_until{};
+  Duration pause{};
+};
+
+class Evacuator {
+ public:
+  // The first two must outlive this object.
+  Evacuator(const ClusterState&, const ServiceTuning&, Time now, Logger);
+
+  void on(Time now, const ClusterEvent&);
+  void on_volumes(Time now, const AgentId&);  // The agent has changed, or has sent a report.
+  void on_result(Time now, const AgentId&, const Result<void>&);
+  void on_answer(Time now, const VolumeRequest&, const Result<wire::VolumeProgress>&);
+
+  // Its proposals and requests name the agent's document instead of a service.
+  void settle(const EvacuationFacts&, ServiceEffects&);
+  Time deadline() const;
+
+ private:
+  struct Source {
+    Time due = time_never;
+    std::size_t proposals = 0;  // It is examined again when all have ended.
+    std::optional<EvacuationRecord> proposed{};
+    std::map<std::string, LiveSet> sets{};  // By the names of their parts.
+  };
+
+  void wake(const AgentId&, Time due);
+  void examine(EvacuationRound&, Source&) const;
+
+  const ClusterState& state_;
+  const ServiceTuning& tuning_;
+  const Logger logger_;
+  std::map<AgentId, Source> sources_;
+};
+
+}  // namespace cluster::services

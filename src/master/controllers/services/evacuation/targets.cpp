@@ -1,0 +1,157 @@
+#include "master/controllers/services/evacuation/targets.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "api/model/evacuation.hpp"
+#include "master/jobs/instance_places.hpp"
+#include "master/jobs/volume_reservations.hpp"
+
+namespace cluster::services {
+namespace {
+
+// Compares agents by the rules and features that the members of a set require.
+class MemberRules {
+ public:
+  MemberRules(const EvacuationFacts& facts, const AgentId& from, const VolumeSet& set,
+              const std::vector<SetMember>& members)
+      : facts_(facts), set_(set), members_(members), stand_in_(jobs::stand_in_for(set)) {
+    if (facts.news.features) features_ = facts.news.features();
+    for (const TaskRecord* task : tasks_of_set(facts.state, from, set))
+      runs_[task->job->job] = from;
+    for (const SetMember& member : members) {
+      // Rules that keep tasks together hold by themselves, because the members move together.
+      const TaskSettings& settings = member.job->stages[member.stage].settings;
+      const bool attracts = std::ranges::any_of(settings.placement, [](const PlacementRule& one) {
+        return one.rule == PlacementOperator::near || one.rule == PlacementOperator::same;
+      });
+      if (member.job->service.empty() || !settings.colocate.empty() || attracts) continue;
+      places_.try_emplace(member.job->id, facts.state, *facts.state.find(member.job->id));
+    }
+  }
+
+  // Returns the weight of the preferences that the agent misses, or why it does not suit.
+  Result<std::uint64_t> judge(const AgentRecord& agent, const Resources& free) {
+    const auto no = [](std::string why) { return Error{Errc::not_found, std::move(why)}; };
+    if (auto why = jobs::PlacementRules::why_never(stand_in_, 0, agent); !why.empty())
+      return no("a placement rule forbids it: " + why);
+    if (auto why = missing_feature(agent.id); !why.empty()) return no(std::move(why));
+    bool has_room = free.contains(stand_in_.stages.front().resources);
+    for (const SetMember& member : members_) {
+      const JobRecord* job = facts_.state.find(member.job->id);
+      if (job == nullptr || job->spec.kind != JobKind::service) continue;
+      has_room = has_room && jobs::has_room_for(member.job->stages[member.stage], free);
+      if (facts_.bookings.against(agent.id, *job, 0, facts_.at.wall) != nullptr)
+        return no("it is reserved for another role");
+    }
+    if (!has_room) return no("it has no room for " + set_.demand.resources);
+    std::uint64_t missing = 0;
+    for (auto& [job, places] : places_) {
+      const auto rank = places.rank_of(agent.id, runs_[job]);
+      if (!rank) return no("a placement rule forbids it");
+      missing += rank->missing;
+    }
+    return missing;
+  }
+
+ private:
+  std::string missing_feature(const AgentId& agent) const {
+    const auto known = features_.find(agent);
+    if (known == features_.end()) return {};
+    std::string why = unmet_need(set_.demand.features, known->second.get());
+    for (const SetMember& member : members_) {
+      if (!why.empty() || set_.external.empty()) break;
+      why = why_inaccessible(facts_.homes.of(member.job->service).volumes, *member.job,
+                             member.instance, known->second.get());
+    }
+    return why;
+  }
+
+  const EvacuationFacts& facts_;
+  const VolumeSet& set_;
+  const std::vector<SetMember>& members_;
+  const JobSpec stand_in_;
+  FeaturesByAgent features_;
+  std::map<JobId, jobs::InstancePlaces> places_;
+  std::map<JobId, AgentId> runs_;  // Has the source for jobs that have a task there.
+};
+
+// A set that has reserved its room gives way only to sets whose tasks have stopped.
+std::map<AgentId, Resources> promised_to_others(const EvacuationFacts& facts,
+                                                const VolumeUsers& users,
+                                                const PlannedSets& planned, const VolumeSet& set) {
+  std::map<AgentId, Resources> promised;
+  const auto add = [&](const AgentId& agent, const Resources& more) {
+    if (promised[agent].compatible(more)) promised[agent] += more;
+  };
+  for (const auto& [agent, record] : planned) {
+    for (const VolumeSet& other : record.sets) {
+      const bool counts = set.to.empty() ? other.reserves_room() : other.holds_tasks();
+      if (counts && &other != &set) add(AgentId(other.to), jobs::resources_of(other));
+    }
+  }
+  if (!set.to.empty()) return promised;
+  for (const std::string& service : users.with_homes) {
+    for (const auto& one : jobs::reservations_of(facts.state, facts.homes, service))
+      add(one.agent, one.resources);
+  }
+  return promised;
+}
+
+// The list of a cancelled evacuation must be removed first, because it would lack the new volumes.
+bool accepts_sets(const ClusterState& state, const AgentRecord& agent) {
+  return agent.state == AgentRecord::State::registered &&
+         agent.service == AgentRecord::Service::active && !agent.maintenance &&
+         !is_evacuated(agent) && !state.documents().contains(document_of_evacuation(agent.id));
+}
+
+}  // namespace
+
+SetTarget find_set_target(const EvacuationFacts& facts, const VolumeUsers& users,
+                          const PlannedSets& planned, const AgentId& from, const VolumeSet& set,
+                          const std::vector<SetMember>& members, const std::set<AgentId>& avoided) {
+  MemberRules rules(facts, from, set, members);
+  std::map<AgentId, Resources> promised = promised_to_others(facts, users, planned, set);
+  SetTarget result{.problem = "no other agent is in service"};
+  std::optional<std::pair<std::uint64_t, Scalar>> best;
+  for (const auto& [id, agent] : facts.state.agents()) {
+    if (!accepts_sets(facts.state, agent) || avoided.contains(id)) continue;
+    if (!set.to.empty() && set.to != id.value()) continue;
+    Resources free = unused_on(facts.state, agent);
+    if (free.compatible(promised[id])) free -= promised[id];
+    const Result<std::uint64_t> missing = rules.judge(agent, free);
+    const std::string unsuitable = "agent " + id.value() + " does not suit, because ";
+    if (!missing || !facts.has_reported(id)) {
+      if (!result.occupied.empty()) continue;
+      result.problem = unsuitable + (missing ? "it is not connected, or needs an upgrade"
+                                             : missing.error().context);
+    } else if (is_occupied(facts, planned, set, id)) {
+      result.occupied.push_back(id.value());
+      result.problem = unsuitable +
+                       "it has another volume of the same name; add an agent, remove one with "
+                       "`cluster volumes --remove`, or drain with --force";
+    } else if (const std::pair rank{*missing, Scalar() - free.cpus()}; !best || rank < *best) {
+      best = rank;
+      result.agent = id;
+    }
+  }
+  return best ? SetTarget{.agent = result.agent} : result;
+}
+
+bool is_occupied(const EvacuationFacts& facts, const PlannedSets& planned, const VolumeSet& set,
+                 const AgentId& agent) {
+  for (const std::string& volume : set.volumes) {
+    const VolumeCopy* copy = facts.copy_on(agent, volume);
+    if (copy != nullptr && copy->identity.superseded_by == 0) return true;
+    for (const auto& [from, record] : planned) {
+      for (const VolumeSet& other : record.sets) {
+        if (&other != &set && other.to == agent.value() && other.has(volume)) return true;
+      }
+    }
+  }
+  return !tasks_of_set(facts.state, agent, {.volumes = set.volumes}).empty();
+}
+
+}  // namespace cluster::services

@@ -1,0 +1,284 @@
+// Changes of services: operators change a service's record, and the engine
+// (src/master/controllers/services) follows.
+#include "master/controllers/services/requests/service_requests.hpp"
+#include "master/jobs/colocations.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "master/controllers/schedules/times.hpp"
+#include "master/controllers/services/capacity_check.hpp"
+#include "master/controllers/services/changes.hpp"
+#include "master/controllers/services/move_requests.hpp"
+#include "master/operator/requests/request_kinds.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/format.hpp"
+#include "master/state/quota_rules.hpp"
+#include "master/state/task_inputs.hpp"
+#include "master/state/task_volumes.hpp"
+#include "master/state/volume_access.hpp"
+
+namespace cluster::operators {
+namespace {
+
+using services::ChangedService;
+
+// Makes the new record; null: there is no such service.
+using MakeService = std::function<Result<ChangedService>(const ServiceRecord* known)>;
+
+wire::Deployed deployed_of(const ChangedService& changed, bool is_deploy_request) {
+  const ServiceRecord& service = changed.record;
+  wire::Deployed deployed{
+      .version = service.current, .is_same = changed.is_same, .warnings = changed.warnings};
+  if (is_deploying(service)) {
+    const bool is_back = service.deployment->state == DeploymentState::rolling_back;
+    // A job file that leaves a rollback running describes the version to which it returns.
+    if (!is_back || !is_deploy_request) {
+      deployed.version = service.deployment->to;
+      deployed.is_deploying = true;
+      deployed.is_rolling_back = is_back;
+    }
+  }
+  const ServiceVersion* version = find_version(service, deployed.version);
+  if (version != nullptr && !version->image_problem.empty())
+    deployed.warnings.push_back(version->image_problem);
+  return deployed;
+}
+
+// A service that is older than its role's limit may restart and shrink, but not use more.
+std::string problem_of_growth(const ClusterState& state, const ServiceRecord& before,
+                              const ChangedService& changed) {
+  const JobSpec* next = services::target_job(state, changed);
+  if (next == nullptr) return {};
+  const bool is_older = next->version < before.current && before.deployment &&
+                        changed.record.deployment &&
+                        before.deployment->to != changed.record.deployment->to;
+  return is_older || changed.record.instances > before.instances
+             ? registry::problem_of_quota(state, *next)
+             : "";
+}
+
+// The result replaces exactly the revision that it was made from, or is made again.
+template <class Body>
+DocumentChange::Make make_document(const Call& call, const Body& request, std::string name,
+                                   MakeService make) {
+  return [&state = call.state, features = call.core.all_features(), is_forced = request.is_forced,
+          wants_version = request.wants_version, name = std::move(name),
+          make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
+    const auto known = services::find_service(state, name);
+    if (!known && known.error().code != Errc::not_found) return known.error();
+    auto made = make(known ? &known->record : nullptr);
+    if (!made) return std::move(made).error();
+    if (known) {
+      std::string problem = problem_of_growth(state, known->record, *made);
+      if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
+      if (!is_forced)
+        problem = services::problem_of_capacity(state, features, known->record, *made);
+      if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
+    }
+    ChangedDocument changed{.value =
+                                made->is_same ? document->value : Bytes(to_json(made->record))};
+    if (wants_version)
+      changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
+    changed.jobs = std::move(made->jobs);
+    return changed;
+  };
+}
+
+// A service without volumes has no document of them.
+Result<ChangedDocument> change_volumes(const ClusterState& state,
+                                       const wire::ChangeServiceRequest& change) {
+  const auto volumes = services::change_volumes(state, change);
+  if (!volumes) return volumes.error();
+  if (volumes->homes.empty()) return ChangedDocument{};
+  return ChangedDocument{.value = Bytes(to_json(*volumes))};
+}
+
+std::string audit_text(const wire::ChangeServiceRequest& change) {
+  using Action = wire::ServiceAction;
+  const std::string& name = change.name;
+  const std::string number = std::to_string(change.number);
+  switch (change.action) {
+    case Action::scale: return "scale " + name + " to " + number;
+    case Action::rollback:
+      return "roll back " + name + (change.number == 0 ? "" : " to version " + number);
+    case Action::pause: return "pause the deployment of " + name;
+    case Action::resume: return "resume the deployment of " + name;
+    case Action::promote: return "promote the deployment of " + name;
+    case Action::cancel: return "cancel the deployment of " + name;
+    case Action::restart: return "restart " + name;
+    case Action::forget_volume: return "forget volume " + change.volume.volume + " of " + name;
+    case Action::move_volumes:
+      return "move instance " + std::to_string(change.volume.instance) + " of " + name +
+             (change.volume.agent.empty() ? "" : " to agent " + change.volume.agent);
+    case Action::cancel_move:
+      return "cancel the move of instance " + std::to_string(change.volume.instance) + " of " +
+             name;
+    case Action::use_volume:
+      return "use volume " + change.volume.volume + " of " + name +
+             (change.volume.agent.empty() ? " without its data"
+                                          : " on agent " + change.volume.agent);
+    case Action::grow_volume:
+      return "grow volume " + change.volume.volume + " of " + name + " to " +
+             std::to_string(change.size >> 20) + " MiB";
+    case Action::remove: break;
+  }
+  return "remove service " + name;
+}
+
+// A new version may name another role, but only those who may change the service can deploy it.
+RequestNeeds needs_to_deploy(const Context& context, std::string what,
+                             const wire::DeployRequest& deploy) {
+  const ClusterState& state = context.state;
+  const std::string& name = deploy.job.name;
+  RequestNeeds all = needs_to_run(std::move(what), deploy.job, name);
+  const bool is_service = deploy.schedule.times.empty();
+  const std::string document = is_service ? document_of_service(name) : document_of_schedule(name);
+  // The runs of a schedule show when those of the schedules that it follows have succeeded.
+  if (const auto times = schedules::Times::parse(deploy.schedule)) {
+    for (const std::string& other : times->followed()) {
+      all.needs.push_back({Right::view, registry::object_of_schedule(state, other)});
+    }
+  }
+  if (!state.documents().contains(document)) return all;
+  all.needs.push_back({Right::run, is_service ? registry::object_of_service(state, name)
+                                              : registry::object_of_schedule(state, name)});
+  return all;
+}
+
+RequestNeeds needs_for(const Context& context, const wire::DeployRequest& deploy) {
+  return needs_to_deploy(context, "deploy " + deploy.job.name, deploy);
+}
+
+void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
+  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (!call.is_allowed(deploy.job)) return;
+  if (deploy.settings.parallel_start && !call.has_format(registry::format_of_volume_identities))
+    return;
+  const bool has_basic_routes =
+      deploy.settings.more_routes.empty() &&
+      (!deploy.settings.expose || is_basic_route(*deploy.settings.expose));
+  if (deploy.settings.every_agent && !call.has_format(registry::format_of_every_agent)) return;
+  if (!has_basic_routes && !call.has_format(registry::format_of_routes)) return;
+  if (!deploy.settings.pin_images && !call.has_format(registry::format_of_image_pins)) return;
+  if (auto stored = registry::check_uploads(call.state, deploy.job); !stored) {
+    return call.reply(wire::Failure{std::move(stored).error()});
+  }
+  if (!deploy.schedule.times.empty()) return create_schedule(call, deploy);
+  const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
+  call.change_document(
+      document_of_service(deploy.job.name), "deploy " + deploy.job.name,
+      make_document(call, deploy, deploy.job.name,
+                    [&state = call.state, deploy, origin](const ServiceRecord* known) {
+                      return services::deploy(state, known, deploy, origin);
+                    }));
+}
+
+RequestNeeds needs_for(const Context& context, const wire::PlanRequest& plan) {
+  if (!plan.deploy) return needs("plan changes", Right::view);
+  return needs_to_deploy(context, "plan " + plan.deploy->job.name, *plan.deploy);
+}
+
+void make_plan(const Call& call, const wire::PlanRequest&) { call.query(); }
+
+// Without a service, `forget_volume` means the co-location group of a deleted volume.
+bool is_about_group_volume(const wire::ChangeServiceRequest& change) {
+  return change.action == wire::ServiceAction::forget_volume && change.name.empty();
+}
+
+void release_group_volume(const Call& call, const VolumeHome& home) {
+  const auto needed = jobs::forget_group_volume(call.state, home.volume, home.agent);
+  if (!needed) return call.reply(wire::Done{});
+  call.change_document(
+      needed->name, "forget volume " + home.volume,
+      [&state = call.state, home](const DocumentRecord*) -> Result<ChangedDocument> {
+        const auto next = jobs::forget_group_volume(state, home.volume, home.agent);
+        if (!next) return Error{Errc::not_found, "no group has the volume " + home.volume};
+        return ChangedDocument{.value = next->value};
+      });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest& change) {
+  if (is_about_group_volume(change)) {
+    return {.what = "forget volume " + change.volume.volume,
+            .needs = registry::needs_to_manage_volume(context.state, context.request.caller,
+                                                      change.volume.volume, "")};
+  }
+  if (services::changes_volumes(change.action)) {
+    ServiceVolumes left = registry::find_service_volumes(context.state, change.name);
+    left.service = change.name;
+    return needs(audit_text(change), Right::run,
+                 registry::object_of_volumes(context.state.tables(), left));
+  }
+  RequestNeeds all = needs(audit_text(change), Right::run,
+                           registry::object_of_service(context.state, change.name));
+  if (change.action != wire::ServiceAction::rollback) return all;
+  // An earlier version may have another role.
+  const DocumentRecord* document = context.state.documents().get(document_of_service(change.name));
+  const auto service = document == nullptr ? Result<ServiceRecord>(ServiceRecord())
+                                           : parse_service_record(document->value.view());
+  if (!service) return all;
+  for (const ServiceVersion& version : service->versions) {
+    const JobRecord* job = context.state.find(JobId(version.job));
+    if (job != nullptr) all.needs.push_back({Right::run, registry::object_of(job->spec)});
+  }
+  return all;
+}
+
+RequestNeeds needs_for(const Context&, const wire::GetServices&) {
+  return needs_some("see services", Right::view);
+}
+
+void get_services(const Call& call, const wire::GetServices& get) {
+  std::string name = document_of_service(get.name);
+  const DocumentRecord* document = get.name.empty() ? nullptr : call.state.documents().get(name);
+  if (!document || document->revision > get.after) return call.query();
+  call.query_when(get.wait, [name = std::move(name)](const ClusterEvent& event) {
+    return event.document == name;
+  });
+}
+
+}  // namespace
+
+void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
+  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (is_about_group_volume(change)) return release_group_volume(call, change.volume);
+  if (services::changes_volumes(change.action)) {
+    const bool is_choice = change.action == wire::ServiceAction::use_volume;
+    if (is_choice && !call.has_format(registry::format_of_volume_identities)) return;
+    return call.change_document(document_of_volumes(change.name), audit_text(change),
+                                [&state = call.state, change](const DocumentRecord*) {
+                                  return change_volumes(state, change);
+                                });
+  }
+  const bool is_service = call.state.documents().contains(document_of_service(change.name));
+  const JobRecord* job = call.state.find(JobId(change.name));
+  if (!is_service && job != nullptr && change.action == wire::ServiceAction::scale) {
+    const bool grows = change.number > std::ranges::count_if(job->tasks.front(), is_wanted);
+    if (grows && !call.is_valid(registry::problem_of_quota(call.state, job->spec))) return;
+    return call.propose(audit_text(change), services::scale_job(*job, change.number, call.at.wall));
+  }
+  if (!is_service) return call.fail(Errc::not_found, "no service " + change.name);
+  const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
+  call.change_document(document_of_service(change.name), audit_text(change),
+                       make_document(call, change, change.name,
+                                     [&state = call.state, change, origin](
+                                         const ServiceRecord* known) -> Result<ChangedService> {
+                                       if (known == nullptr) {
+                                         return Error{Errc::not_found, "no service " + change.name};
+                                       }
+                                       return services::change(state, *known, change, origin);
+                                     }));
+}
+
+RequestKinds service_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::DeployRequest, needs_for, deploy_job>(),
+      request_kind<wire::PlanRequest, needs_for, make_plan>(),
+      request_kind<wire::ChangeServiceRequest, needs_for, change_service>(),
+      request_kind<wire::GetServices, needs_for, get_services>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,245 @@
+#include "master/controllers/services/volume_reconciliation.hpp"
+
+#include <algorithm>
+#include <map>
+#include <span>
+#include <utility>
+
+#include "base/check.hpp"
+#include "base/task/external_volumes.hpp"
+#include "base/task/task_disk.hpp"
+
+namespace cluster::services {
+namespace {
+
+bool is_intact(const VolumeCopy* copy) {
+  return copy != nullptr && copy->exists && copy->problem.empty() &&
+         copy->identity.superseded_by == 0;
+}
+
+// Returns the local copies that may belong to the service, on registered agents.
+std::map<AgentId, const VolumeCopy*> own_copies(const VolumeFacts& facts,
+                                                const std::string& volume) {
+  auto copies = facts.reports.copies_of(volume);
+  std::erase_if(copies, [&](const auto& one) {
+    const AgentRecord* agent = facts.state.find(one.first);
+    return agent == nullptr || agent->state != AgentRecord::State::registered ||
+           !one.second->csi.driver.empty() ||
+           !may_use_volume(facts.roles, one.second->identity.role);
+  });
+  return copies;
+}
+
+// Reconciles the volumes of one instance, which are always on the same agent.
+class InstanceVolumes {
+ public:
+  InstanceVolumes(std::span<VolumeHome> homes, const VolumeFacts& facts)
+      : homes_(homes), facts_(facts), is_ordered_(facts.job.stages.front().settings.ordered) {}
+
+  void reconcile() {
+    for (VolumeHome& home : homes_) learn(home);
+    for (VolumeHome& home : homes_) {
+      if (is_local(home) && is_pinned(facts_.job)) compare_copies(home);
+    }
+    const bool may_give_up = is_pinned(facts_.job) && std::ranges::none_of(homes_, is_disputed) &&
+                             (!is_ordered_ || homes_.front().instance < facts_.instances);
+    for (VolumeHome& home : homes_) {
+      if (may_give_up && is_agent_gone(home)) give_up(home, "was declared gone");
+      if (is_disputed(home)) home.problem = describe_dispute(home);
+    }
+  }
+
+ private:
+  bool is_local(const VolumeHome& home) const {
+    const VolumeMount* mount = find_mount(facts_.job, home);
+    return mount != nullptr && !is_external(*mount);
+  }
+
+  bool is_agent_gone(const VolumeHome& home) const {
+    const AgentRecord* agent = facts_.state.find(AgentId(home.agent));
+    return agent != nullptr && agent->state == AgentRecord::State::gone;
+  }
+
+  // Takes over what the volume's own agent reports.
+  void learn(VolumeHome& home) const {
+    const VolumeMount* mount = find_mount(facts_.job, home);
+    home.problem.clear();
+    if (mount == nullptr || (facts_.is_full && home.generation == 0 && home.csi.id.empty())) return;
+    home.megabytes = static_cast<std::uint32_t>(disk_of_volumes({.volumes = {*mount}}));
+    const AgentId agent(home.agent);
+    if (facts_.reports.of(agent) == nullptr) {
+      // Such an agent ignores claims. After its upgrade, it must not set aside what it has written.
+      if (home.origin == VolumeOrigin::empty && facts_.is_old_agent(agent)) {
+        home.origin = VolumeOrigin::current;
+        home.id.clear();
+      }
+      return;
+    }
+    const VolumeCopy* copy = facts_.reports.find(agent, home.volume);
+    // The agent reports a volume that has just arrived a moment later.
+    if (copy == nullptr && home.origin == VolumeOrigin::chosen) return;
+    const VolumeClaim claim =
+        claim_of(home, *mount, role_of(facts_.job.stages.front()), facts_.roles);
+    const auto admitted = admit_claim(home.volume, claim, copy == nullptr ? VolumeCopy{} : *copy);
+    if (!admitted) home.problem = admitted.error().context;
+    if (!admitted || copy == nullptr || !copy->exists) return;
+    is_external(*mount) ? learn_external(home, *mount, *copy) : learn_local(home, copy->identity);
+  }
+
+  static void learn_external(VolumeHome& home, const VolumeMount& mount, const VolumeCopy& copy) {
+    const bool has_handle = home.csi.driver == mount.csi.driver && mount.csi.id.empty();
+    if (copy.csi.driver != mount.csi.driver || (has_handle && home.csi.id != copy.csi.id)) return;
+    if (!copy.identity.role.empty()) home.role = copy.identity.role;
+    if (!mount.csi.id.empty()) return;
+    if (!has_handle) home.csi = copy.csi;
+    home.csi.bytes = std::max(home.csi.bytes, copy.csi.bytes);
+    if (!copy.csi.node.empty()) home.csi.node = copy.csi.node;
+  }
+
+  static void learn_local(VolumeHome& home, const VolumeIdentity& found) {
+    const bool is_pending = home.origin != VolumeOrigin::current;
+    if (found.id.empty() || (is_pending && found.generation < home.generation)) return;
+    if (home.origin == VolumeOrigin::empty && found.id == home.id) home.note.clear();
+    const std::uint64_t generation = generation_of(found, found.id);
+    home.origin = generation < home.generation ? VolumeOrigin::chosen : VolumeOrigin::current;
+    home.generation = std::max(home.generation, generation);
+    home.id = found.id;
+    home.role = found.role;
+  }
+
+  // Looks for copies on other agents that are at least as new as the recorded one.
+  void compare_copies(VolumeHome& home) {
+    if (facts_.reports.of(AgentId(home.rival)) != nullptr) {
+      home.rival.clear();  // It is found again below, unless an operator has removed it.
+      home.newest = 0;
+    }
+    AgentId holder;
+    const VolumeIdentity* best = nullptr;
+    for (const auto& [agent, copy] : own_copies(facts_, home.volume)) {
+      const VolumeIdentity& found = copy->identity;
+      const bool is_home = agent.value() == home.agent;
+      // Without `ordered`, volumes on different machines only happen to have the same name.
+      if (!is_ordered_ && (home.id.empty() || found.id != home.id)) continue;
+      if (is_home || home.id.empty() || found.id == home.id) {
+        home.newest = std::max(home.newest, found.superseded_by);
+      }
+      if (is_home || !is_intact(copy)) continue;
+      if (best != nullptr && generation_of(found, home.id) <= generation_of(*best, home.id))
+        continue;
+      holder = agent;
+      best = &found;
+    }
+    if (best != nullptr) weigh(home, holder, *best);
+    if (home.newest <= home.generation) home.newest = 0;
+  }
+
+  void weigh(VolumeHome& home, const AgentId& holder, const VolumeIdentity& other) {
+    const std::uint64_t generation = generation_of(other, home.id);
+    if (generation == 0 || generation < std::max(home.generation, home.newest)) return;
+    const AgentId agent(home.agent);
+    const VolumeCopy* own = facts_.reports.find(agent, home.volume);
+    const bool has_own = is_intact(own) && own->identity.id == home.id &&
+                         generation_of(own->identity, home.id) == home.generation;
+    const bool lacks_own =
+        !has_own && (agent.empty() || is_agent_gone(home) || facts_.reports.of(agent) != nullptr);
+    const bool is_newer = generation > home.generation;
+    const bool is_same_volume = other.id == home.id || home.id.empty();
+    const bool is_better = is_newer ? is_same_volume || lacks_own : is_same_volume && lacks_own;
+    if (is_better && has_other_volumes(holder, home)) return follow(home, holder, other);
+    if (is_newer || (!is_same_volume && (has_own || lacks_own))) {
+      home.newest = generation;
+      home.rival = holder.value();
+    } else if (has_own) {
+      // Somebody has copied the agent's directory. The next generation makes that copy stale.
+      begin_generation(home, VolumeOrigin::chosen);
+    }
+  }
+
+  bool has_other_volumes(const AgentId& agent, const VolumeHome& except) const {
+    return std::ranges::all_of(homes_, [&](const VolumeHome& home) {
+      if (&home == &except || home.id.empty() || !is_local(home)) return true;
+      const VolumeCopy* copy = facts_.reports.find(agent, home.volume);
+      return is_intact(copy) && generation_of(copy->identity, home.id) >= home.generation;
+    });
+  }
+
+  void follow(VolumeHome& home, const AgentId& holder, const VolumeIdentity& copy) {
+    CLUSTER_CHECK(generation_of(copy, home.id) >= home.generation, "generations only grow",
+                  home.volume);
+    for (VolumeHome& one : homes_) {
+      one.agent = holder.value();
+      one.must_stop = true;
+      if (one.rival == one.agent) one.rival.clear();
+      one.note.clear();
+      learn(one);
+    }
+    home.note =
+        "its newest copy was found on agent " + holder.value() + ", so the instance runs there";
+  }
+
+  static std::string describe_dispute(const VolumeHome& home) {
+    const std::string newest = std::to_string(std::max(home.newest, home.generation));
+    return "the masters know generation " + std::to_string(home.generation) + ", but " +
+           (home.rival.empty()
+                ? "that is stale; start the agent that has generation " + newest
+                : "agent " + home.rival + " has a different copy of generation " + newest) +
+           "; " + volume_choice_advice(home.volume);
+  }
+
+  const std::span<VolumeHome> homes_;
+  const VolumeFacts& facts_;
+  const bool is_ordered_;
+};
+
+// Records volumes of which only agents know, so that their instances do not start without them.
+void add_unknown_volumes(ServiceVolumes& volumes, const VolumeFacts& facts) {
+  for (std::uint32_t instance = 0; instance < facts.instances; ++instance) {
+    for (const std::string& name : local_volumes_of(facts.job, instance)) {
+      if (find_home(volumes, instance, name) != nullptr) continue;
+      VolumeHome home{.instance = instance, .volume = name};
+      for (const auto& [agent, copy] : own_copies(facts, name)) {
+        home.generation =
+            std::max({home.generation, copy->identity.generation, copy->identity.superseded_by});
+      }
+      if (home.generation == 0) continue;
+      home.note = "it was replaced by an empty volume, because only stale copies were left";
+      set_home(volumes, std::move(home));
+    }
+  }
+}
+
+}  // namespace
+
+ServiceVolumes reconcile_volumes(ServiceVolumes volumes, const VolumeFacts& facts) {
+  if (facts.job.stages.front().settings.ordered) add_unknown_volumes(volumes, facts);
+  std::vector<VolumeHome>& homes = volumes.homes;
+  for (auto first = homes.begin(); first != homes.end();) {
+    const auto end =
+        std::ranges::upper_bound(first, homes.end(), first->instance, {}, &VolumeHome::instance);
+    InstanceVolumes({first, end}, facts).reconcile();
+    first = end;
+  }
+  if (!homes.empty()) volumes.service = facts.job.service;
+  return volumes;
+}
+
+std::vector<StaleCopy> find_stale_copies(const ServiceVolumes& volumes, const VolumeFacts& facts) {
+  std::vector<StaleCopy> stale;
+  if (!facts.job.stages.front().settings.ordered) return stale;
+  for (const VolumeHome& home : volumes.homes) {
+    if (is_disputed(home) || find_mount(facts.job, home) == nullptr) continue;
+    for (const auto& [agent, copy] : own_copies(facts, home.volume)) {
+      const VolumeIdentity& found = copy->identity;
+      const bool is_older =
+          std::max(generation_of(found, home.id), found.superseded_by) < home.generation;
+      if (!is_older || !copy->exists || agent.value() == home.agent) continue;
+      // A copy that is just arriving gets its generation when the instance starts on it.
+      const VolumeMove* move = move_under_way(volumes, home.instance);
+      if (move != nullptr && move->to == agent.value() && found.generation == 0) continue;
+      stale.push_back({.agent = agent, .volume = home.volume, .generation = home.generation});
+    }
+  }
+  return stale;
+}
+
+}  // namespace cluster::services

@@ -1,0 +1,40 @@
+// Compares the masters' record of a service's volumes with the copies that agents report. Pure.
+//
+// The record learns ids, roles and generations from the agent that has the volume. If another agent
+// has a newer generation, the record is out of date: the instance follows that copy, or waits for
+// an operator if the copies have different histories.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "api/model/service_volumes.hpp"
+#include "master/state/cluster_state.hpp"
+#include "master/volume_reports.hpp"
+
+namespace cluster::services {
+
+struct VolumeFacts {
+  const ClusterState& state;
+  const master::VolumeReports& reports;
+  const JobSpec& job;              // The version that the service runs or deploys.
+  std::vector<std::string> roles;  // Those of all its versions.
+  std::uint32_t instances = 0;
+  std::function<bool(const AgentId&)> is_old_agent;  // It is connected, but sends no reports.
+  bool is_full = false;  // The document has no space for the identities of further volumes.
+};
+
+// A copy that does not know yet that `generation` has replaced it.
+struct StaleCopy {
+  AgentId agent;
+  std::string volume;
+  std::uint64_t generation = 0;
+};
+
+ServiceVolumes reconcile_volumes(ServiceVolumes, const VolumeFacts&);
+// `volumes` must be committed and reconciled.
+std::vector<StaleCopy> find_stale_copies(const ServiceVolumes& volumes, const VolumeFacts&);
+
+}  // namespace cluster::services

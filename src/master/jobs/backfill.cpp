@@ -1,0 +1,200 @@
+#include "master/jobs/backfill.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "master/jobs/core.hpp"
+#include "master/jobs/time_limits.hpp"
+#include "master/state/disk_quota.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+// A search looks at so many agents, and a round tries so many stages.
+constexpr std::size_t searched_max = 2'000;
+constexpr std::size_t held_tries_max = 3;
+constexpr Duration search_interval = std::chrono::seconds(10);
+constexpr Duration search_pause = std::chrono::seconds(1);
+// With more jobs, it is not each round that looks for those that wait.
+constexpr std::size_t jobs_each_round = 1'000;
+constexpr Duration look_pause = std::chrono::seconds(1);
+
+constexpr WallTime unknown_end = WallTime::max();
+
+struct ComingEnd {
+  WallTime at{};
+  const TaskRecord* task = nullptr;
+};
+
+struct SearchedAgent {
+  const AgentRecord* record = nullptr;
+  Resources free{};
+  std::vector<ComingEnd> ends{};  // The earliest first.
+  std::size_t awaited = 0;        // `free` includes what so many of them leave.
+};
+
+std::vector<ComingEnd> ends_on(const ClusterState& state, const AgentId& agent, WallTime now) {
+  std::vector<ComingEnd> ends;
+  const TasksOfAgent* its = state.tasks_of(agent);
+  if (its == nullptr) return ends;
+  for (const TaskKey& key : its->keys) {
+    const TaskRecord* task = state.find(key);
+    if (task == nullptr || !task->job || is_terminal(task->status.state)) continue;
+    const JobRecord* job = state.find(task->job->job);
+    if (job == nullptr) continue;
+    const auto end = task->kill_requested ? std::optional(now)
+                                          : latest_end(*job, task->job->stage, task->launched_at);
+    if (!end && job->spec.kind == JobKind::service) continue;
+    ends.push_back({end.value_or(unknown_end), task});
+  }
+  std::ranges::stable_sort(ends, {}, &ComingEnd::at);
+  return ends;
+}
+
+// Returns when the agent has room for a task; none if it never has.
+std::optional<WallTime> await_room(const StageSpec& stage, SearchedAgent& agent, WallTime now) {
+  while (!has_room_for(stage, agent.free)) {
+    if (agent.awaited == agent.ends.size()) return std::nullopt;
+    agent.free += agent.ends[agent.awaited++].task->resources;
+  }
+  return agent.awaited == 0 ? now : std::max(now, agent.ends[agent.awaited - 1].at);
+}
+
+}  // namespace
+
+std::optional<AwaitedRoom> find_room(const ClusterState& state, const StageKey& key,
+                                     std::uint32_t tasks, StageAgents& agents,
+                                     const std::function<Resources(const AgentId&)>& free_on,
+                                     WallTime now) {
+  const JobSpec& job = state.find(key.first.job)->spec;
+  const StageSpec& stage = job.stages[key.second];
+  // When an agent has room, how many tasks have to end for that, and its index.
+  using Place = std::tuple<WallTime, std::size_t, std::size_t>;
+  std::set<Place> places;
+  std::vector<SearchedAgent> searched;
+  for (const auto& [id, record] : state.agents()) {
+    if (searched.size() == searched_max) break;
+    if (!agents.suitability_of(id)) continue;
+    SearchedAgent agent{.record = &record, .free = free_on(id), .ends = ends_on(state, id, now)};
+    const auto at = await_room(stage, agent, now);
+    if (!at) continue;
+    places.emplace(*at, agent.awaited, searched.size());
+    searched.push_back(std::move(agent));
+  }
+  AwaitedRoom room{.stage = key};
+  WallTime start = WallTime::min();
+  bool is_there = true;
+  std::vector<Place> forbidden;  // By placement rules, until another task has its place.
+  while (tasks > 0 && !places.empty()) {
+    const Place place = places.extract(places.begin()).value();
+    const auto [at, awaited, index] = place;
+    SearchedAgent& agent = searched[index];
+    if (!agents.suitability_of(agent.record->id)) {
+      forbidden.push_back(place);
+      continue;
+    }
+    room.agents.insert(agent.record->id);
+    if (awaited > 0 && at >= start) {
+      start = at;
+      is_there = false;
+      room.last_task = agent.ends[awaited - 1].task->key.task.value();
+      room.last_agent = agent.record->id;
+    }
+    agent.free -= stage.resources;
+    agents.add_tasks(*agent.record, job, key.second, 1);
+    --tasks;
+    if (const auto next = await_room(stage, agent, now)) {
+      places.emplace(*next, agent.awaited, index);
+    }
+    places.insert(forbidden.begin(), forbidden.end());
+    forbidden.clear();
+  }
+  if (tasks > 0 || is_there) return std::nullopt;
+  if (start != unknown_end) room.start = start;
+  return room;
+}
+
+// True if nothing but too little room keeps tasks of the stage from starting, as far as is known.
+bool JobCore::lacks_only_room(const StageKey& stage) const {
+  const JobSpec& job = instances_.record(stage.first).spec;
+  const TaskSettings& settings = job.stages[stage.second].settings;
+  const auto forbidden = forbidden_.find(stage);
+  return !refused_.contains(stage) &&
+         (forbidden == forbidden_.end() || forbidden->second.empty()) &&
+         settings.executor.empty() && volumes_of(job, 0).empty() && settings.colocate.empty() &&
+         !homes_.home_of(job, 0, stage.second) &&
+         registry::launch_obstacle(registry_, instances_.record(stage.first),
+                                   job.stages[stage.second])
+             .empty() &&
+         room_maker_.what_for(stage).empty();
+}
+
+Time JobCore::hold_room(Time now, const Market& market) {
+  if (instances_.jobs().size() > jobs_each_round && now < look_at_) return look_at_;
+  look_at_ = now + look_pause;
+  std::map<StageKey, Time> stalled;
+  std::vector<StageKey> first;  // Room may be held for them, the most important and oldest first.
+  for (const auto& [importance, jobs] : jobs_in_turn()) {
+    const std::size_t begin = first.size();
+    for (const JobQueueKey& order : jobs) {
+      const JobProgress& book = instances_.jobs().at(order);
+      for (std::size_t i = 0; i < book.stages.size(); ++i) {
+        if (JobInstances::launchable(book, book.stages[i]) == 0) continue;
+        const StageKey stage{order, i};
+        const StageSpec& spec = instances_.record(order).spec.stages[i];
+        // Others take what is free when it is their turn.
+        if (!spec.settings.gang && !may_evict(spec)) continue;
+        const auto known = stalled_.find(stage);
+        const Time since = known == stalled_.end() ? now : known->second;
+        stalled.emplace(stage, since);
+        if (lacks_only_room(stage)) first.push_back(stage);
+      }
+    }
+    std::sort(first.begin() + static_cast<std::ptrdiff_t>(begin), first.end());
+  }
+  stalled_ = std::move(stalled);
+
+  const std::optional<AwaitedRoom> before = holds_.awaited();
+  if (before && std::ranges::find(first, before->stage) == first.end()) {
+    holds_.await(std::nullopt);
+    starved_.clear();
+    return now;  // Others may start where room was held.
+  }
+  if (first.empty()) return time_never;
+  // Where tasks end all the time, another stage is often the first one.
+  const bool is_known = searched_for_ == first.front();
+  const Time due = searched_at_ + (is_known ? search_interval : search_pause);
+  if (now < due) return due;
+  holds_.await(std::nullopt);
+  std::optional<AwaitedRoom> room;
+  for (std::size_t i = 0; i < std::min(first.size(), held_tries_max) && !room; ++i) {
+    const StageKey& stage = first[i];
+    const JobProgress& book = instances_.jobs().at(stage.first);
+    const bool is_gang = instances_.record(stage.first).spec.stages[stage.second].settings.gang;
+    StageAgents agents = agents_of(stage, true);
+    const auto free_on = [&](const AgentId& agent) {
+      const AgentRoom* its = rooms_.find(agent);
+      return its == nullptr ? Resources() : its->free;
+    };
+    room = find_room(registry_, stage,
+                     is_gang ? JobInstances::launchable(book, book.stages[stage.second]) : 1,
+                     agents, free_on, wall_);
+    const Time patience = stalled_.at(stage) + tuning_.starving_after;
+    if (room && !room->start && patience > now) room.reset();
+    if (!market.has_time()) break;
+  }
+  searched_for_ = first.front();
+  searched_at_ = now;
+  holds_.await(std::move(room));
+  if (before && before != holds_.awaited()) {
+    starved_.clear();
+    return now;
+  }
+  return now + search_interval;
+}
+
+}  // namespace cluster::jobs

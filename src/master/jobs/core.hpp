@@ -1,0 +1,241 @@
+// The core of the job scheduler: keeps services running and completes batches by placing waiting
+// instances on agents. It commits nothing itself: a launch counts once the registry shows it, so a
+// new leader's core continues from the same state.
+//
+// Where too little is free for an important task, it ends less important ones (room_maker.hpp).
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/model/importance.hpp"
+#include "api/scheduler/client_core.hpp"
+#include "api/wire/task_messages.hpp"
+#include "base/task/task_needs.hpp"
+#include "cluster/allocator.hpp"
+#include "cluster/logger.hpp"
+#include "cluster/metrics.hpp"
+#include "master/effects.hpp"
+#include "master/jobs/group_demand.hpp"
+#include "master/jobs/holds.hpp"
+#include "master/jobs/homes.hpp"
+#include "master/jobs/instances.hpp"
+#include "master/jobs/pinned_images.hpp"
+#include "master/jobs/room_maker.hpp"
+#include "master/jobs/rooms.hpp"
+#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/task_addresses.hpp"
+#include "master/jobs/volume_reservations.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::jobs {
+
+using namespace scheduler;  // The calls and notifications of the scheduler client.
+
+struct JobTuning {
+  // The interval between repeated kills.
+  Duration kill_interval = std::chrono::seconds(2);
+  // How long an instance of a service waits for an agent that runs fewer instances.
+  Duration spread_wait = std::chrono::seconds(1);
+  Duration trial_interval = std::chrono::milliseconds(200);
+  // Room is held for a job that has got none for so long, however small the tasks of others are.
+  Duration starving_after = std::chrono::minutes(5);
+  // About so many launches may be in progress, which is less than the master accepts. Others follow
+  // when half of them are committed.
+  std::size_t launching_max = 8'000;
+  // A task takes less time to launch than its reports take to handle. So no round begins while more
+  // messages of agents wait: tasks that have long ended would pile up in the state. The wait is
+  // limited, because one agent could otherwise keep all others without work.
+  std::size_t backlog_max = 1'000;
+  Duration backlog_wait_max = std::chrono::seconds(5);
+  std::size_t job_history = 0;  // See `NodeOptions`.
+};
+
+// The instances that wait, and their total number.
+struct PendingInstances {
+  std::vector<wire::TaskRow> rows;
+  std::size_t total = 0;
+};
+
+// Agents whose resources the master does not offer, and why. Empty: the agent is not connected.
+using HeldBackAgents = std::map<AgentId, std::string>;
+
+// A task whose resources are claimed. Whoever cannot launch it returns them.
+struct JobLaunch {
+  AgentId agent;
+  TaskSpec task;
+  Account account;
+};
+
+// Launches that may begin only when it is stored where the volumes of their instances are.
+struct FirstLaunches {
+  SetDocument homes;
+  std::vector<JobLaunch> launches;
+};
+
+struct JobEffects {
+  std::vector<ClientCall> now;  // To be made immediately and in order.
+  std::vector<JobLaunch> launches;
+  std::vector<FirstLaunches> first_launches;
+  std::vector<Eviction> evictions;
+  std::vector<AgentId> withdrawn;  // Frameworks' offers of these agents have to be taken back.
+};
+
+class JobCore {
+ public:
+  // `registry` must outlive this object. It is read at every input, and must already show the
+  // effects of the events given to `on`.
+  JobCore(const ClusterState& registry, Time now, WallTime wall, Logger logger,
+          JobTuning tuning = {});
+
+  // Takes notifications of the scheduler client; ignores `TellError` and `TellEnded`.
+  void on(Time now, WallTime wall, const ClientTell&, JobEffects&);
+  // Call it after each applied entry.
+  void on(Time now, WallTime wall, const std::vector<ClusterEvent>&, JobEffects&);
+  void on_time(Time now, JobEffects&);
+  Time deadline() const;
+
+  // True if waiting instances may find a place now. Call `place` then, and also whenever agents or
+  // their free resources have changed.
+  bool wants_places() const;
+  // True if `place` should wait, because the master has so many messages of agents to handle.
+  bool waits_for_master(Time now, std::size_t backlog) const {
+    return backlog > tuning_.backlog_max && now < placed_at_ + tuning_.backlog_wait_max;
+  }
+  void place(Time now, const Market&, JobEffects&);
+
+  // Returns the first `limit` instances that are to be launched but are not yet, for one job or for
+  // all, with the reason in `why`. The jobs, services and tasks in `named` come first, so that no
+  // other job can hide them.
+  PendingInstances pending(Time now, const JobId& only = {}, std::size_t limit = 1000,
+                           const HeldBackAgents& held_back = {},
+                           const FeaturesOfAgents& features = {},
+                           const std::set<std::string>& named = {}) const;
+
+  Metrics metrics() const;
+  const JobInstances& instances() const { return instances_; }
+  const GroupSizer& groups() const { return groups_; }
+
+ private:
+  struct Round;
+  struct Place;
+  using JobsByImportance = std::map<Importance, std::vector<JobQueueKey>, std::greater<>>;
+
+  void take_update(Time now, const TaskStatus&);
+  void settle(Time now, JobEffects&);
+  void on_holds_changed();
+  void kill_stopping(Time now, JobEffects&);
+  bool may_launch() const { return instances_.launching_count() <= tuning_.launching_max / 2; }
+
+  // placement.cpp
+  JobsByImportance jobs_in_turn() const;
+  void serve(Time now, const std::vector<JobQueueKey>& jobs, Round&);
+  bool place_next(Time now, const JobQueueKey&, Round&);
+  bool place_gang(Time now, const StageKey&, Round&);
+  std::optional<Place> find_next(Time now, const StageKey&, Round&);
+  std::optional<Place> find_place(Time now, const StageKey&, std::uint32_t index, Round&);
+  // `is_reserved`: the instance's resources were held for it, so nobody else comes first.
+  std::optional<Place> claim_place(Time now, const StageKey&, std::uint32_t index, bool is_reserved,
+                                   Round&);
+  bool has_located_volumes(Time now, const StageKey&, const std::optional<AgentId>& home, Round&);
+  void update_reservations(const Market&);
+  // True if the task needs an address there; agents without the task network map ports instead.
+  bool needs_address(const StageSpec&, const AgentRecord&) const;
+  void give_address(TaskSpec&, const SubnetAddress&, const StageKey&, std::uint32_t index);
+  void open_again(AgentRoom&, const StageKey&, Round&);
+  void launch(Time now, Place&&, Round&);
+  void give_back(const Place&, Round&);
+  const AgentRecord* choose(Time now, const StageKey&, Round&, bool may_wait = true);
+  const AgentRecord* choose_apart_from(const AgentId& avoided, Time now, const StageKey&, Round&);
+  const AgentRecord* choose_anywhere(Time now, const StageKey&, const JobRecord&,
+                                     std::uint32_t index, const std::vector<AgentRoom*>& excluded,
+                                     Round&);
+  const AgentRecord* choose_only(const AgentId&, Time now, const StageKey&, Round&);
+  const AgentRecord* choose_home(const StageKey&, const AgentId& home);
+  void make_room(Time now, Round&);
+
+  // backfill.cpp
+  bool lacks_only_room(const StageKey&) const;
+  // Holds room for what waits first (holds.hpp). Returns when another round has to look again.
+  Time hold_room(Time now, const Market&);
+
+  // suitable_agents.cpp
+  // `with_all`: also agents where nothing is free, which only some stages need. `only`: no others
+  // than these, if there are any.
+  StageAgents agents_of(const StageKey&, bool with_all, const std::set<AgentId>& only = {});
+  void add_rules(const JobSpec&, PlacementRules&) const;
+  void count_tasks(const StageKey&, StageAgents&);
+  void await_others(const JobSpec&, const PlacementRules&);
+  bool is_awaited(const ClusterEvent&) const;
+  // Returns the job's running executors that the stage names, one for each agent.
+  Executors executors_of(const JobRecord&, const StageSpec&) const;
+  // Returns why an agent cannot run tasks with these needs, as far as is known.
+  std::string unmet_by(const AgentId&, const std::vector<std::string>& needs,
+                       const FeaturesOfAgents& reported = {}) const;
+
+  // pending.cpp
+  struct Listing;
+  void list_pending(Time now, const StageKey&, Listing&) const;
+  std::string why_blocked(const StageKey&) const;
+  std::string why_no_agent(const StageKey&, const std::vector<std::string>& needs, const Listing&,
+                           std::string& away) const;
+  WallTime waits_since(const Instance&, const JobTask&, const JobRecord&) const;
+  std::string why(Time now, const StageKey&, std::uint32_t index, std::string& ready_why,
+                  Listing&) const;
+  std::string why_ready(const JobQueueKey&, std::size_t stage, Listing&) const;
+  std::string why_unattachable(const JobSpec&, std::uint32_t index, const FeaturesOfAgents&) const;
+  std::string why_awaited(const StageKey&) const;
+  std::string why_held(const StageKey&) const;
+  std::string why_not_home(const StageKey&, std::uint32_t index, const AgentId& home,
+                           const HeldBackAgents&, const FeaturesOfAgents&) const;
+
+  const ClusterState& registry_;
+  const Time begun_;
+  const WallTime begun_wall_;
+  Logger logger_;
+  JobTuning tuning_;
+  JobInstances instances_;
+  bool connected_ = false;
+  // Something has changed since the last round that may give a waiting instance a place.
+  bool is_round_due_ = true;
+  // Instances wait because too many launches are in progress, or the last round took too long.
+  bool is_limited_ = false;
+  Rooms rooms_;
+  RoomMaker room_maker_;
+  const Homes homes_;
+  const GroupSizer groups_{registry_, instances_, homes_};
+  PinnedImages images_;
+  TaskAddresses addresses_;
+  VolumeReservations reservations_{registry_, homes_};
+  Holds holds_;
+  master::Timestamp clock_;  // As of the last input that had both times.
+  WallTime wall_;            // That of the last round.
+  // Stages without placement rules for which no agent had room in the last round.
+  std::set<StageKey> starved_;
+  // The services and jobs whose tasks keep others from being placed, by placement rules.
+  std::set<std::string> awaited_jobs_;
+  // Why placement rules allowed no agent for a stage in the last round. Empty: they allow some.
+  std::map<StageKey, std::string> forbidden_;
+  // Why the role of a stage got no more in the last round.
+  std::map<StageKey, std::string> refused_;
+  std::map<StageKey, Time> stalled_;      // Since when stages wait of which no task has started.
+  std::optional<StageKey> searched_for_;  // The first stage for which `hold_room` looked for room.
+  Time searched_at_{};
+  Time look_at_{};
+  JobQueueKey served_;            // The job that was served last; the next round starts after it.
+  Time next_round_ = time_never;  // When waiting instances may find a place without any news.
+  Time placed_at_ = Time::min();  // When the last round began.
+  Time kill_at_ = time_never;
+
+  struct Counts {
+    std::uint64_t placed = 0;
+    std::uint64_t refused = 0;
+    std::uint64_t kills = 0;
+  } counts_;
+};
+
+}  // namespace cluster::jobs

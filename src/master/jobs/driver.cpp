@@ -1,0 +1,293 @@
+#include "master/jobs/driver.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "master/state/format.hpp"
+
+namespace cluster::jobs {
+
+namespace {
+
+constexpr Duration connect_again_after = std::chrono::seconds(1);
+// The node thread must not be busy with one round for longer: it also keeps the leadership.
+constexpr Duration round_max = std::chrono::milliseconds(100);
+// A round that has placed so many tasks ends sooner, because proposing them takes time, too.
+constexpr std::size_t launches_of_full_round = 500;
+constexpr Duration full_round_max = std::chrono::milliseconds(15);
+// Without a pause, the round's timer would spin and take the thread from the messages that it
+// awaits.
+constexpr Duration backlog_poll = std::chrono::milliseconds(5);
+
+SchedulerOptions job_client_options(const std::string& token) {
+  return SchedulerOptions{.masters = {{"this process", 1}},
+                          .name = jobs_framework().value(),
+                          .role = "*",
+                          .failover_timeout = Duration::max(),
+                          .framework = jobs_framework(),
+                          .acknowledge_automatically = false,
+                          .token = token};
+}
+
+// The master is in the same process, so only an election takes long, not the network, and there are
+// no pings. The core finds in the registry what became of launches and kills.
+constexpr ClientLimits job_client_limits{.backoff_min = std::chrono::milliseconds(20),
+                                         .backoff_max = std::chrono::milliseconds(500),
+                                         .silent_pings = std::numeric_limits<int>::max(),
+                                         .kills_max = 0,
+                                         .follow_leader = false};
+
+OwnMaster own_master(master::MasterDriver& driver) {
+  return {
+      .open =
+          [&driver](OwnMaster::Receiver receive) {
+            return driver.open_scheduler(std::move(receive), true);
+          },
+      .send = [&driver](runtime::SessionId id,
+                        wire::SchedulerMessage message) { driver.send(id, std::move(message)); },
+      .close = [&driver](runtime::SessionId id) { driver.close(id); }};
+}
+
+// Launches that follow each other in the log are mostly committed together, and then reach their
+// agent with one system call. The order of each agent's launches stays.
+std::vector<const JobLaunch*> by_agent(const std::vector<JobLaunch>& launches) {
+  std::vector<const JobLaunch*> sorted;
+  for (const JobLaunch& launch : launches) sorted.push_back(&launch);
+  std::ranges::stable_sort(sorted, {}, &JobLaunch::agent);
+  return sorted;
+}
+
+// Proposes launches when it is committed where their volumes are. Until then they hold their
+// resources like any other launch. If the document is refused, the launches are refused too.
+void launch_first(master::Timestamp at, master::Core& core, FirstLaunches first,
+                  master::Effects& effects) {
+  const auto held = std::make_shared<master::Effects>();
+  for (const JobLaunch& launch : first.launches) {
+    core.launch_claimed(at, jobs_framework(), launch.agent, launch.task, launch.account, *held);
+  }
+  effects.propose(std::move(first.homes),
+                  [held](master::Timestamp now, const Result<void>& result, master::Effects& then) {
+                    for (master::Action& action : held->actions) {
+                      auto* const proposal = std::get_if<master::Propose>(&action);
+                      if (result || proposal == nullptr) {
+                        then.actions.push_back(std::move(action));
+                      } else if (proposal->on_result) {
+                        proposal->on_result(now, result, then);
+                      }
+                    }
+                  });
+}
+
+}  // namespace
+
+JobScheduler::JobScheduler(runtime::Host& host, const ClusterState& registry,
+                           master::MasterDriver& master, JobTuning tuning)
+    : host_(host),
+      registry_(registry),
+      master_(master),
+      logger_(host.logger().with_part("jobs")),
+      job_history_(std::min(tuning.job_history, job_history_max)),
+      core_(registry, host.now(), host.wall_now(), logger_, tuning),
+      limits_(registry),
+      bookings_(registry, logger_),
+      uploads_(registry, host.now()),
+      seen_(registry.applied()),
+      alarm_(host.make_alarm([this] { wake(); })) {
+  master_.act(lifeline_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
+    if (core == nullptr) return;
+    core->set_first(lifeline_.guard([this, core](master::Timestamp at, master::Effects& effects) {
+      place(at, *core, effects);
+    }));
+  }));
+  connect();
+  store_job_history();
+}
+
+JobScheduler::~JobScheduler() = default;
+
+void JobScheduler::connect() {
+  connect_at_ = time_never;
+  client_.reset();
+  client_ = std::make_unique<ClientDriver>(
+      host_, job_client_options(master_.own_token()), logger_,
+      [this](const ClientTell& news) { hear(news); }, job_client_limits, own_master(master_));
+}
+
+void JobScheduler::hear(const ClientTell& news) {
+  if (const auto* refusal = std::get_if<TellError>(&news)) {
+    logger_.warning("call refused", "why", refusal->error.message(), "fatal", refusal->fatal);
+    return;
+  }
+  if (std::holds_alternative<TellEnded>(news)) {
+    // While this master leads, nobody else may run jobs, so try again. This must happen later,
+    // because it destroys the client that is calling.
+    connect_at_ = host_.now() + connect_again_after;
+    JobEffects effects;
+    core_.on(host_.now(), host_.wall_now(), TellDisconnected{}, effects);
+    perform(effects);
+    return;
+  }
+  JobEffects effects;
+  core_.on(host_.now(), host_.wall_now(), news, effects);
+  perform(effects);
+}
+
+void JobScheduler::on_applied(Position, const std::vector<ClusterEvent>& events) {
+  seen_ = registry_.applied();
+  store_job_history();
+  limits_.on(events);
+  bookings_.on(events);
+  uploads_.on(host_.now(), events);
+  JobEffects effects;
+  core_.on(host_.now(), host_.wall_now(), events, effects);
+  perform(effects);
+}
+
+void JobScheduler::wake() {
+  if (host_.now() >= connect_at_) connect();
+  end_late_jobs();
+  keep_bookings();
+  collect_uploads();
+  JobEffects effects;
+  core_.on_time(host_.now(), effects);
+  perform(effects);
+}
+
+void JobScheduler::end_late_jobs() {
+  const master::Timestamp at{.now = host_.now(), .wall = host_.wall_now()};
+  for (FailJob& one : limits_.take_due(at)) {
+    master_.act(
+        [one = std::move(one)](master::Timestamp, master::Core* core, master::Effects& effects) {
+          if (core != nullptr) effects.propose(one);
+        });
+  }
+}
+
+// All masters must forget the same jobs, so the leader's option takes effect through the log.
+void JobScheduler::store_job_history() {
+  if (job_history_ == 0 || registry_.format() < registry::format_of_job_history) return;
+  const std::string value = std::to_string(std::exchange(job_history_, 0));
+  const DocumentRecord* known = registry_.documents().get(job_history_document);
+  if (known != nullptr && known->value.view() == value) return;
+  SetDocument set;
+  set.name = job_history_document;
+  set.value = Bytes(ByteView(value));
+  set.replaces = known == nullptr ? 0 : known->revision;
+  set.at = host_.wall_now();
+  master_.act(
+      [set = std::move(set)](master::Timestamp, master::Core* core, master::Effects& effects) {
+        if (core != nullptr) effects.propose(set);
+      });
+}
+
+void JobScheduler::keep_bookings() {
+  BookingEffects wishes;
+  bookings_.settle({.now = host_.now(), .wall = host_.wall_now()}, wishes);
+  if (wishes.proposals.empty() && wishes.departures.empty()) return;
+  master_.act(lifeline_.guard([this, wishes = std::move(wishes)](
+                                  master::Timestamp, master::Core* core, master::Effects& effects) {
+    if (core == nullptr) return;
+    for (const BookingEffects::Departure& one : wishes.departures) {
+      if (core->can_evict(one.agent)) core->evict(one.task, one.why, effects);
+    }
+    for (const BookingEffects::Proposal& one : wishes.proposals) {
+      effects.propose(one.command, lifeline_.guard([this, booking = one.booking](
+                                                       master::Timestamp, const Result<void>&,
+                                                       master::Effects&) {
+        bookings_.on_result(booking);
+        set_alarm();
+      }));
+    }
+  }));
+}
+
+void JobScheduler::collect_uploads() {
+  auto removals = uploads_.take_due({.now = host_.now(), .wall = host_.wall_now()});
+  if (removals.empty()) return;
+  master_.act([removals = std::move(removals)](master::Timestamp, master::Core* core,
+                                               master::Effects& effects) {
+    if (core == nullptr) return;
+    for (const RemoveDocument& removal : removals) effects.propose(removal);
+  });
+}
+
+void JobScheduler::set_alarm() {
+  const master::Timestamp at{.now = host_.now(), .wall = host_.wall_now()};
+  alarm_->set(std::min({core_.deadline(), limits_.deadline(at), bookings_.deadline(at),
+                        uploads_.deadline(), connect_at_}));
+}
+
+void JobScheduler::perform(JobEffects& effects) {
+  for (ClientCall& call : effects.now) client_->call(std::move(call));
+  set_alarm();
+  request_round();
+}
+
+void JobScheduler::request_round() {
+  if (is_round_requested_ || !core_.wants_places()) return;
+  is_round_requested_ = true;
+  master_.act([](master::Timestamp at, master::Core* core, master::Effects& effects) {
+    if (core != nullptr) core->request_round(at, effects);
+  });
+}
+
+void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effects& effects) {
+  // The master hears of an entry first. Without this, the place of a task that has just ended would
+  // be offered to others before the core knows that the task has to run again.
+  if (std::exchange(seen_, registry_.applied()) != registry_.applied()) {
+    return core.postpone_round();
+  }
+  // No replacement is placed for a task that is about to continue. A round follows the result.
+  if (core.is_resuming_tasks()) return;
+  if (core_.waits_for_master(at.now, master_.backlog())) return core.postpone_round(backlog_poll);
+  is_round_requested_ = false;
+  const Time begun = host_.now();
+  const auto facts_of = [&core](const AgentId& id) {
+    return AgentFacts{.features = core.features(id),
+                      .has_problem = !core.caution(id).empty(),
+                      .can_evict = core.can_evict(id)};
+  };
+  JobEffects wanted;
+  const Market market{.allocator = core.allocator(),
+                      .facts_of = facts_of,
+                      .has_time =
+                          [&] {
+                            const bool is_full = wanted.launches.size() >= launches_of_full_round;
+                            return host_.now() < begun + (is_full ? full_round_max : round_max);
+                          },
+                      .volumes = &core.volume_reports()};
+  core_.place(at.now, market, wanted);
+  for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
+  for (const JobLaunch* one : by_agent(wanted.launches)) {
+    core.launch_claimed(at, jobs_framework(), one->agent, one->task, one->account, effects);
+  }
+  for (FirstLaunches& first : wanted.first_launches) {
+    launch_first(at, core, std::move(first), effects);
+  }
+  for (const Eviction& one : wanted.evictions) {
+    core.evict({jobs_framework(), one.task}, one.why, effects);
+  }
+  set_alarm();
+  // At least half of the thread's time is left for others.
+  core.delay_next_round(host_.now() - begun);
+}
+
+PendingInstances JobScheduler::pending(const JobId& only, std::size_t limit,
+                                       const HeldBackAgents& held_back,
+                                       const FeaturesOfAgents& features,
+                                       const std::set<std::string>& named) const {
+  return core_.pending(host_.now(), only, limit, held_back, features, named);
+}
+
+Metrics JobScheduler::metrics() const {
+  Metrics all = core_.metrics();
+  Metrics client = client_->metrics();
+  all.insert(all.end(), std::make_move_iterator(client.begin()),
+             std::make_move_iterator(client.end()));
+  return all;
+}
+
+}  // namespace cluster::jobs

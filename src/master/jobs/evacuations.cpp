@@ -1,0 +1,139 @@
+#include "master/jobs/evacuations.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "api/model/service_volumes.hpp"
+#include "base/task/external_volumes.hpp"
+#include "cluster/project_names.hpp"
+#include "master/state/volume_sets.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+// Returns rules that forbid these agents. Each pattern names several, because rules are limited.
+void add_rules_against(const std::vector<std::string>& agents, std::vector<PlacementRule>& rules) {
+  constexpr std::size_t pattern_size = 200;
+  std::string pattern;
+  for (const std::string& agent : agents) {
+    if (!pattern.empty()) pattern += '|';
+    for (const char c : agent) {
+      if (std::isalnum(static_cast<unsigned char>(c)) == 0 && c != '-' && c != '_') pattern += '\\';
+      pattern += c;
+    }
+    if (pattern.size() < pattern_size && &agent != &agents.back()) continue;
+    rules.push_back({"agent", PlacementOperator::unlike, std::exchange(pattern, {})});
+  }
+}
+
+}  // namespace
+
+bool TaskTies::touches(const VolumeSet& set) const {
+  const auto is_in_set = [&](const std::string& volume) { return set.has(volume); };
+  return std::ranges::any_of(volumes, is_in_set) || std::ranges::any_of(external, is_in_set) ||
+         std::ranges::count(set.groups, group) > 0;
+}
+
+bool has_ties(const TaskSettings& settings) {
+  return !settings.colocate.empty() ||
+         std::ranges::count(settings.volumes, VolumeKind::persistent, &VolumeMount::kind) > 0;
+}
+
+TaskTies ties_of(const JobSpec& job, std::size_t stage, std::uint32_t instance) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  if (!has_ties(settings)) return {};
+  TaskTies ties{.group = qualified_name(settings.project, settings.colocate)};
+  for (const VolumeMount& mount : mounts_of(settings, job.service, instance)) {
+    if (mount.kind != VolumeKind::persistent) continue;
+    (is_external(mount) ? ties.external : ties.volumes).push_back(mount.source);
+  }
+  return ties;
+}
+
+void Evacuations::refresh() const {
+  if (std::exchange(read_at_, state_.applied()) == state_.applied()) return;
+  std::map<AgentId, std::uint64_t> before = std::exchange(revisions_, {});
+  const auto& documents = state_.documents();
+  for (auto at = documents.lower_bound(std::string(evacuation_documents));
+       at != documents.end() && at->first.starts_with(evacuation_documents); ++at) {
+    const AgentId agent = agent_of_evacuation(at->first);
+    revisions_[agent] = at->second.revision;
+    if (before[agent] == at->second.revision) continue;
+    records_.erase(agent);
+    if (auto record = registry::read_evacuation(&at->second)) records_[agent] = *std::move(record);
+  }
+  std::erase_if(records_, [&](const auto& one) { return !revisions_.contains(one.first); });
+  unlisted_.clear();
+  for (const auto& [id, agent] : state_.agents()) {
+    if (registry::moves_volume_sets(&agent) && !records_.contains(id)) unlisted_.insert(id);
+  }
+}
+
+const std::map<AgentId, EvacuationRecord>& Evacuations::all() const {
+  refresh();
+  return records_;
+}
+
+const std::set<AgentId>& Evacuations::unlisted() const {
+  refresh();
+  return unlisted_;
+}
+
+bool Evacuations::keeps(const AgentId& agent, const TaskTies& ties) const {
+  return is_unlisted(agent) || find_keeping(agent, ties) != nullptr;
+}
+
+const VolumeSet* Evacuations::find_keeping(const AgentId& agent, const TaskTies& ties) const {
+  if (!all().contains(agent) || !registry::moves_volume_sets(state_.find(agent))) return nullptr;
+  for (const VolumeSet& set : records_.at(agent).sets) {
+    if (set.step != VolumeSetStep::retiring && ties.touches(set)) return &set;
+  }
+  return nullptr;
+}
+
+const VolumeSet* Evacuations::find_holding(const TaskTies& ties,
+                                           const std::optional<AgentId>& home) const {
+  for (const auto& [agent, record] : all()) {
+    for (const VolumeSet& set : record.sets) {
+      const bool has_other_copies = home && *home != agent && home->value() != set.to;
+      if (set.holds_tasks() && !has_other_copies && ties.touches(set)) return &set;
+    }
+  }
+  return nullptr;
+}
+
+Resources resources_of(const VolumeSet& set) {
+  auto resources = Resources::parse(set.demand.resources);
+  return resources ? *std::move(resources) : Resources();
+}
+
+JobSpec stand_in_for(const VolumeSet& set) {
+  StageSpec stage;
+  stage.name = "main";
+  stage.command.shell = "true";
+  stage.resources = resources_of(set);
+  stage.settings.placement = set.demand.placement;
+  return {.id = {}, .name = "volumes", .kind = JobKind::batch, .stages = {std::move(stage)}};
+}
+
+std::vector<SetDemand> demand_of_sets(const ClusterState& state) {
+  const Evacuations evacuations(state);
+  std::vector<SetDemand> demands;
+  for (const auto& [agent, record] : evacuations.all()) {
+    if (!registry::moves_volume_sets(state.find(agent))) continue;
+    for (const VolumeSet& set : record.sets) {
+      // No role demands room for an idle group, or for a set that cannot be copied.
+      if (set.step >= VolumeSetStep::copying || set.demand.role.empty()) continue;
+      JobSpec job = stand_in_for(set);
+      job.id = JobId("volumes-of-" + agent.value() + "-" + std::to_string(demands.size()));
+      StageSpec& stage = job.stages.front();
+      if (stage.resources.cpus() == Scalar()) stage.resources.set("cpus", Scalar::thousandths(10));
+      add_rules_against(set.occupied, stage.settings.placement);
+      demands.push_back({std::move(job), set.demand.features});
+    }
+  }
+  return demands;
+}
+
+}  // namespace cluster::jobs

@@ -1,0 +1,133 @@
+#include "master/jobs/group_demand.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <iterator>
+#include <set>
+
+#include "api/model/group_size.hpp"
+#include "base/task/spec_rules.hpp"
+#include "master/jobs/colocations.hpp"
+#include "master/jobs/task.hpp"
+#include "master/state/disk_quota.hpp"
+#include "master/state/task_volumes.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+// The members that `colocate_resources` announces may never be deployed.
+constexpr Duration group_announcement_time = std::chrono::minutes(15);
+constexpr std::size_t group_ports_max = 65'536;
+
+}  // namespace
+
+GroupDemands GroupSizer::incomplete_groups(WallTime now) const {
+  std::erase_if(coming_, [this](const auto& one) { return state_.find(one.first) == nullptr; });
+  std::map<GroupKey, std::vector<Member>> groups;
+  for (const JobQueueKey& order : instances_.names().colocated()) {
+    const JobProgress& progress = instances_.jobs().at(order);
+    const JobRecord& job = instances_.record(order);
+    for (std::size_t i = 0; progress.active && i < progress.stages.size(); ++i) {
+      const TaskSettings& settings = job.spec.stages[i].settings;
+      if (settings.colocate.empty()) continue;
+      const Member member = member_of(job, progress, i);
+      if (member.tasks > 0) groups[{settings.project, settings.colocate}].push_back(member);
+    }
+  }
+  GroupDemands all;
+  for (const auto& [key, members] : groups) {
+    Resources announced;  // The latest job's value counts.
+    for (const Member& one : members) {
+      const std::string& text = one.spec().settings.colocate_resources;
+      if (text.empty() || now - one.job->submitted_at > group_announcement_time) continue;
+      if (auto parsed = Resources::parse(text)) announced = *std::move(parsed);
+    }
+    const auto is_open = [](const Member& one) { return one.unplaced > 0 || one.is_waiting; };
+    if (!announced.empty() || std::ranges::any_of(members, is_open))
+      all.emplace(key, sum_of(members, announced));
+  }
+  return all;
+}
+
+GroupSizer::Member GroupSizer::member_of(const JobRecord& job, const JobProgress& progress,
+                                         std::size_t stage) const {
+  const StageProgress& its = progress.stages[stage];
+  Member member{.job = &job,
+                .stage = stage,
+                .unplaced = static_cast<std::uint32_t>(its.ready.size()) + its.resting,
+                .is_waiting = JobInstances::launchable(progress, its) > 0};
+  // A folded job has launched all its tasks, but does not count them.
+  const auto running =
+      static_cast<std::uint32_t>(progress.is_folded ? job.tasks[stage].size() : its.running);
+  if (running + member.unplaced == 0) member.unplaced = coming_instances(job.spec);
+  member.tasks = simultaneous_tasks(job.spec, stage, running + member.unplaced);
+  member.unplaced = member.tasks - std::min(member.tasks, running);
+  return member;
+}
+
+// A service has no instances yet while its first deployment waits for its dependencies.
+std::uint32_t GroupSizer::coming_instances(const JobSpec& job) const {
+  const DocumentRecord* document = state_.documents().get(document_of_service(job.service));
+  if (document == nullptr) return 0;
+  auto& [revision, count] = coming_[job.id];
+  if (std::exchange(revision, document->revision) != document->revision) {
+    const ServiceRecord service = registry::find_service_record(state_, job.service);
+    const bool is_first =
+        service.current == 0 && is_deploying(service) && intended_version(service) == job.version;
+    count = is_first ? service.instances : 0;
+  }
+  return count;
+}
+
+GroupDemand GroupSizer::sum_of(const std::vector<Member>& members,
+                               const Resources& announced) const {
+  const Member& first = members.front();
+  GroupDemand demand{
+      .whole = {.id = first.job->spec.id, .name = first.job->spec.name, .stages = {StageSpec()}}};
+  if (const auto home = find_group_home(state_, first.spec().settings)) demand.home = home->agent;
+  TaskSettings& settings = demand.whole.stages.front().settings;
+  settings.role = first.spec().settings.role;
+  settings.task_class = first.spec().settings.task_class;
+  settings.priority = first.spec().settings.priority;
+  const auto is_new_rule = [&](const PlacementRule& rule) {
+    const auto is_named = [&](const Member& one) { return is_called(one.job->spec, rule.value); };
+    return std::ranges::count(settings.placement, rule) == 0 &&
+           (rule.rule != PlacementOperator::near || std::ranges::none_of(members, is_named));
+  };
+  GroupSize all;
+  GroupSize placed;
+  GroupSize unplaced;
+  std::set<std::string> needs;
+  std::size_t ports = 0;
+  for (const Member& one : members) {
+    const JobSpec& job = one.job->spec;
+    const bool is_reserved = demand.home && !job.service.empty() &&
+                             has_home_on(homes_.of(job.service).volumes, *demand.home);
+    const bool may_start = registry::launch_obstacle(state_, *one.job, one.spec()).empty();
+    const std::uint32_t missing = may_start && !is_reserved ? one.unplaced : 0;
+    all.add(job, one.stage, one.tasks);
+    placed.add(job, one.stage, one.tasks - missing);
+    unplaced.add(job, one.stage, missing);
+    // The group counts against the innermost role that has all members.
+    while (!settings.role.empty() &&
+           !rules::is_role_within(one.spec().settings.role, settings.role))
+      settings.role = std::string(rules::role_around(settings.role));
+    demand.has_waiting |= one.is_waiting;
+    // A later batch that can run nowhere must not keep the others from starting.
+    if (job.kind == JobKind::batch && &one != &first) continue;
+    ports += one.tasks * one.spec().settings.network.ports.size();
+    for (std::string& need : needs_of_stage(job, one.stage)) needs.insert(std::move(need));
+    std::ranges::copy_if(one.spec().settings.placement, std::back_inserter(settings.placement),
+                         is_new_rule);
+  }
+  settings.network.ports.resize(std::min(ports, group_ports_max));
+  demand.needs.assign(needs.begin(), needs.end());
+  demand.whole.stages.front().resources = demand.missing = all.total(announced);
+  if (const Resources used = placed.total(); demand.missing.compatible(used))
+    demand.missing -= used;
+  demand.missing = unplaced.total(demand.missing);  // One batch may wait while another runs.
+  return demand;
+}
+
+}  // namespace cluster::jobs

@@ -1,0 +1,183 @@
+#include "master/jobs/group_rooms.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/importance.hpp"
+#include "api/model/pool.hpp"
+#include "master/allocator_input.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+// Returns an agent for each type that a pool may add.
+std::vector<AgentRecord> declared_machine_types(const ClusterState& state) {
+  std::vector<AgentRecord> types;
+  const auto& all = state.documents();
+  for (auto at = all.lower_bound(std::string(PoolRecord::prefix));
+       at != all.end() && at->first.starts_with(PoolRecord::prefix); ++at) {
+    const auto pool = parse_pool_document<PoolRecord>(at->second.value.view());
+    if (!pool || pool->state != PoolState::active || pool->spec.machines_max == 0) continue;
+    for (const PoolMachineType& type : pool->spec.types) {
+      AgentRecord agent;
+      agent.total = assumed_resources(type);
+      agent.attributes = type_attributes(pool->spec, type);
+      const auto applies = [&](const std::string& one) {
+        return has_attribute(agent.attributes, one);
+      };
+      if (std::ranges::none_of(pool->drained, applies)) types.push_back(std::move(agent));
+    }
+  }
+  return types;
+}
+
+}  // namespace
+
+Resources assumed_resources(const PoolMachineType& type) {
+  const auto declared = Resources::parse(type.resources);
+  Resources total = declared ? *declared : Resources();
+  if (!total.values().contains("disk")) total.set("disk", Scalar::whole(1 << 20));
+  if (!total.values().contains("ports")) total.set("ports", Ranges{{31'000, 32'001}});
+  return total;
+}
+
+GroupRooms::GroupRooms(const ClusterState& state, Rooms& rooms, const RoomMaker& room_maker,
+                       const Allocator& allocator, GroupDemands groups)
+    : state_(state),
+      rooms_(rooms),
+      room_maker_(room_maker),
+      allocator_(allocator),
+      groups_(std::move(groups)) {
+  if (groups_.empty()) return;
+  const auto pool = state.documents().lower_bound(std::string(PoolRecord::prefix));
+  has_pools_ = pool != state.documents().end() && pool->first.starts_with(PoolRecord::prefix);
+  for (const auto& [key, group] : groups_) {
+    if (group.home) promise(*group.home, group);
+  }
+}
+
+std::vector<AgentRoom*> GroupRooms::excluded_for(const StageSpec& stage) {
+  std::vector<AgentRoom*> excluded;
+  if (find(stage) != nullptr) {
+    const std::set<AgentId>& suitable = agents_for(stage);
+    if (suitable.empty() && !is_binding(stage)) return {};
+    for (auto& [agent, room] : rooms_.all()) {
+      if (!room.is_closed && !suitable.contains(agent)) excluded.push_back(&room);
+    }
+  } else if (has_pools_) {
+    for (const auto& [agent, promised] : promised_) {
+      AgentRoom* room = rooms_.find(agent);
+      if (importance_.at(agent) < importance_of_waiting(stage)) continue;
+      // A task that has preempted others gets their room.
+      if (room != nullptr && !room->is_closed && !room_maker_.keeps_room_on(agent) &&
+          has_room_for(stage, room->free) && !has_room_for(stage, unpromised(agent, false)))
+        excluded.push_back(room);
+    }
+  }
+  return excluded;
+}
+
+const std::set<AgentId>& GroupRooms::agents_for(const StageSpec& stage) {
+  const GroupDemand* group = find(stage);
+  const auto [known, is_new] = suitable_.try_emplace({group, preempts(stage)});
+  std::set<AgentId>& suitable = known->second;
+  if (!is_new || group == nullptr) return suitable;
+  const auto search = [&](bool with_preemption) {
+    for (const auto& [id, agent] : state_.agents()) {
+      const std::vector<AgentFeature>* features = rooms_.features_of(id);
+      if (agent.state == AgentRecord::State::registered &&
+          agent.service == AgentRecord::Service::active &&
+          has_room_for(group->task(), unpromised(id, with_preemption)) &&
+          (features == nullptr || unmet_need(group->needs, *features).empty()) &&
+          PlacementRules::why_never(group->whole, 0, agent).empty())
+        suitable.insert(id);
+    }
+  };
+  search(false);
+  if (suitable.empty() && preempts(stage)) search(true);
+  return suitable;
+}
+
+std::string GroupRooms::why_waiting(const StageSpec& stage) {
+  const GroupDemand* group = find(stage);
+  if (!has_pools_ || group == nullptr || !agents_for(stage).empty()) return {};
+  const bool awaits_pool = is_binding(stage);
+  if (!awaits_pool && (preempts(stage) || !rooms_.is_full_for(stage.resources))) return {};
+  const Resources& size = group->task().resources;
+  const std::string needs = "its co-location group " + stage.settings.colocate + " needs " +
+                            size.to_string() + " on one agent";
+  if (awaits_pool) return needs + ", and waits for a pool to add one; see `cluster pools`";
+  return needs + (is_within_quota(*group, size) ? ", and no active pool has a suitable machine type"
+                                                : ", which exceeds its quota");
+}
+
+bool GroupRooms::is_binding(const StageSpec& stage) {
+  const GroupDemand* group = find(stage);
+  if (!has_pools_ || group == nullptr) return has_pools_;
+  if (!machine_types_) machine_types_ = declared_machine_types(state_);
+  return is_within_quota(*group, group->task().resources) &&
+         std::ranges::any_of(*machine_types_, [&](const AgentRecord& type) {
+           return has_room_for(group->task(), type.total) &&
+                  PlacementRules::why_never(group->whole, 0, type).empty();
+         });
+}
+
+bool GroupRooms::preempts(const StageSpec& stage) const {
+  return may_evict(stage) || (!stage.settings.role.empty() &&
+                              allocator_.is_guaranteed(role_of(stage), stage.resources, "*"));
+}
+
+bool GroupRooms::is_within_quota(const GroupDemand& group, const Resources& more) const {
+  const auto refusal =
+      allocator_.refusal_of({jobs_framework(), AgentId(), more, account_of(group.whole, 0)});
+  return !refusal || refusal->is_of_agent;
+}
+
+void GroupRooms::on_chosen(const StageSpec& stage, const AgentId& home) {
+  if (const GroupDemand* group = find(stage); group != nullptr && !group->home)
+    promise(home, *group);
+  suitable_.clear();
+}
+
+void GroupRooms::on_launched(const StageSpec& stage, const AgentId& agent) {
+  suitable_.clear();
+  const auto promised = promised_.find(agent);
+  if (promised != promised_.end() && find(stage) != nullptr &&
+      promised->second.compatible(stage.resources))
+    promised->second -= stage.resources;
+}
+
+const GroupDemand* GroupRooms::find(const StageSpec& stage) const {
+  if (stage.settings.colocate.empty()) return nullptr;
+  const auto found = groups_.find({stage.settings.project, stage.settings.colocate});
+  return found == groups_.end() ? nullptr : &found->second;
+}
+
+Resources GroupRooms::unpromised(const AgentId& agent, bool with_preemption) const {
+  const AgentRoom* room = rooms_.find(agent);
+  Resources free = room == nullptr ? Resources() : room->free;
+  if (const TasksOfAgent* tasks = with_preemption ? state_.tasks_of(agent) : nullptr) {
+    for (const Allocator::Usage& usage : master::usage_of(tasks->held)) {
+      if (usage.account.is_evictable && free.compatible(usage.resources)) free += usage.resources;
+    }
+  }
+  const auto promised = promised_.find(agent);
+  if (promised != promised_.end() && free.compatible(promised->second)) free -= promised->second;
+  return free;
+}
+
+// A group that has outgrown its agent would keep the rest of it idle for ever.
+void GroupRooms::promise(const AgentId& home, const GroupDemand& group) {
+  const AgentRecord* agent = state_.find(home);
+  Resources& of_role = promised_to_roles_[group.task().settings.role];
+  if (agent == nullptr || group.missing.empty() || !has_room_for(group.task(), agent->total) ||
+      !of_role.compatible(group.missing) || !is_within_quota(group, of_role + group.missing))
+    return;
+  of_role += group.missing;
+  if (promised_[home].compatible(group.missing)) promised_[home] += group.missing;
+  const Importance own = importance_of_waiting(group.task());
+  Importance& highest = importance_.try_emplace(home, own).first->second;
+  highest = std::max(highest, own);
+}
+
+}  // namespace cluster::jobs

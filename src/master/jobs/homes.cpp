@@ -1,0 +1,221 @@
+#include "master/jobs/homes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "master/jobs/colocations.hpp"
+#include "master/jobs/placement_rules.hpp"
+#include "master/state/format.hpp"
+#include "master/state/volume_sets.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+// Returns the record of a volume whose instance starts on another agent without a move.
+VolumeHome relocated(VolumeHome home, const JobSpec& job) {
+  if (!job.stages.front().settings.ordered) {
+    // Other jobs may use the volume of this name on the new agent, so it is taken as it is.
+    if (!home.agent.empty()) {
+      home.note = "its data was left on agent " + home.agent + ", because that was not in service";
+    }
+    return {.instance = home.instance, .volume = home.volume, .note = home.note};
+  }
+  if (!find_mount(job, home)->csi.driver.empty()) {
+    home.note.clear();
+  } else if (home.agent.empty()) {
+    begin_generation(home, VolumeOrigin::empty);
+  }
+  return home;
+}
+
+// True if a rule keeps this instance off an agent that has another one. With `every_agent`, which
+// is the rule for the attribute "agent", no instance is the first.
+bool is_kept_apart(const TaskSettings& settings, std::uint32_t instance) {
+  return std::ranges::any_of(settings.placement, [&](const PlacementRule& one) {
+    using enum PlacementOperator;
+    const bool separates = one.rule == unique || one.rule == spread || one.rule == at_most;
+    return separates && one.weight == 0 && (instance > 0 || one.attribute == "agent");
+  });
+}
+
+// A volume to which an instance of a service writes alone attracts no second one.
+std::vector<std::string> volumes_to_follow(const JobSpec& job, std::uint32_t instance,
+                                           std::size_t stage) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  if (is_kept_apart(settings, instance) || (instance > 0 && !volumes_of(job, 0).empty())) return {};
+  std::vector<std::string> names;
+  for (const VolumeMount& mount : settings.volumes) {
+    const bool is_local = mount.kind == VolumeKind::persistent && mount.csi.driver.empty();
+    if (is_local && (job.service.empty() || !is_lone(mount))) names.push_back(mount.source);
+  }
+  return names;
+}
+
+// A task without a group goes to the volume of a group, unless its rules ask for other agents.
+std::optional<AgentId> home_of_group_volume(const ClusterState& state, const JobSpec& job,
+                                            std::uint32_t instance, std::size_t stage) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  const auto has_rule = [&](PlacementOperator rule) {
+    return std::ranges::count(settings.placement, rule, &PlacementRule::rule) > 0;
+  };
+  const bool needs_own = has_rule(PlacementOperator::spread) ||
+                         has_rule(PlacementOperator::at_most) ||
+                         std::ranges::any_of(settings.volumes, is_lone);
+  if (settings.ordered || has_rule(PlacementOperator::unique) || (instance > 0 && needs_own))
+    return std::nullopt;
+  for (const VolumeMount& mount : settings.volumes) {
+    if (!is_on_agent_disk(mount)) continue;
+    const AgentRecord* agent = state.find(find_volume_agent(state, mount.source));
+    if (agent != nullptr && PlacementRules::why_never(job, stage, *agent).empty()) return agent->id;
+  }
+  return std::nullopt;
+}
+
+// Returns an evacuated agent that may have a volume of the task, but has no list yet; or no id.
+AgentId find_unlisted(const ClusterState& state, const Evacuations& evacuations, const JobSpec& job,
+                      std::uint32_t instance, std::size_t stage) {
+  if (evacuations.unlisted().empty() || volumes_to_follow(job, instance, stage).empty()) return {};
+  for (const AgentId& agent : evacuations.unlisted()) {
+    if (PlacementRules::why_never(job, stage, *state.find(agent)).empty()) return agent;
+  }
+  return {};
+}
+
+}  // namespace
+
+bool must_return(const JobSpec& job, const AgentRecord* agent) {
+  if (agent != nullptr && agent->state == AgentRecord::State::gone) return false;
+  if (is_pinned(job)) return true;
+  return agent != nullptr && agent->state == AgentRecord::State::registered &&
+         agent->service == AgentRecord::Service::active &&
+         PlacementRules::why_never(job, 0, *agent).empty();
+}
+
+const Homes::Stored& Homes::of(const std::string& service) const {
+  const DocumentRecord* document = state_.documents().get(document_of_volumes(service));
+  const std::uint64_t revision = document == nullptr ? 0 : document->revision;
+  Stored& known = known_[service];
+  if (known.revision == revision) return known;
+  known = {.revision = revision};
+  if (document == nullptr) return known;
+  auto volumes = parse_service_volumes(document->value.view());
+  known.is_readable = volumes && volumes->newer.empty();
+  if (known.is_readable) known.volumes = *std::move(volumes);
+  return known;
+}
+
+std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance,
+                                      std::size_t stage) const {
+  if (!has_ties(job.stages[stage].settings)) return std::nullopt;
+  auto home = recorded_home_of(job, instance, stage);
+  if (!home && find_unlisted(state_, evacuations_, job, instance, stage)) return AgentId();
+  const bool is_held = !evacuations_.all().empty() &&
+                       evacuations_.find_holding(ties_of(job, stage, instance), home) != nullptr;
+  return is_held ? AgentId() : home;
+}
+
+std::string Homes::why_evacuated(const JobSpec& job, std::uint32_t instance,
+                                 std::size_t stage) const {
+  const auto home = recorded_home_of(job, instance, stage);
+  if (const AgentId agent = find_unlisted(state_, evacuations_, job, instance, stage);
+      agent && !home)
+    return "waits until agent " + agent.value() +
+           ", which is being drained, has listed its volumes";
+  const TaskTies ties = ties_of(job, stage, instance);
+  const VolumeSet* set = evacuations_.find_holding(ties, home);
+  if (set == nullptr && home) set = evacuations_.find_keeping(*home, ties);
+  return set == nullptr ? "" : "waits, because " + progress_of(*set);
+}
+
+std::optional<AgentId> Homes::recorded_home_of(const JobSpec& job, std::uint32_t instance,
+                                               std::size_t stage) const {
+  const auto group = find_group_home(state_, job.stages[stage].settings);
+  if (group && group->agent.empty()) return AgentId();
+  if (auto own = own_home_of(job, instance)) return own;
+  if (group) return group->agent;
+  const auto followed = followed_home_of(job, instance, stage);
+  return followed ? followed : home_of_group_volume(state_, job, instance, stage);
+}
+
+std::optional<AgentId> Homes::followed_home_of(const JobSpec& job, std::uint32_t instance,
+                                               std::size_t stage) const {
+  const StageSpec& spec = job.stages[stage];
+  for (const std::string& volume : volumes_to_follow(job, instance, stage)) {
+    const auto place = find_followed(state_, volume);
+    const AgentRecord* agent = place ? state_.find(AgentId(place->agent)) : nullptr;
+    if (agent == nullptr || !may_use_volume(role_of(spec), place->role)) continue;
+    const bool serves = agent->state == AgentRecord::State::registered &&
+                        agent->service == AgentRecord::Service::active;
+    if ((serves || registry::moves_volume_sets(agent)) &&
+        PlacementRules::why_never(job, stage, *agent).empty())
+      return agent->id;
+  }
+  return std::nullopt;
+}
+
+std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t instance) const {
+  const std::vector<std::string> volumes = volumes_of(job, instance);
+  if (volumes.empty()) return std::nullopt;
+  const Stored& stored = of(job.service);
+  const VolumeMove* move = find_move(stored.volumes, instance);
+  if (!stored.is_readable || (move != nullptr && holds_back(*move))) return AgentId();
+  if (find_blocking(job, instance) != nullptr) return AgentId();
+  for (const std::string& volume : volumes) {
+    const VolumeHome* home = find_home(stored.volumes, instance, volume);
+    // It is new in this version of the service, or was given up.
+    if (home == nullptr || home->agent.empty()) continue;
+    const AgentId agent(home->agent);
+    // If the agent is gone, the engine of services first looks for the volume on other agents.
+    if (has_identities() && is_pinned(job)) return agent;
+    if (evacuations_.keeps(agent, volume)) return agent;
+    return must_return(job, state_.find(agent)) ? std::optional(agent) : std::nullopt;
+  }
+  return std::nullopt;
+}
+
+const VolumeHome* Homes::find_blocking(const JobSpec& job, std::uint32_t instance) const {
+  for (const std::string& volume : volumes_of(job, instance)) {
+    const VolumeHome* home = find_home(of(job.service).volumes, instance, volume);
+    if (home == nullptr || (!home->must_stop && home->problem.empty())) continue;
+    if (is_pinned(job) || must_return(job, state_.find(AgentId(home->agent)))) return home;
+  }
+  return nullptr;
+}
+
+std::string Homes::why_inaccessible(const JobSpec& job, std::uint32_t instance,
+                                    const std::vector<AgentFeature>& features) const {
+  if (!job.stages.front().settings.ordered) return {};
+  return cluster::why_inaccessible(of(job.service).volumes, job, instance, features);
+}
+
+std::vector<VolumeHome> Homes::missing_on(const AgentId& agent, const JobSpec& job,
+                                          std::uint32_t instance) const {
+  std::vector<VolumeHome> missing;
+  for (std::string& volume : volumes_of(job, instance)) {
+    const VolumeHome* known = find_home(of(job.service).volumes, instance, volume);
+    if (known != nullptr && known->agent == agent.value()) continue;
+    VolumeHome home{.instance = instance, .volume = std::move(volume)};
+    if (known != nullptr && has_identities()) home = relocated(*known, job);
+    home.agent = agent.value();
+    missing.push_back(std::move(home));
+  }
+  return missing;
+}
+
+bool Homes::has_identities() const {
+  return state_.format() >= registry::format_of_volume_identities;
+}
+
+SetDocument Homes::add(const std::string& service, std::vector<VolumeHome> homes) const {
+  const Stored& stored = of(service);
+  ServiceVolumes volumes = stored.volumes;
+  volumes.service = service;
+  for (VolumeHome& home : homes) set_home(volumes, std::move(home));
+  return {.name = document_of_volumes(service),
+          .value = Bytes(to_json(volumes)),
+          .replaces = stored.revision,
+          .jobs = {},
+          .at = {}};
+}
+
+}  // namespace cluster::jobs

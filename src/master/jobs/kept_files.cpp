@@ -1,0 +1,100 @@
+#include "master/jobs/kept_files.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "api/model/job_network.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/model/restart_policy.hpp"
+#include "master/state/task_volumes.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+struct LayerOwner {
+  const JobRecord* job = nullptr;
+  const JobTask* task = nullptr;
+};
+
+// A new version has the lowest numbers. Its gaps get the old version's higher ones, in order.
+const JobTask* replaced_instance(const JobTasks& old, const ServiceRecord& service,
+                                 std::uint32_t index) {
+  const auto was_used = [&](std::size_t i) {
+    return i < old.size() && old[i].attempt > 0 &&
+           (is_wanted(old[i]) || old[i].retired_at >= service.deployment->started_at);
+  };
+  if (was_used(index)) return &old[index];
+  std::size_t gaps = 0;
+  for (std::size_t i = 0; i < index; ++i) gaps += was_used(i) ? 0 : 1;
+  for (std::size_t i = service.instances; i < old.size(); ++i) {
+    if (was_used(i) && gaps-- == 0) return &old[i];
+  }
+  return nullptr;
+}
+
+// If the restart is rolled back, the files return to the old version.
+LayerOwner owner_in_other_version(const ClusterState& state, const JobSpec& job,
+                                  std::uint32_t index) {
+  if (job.service.empty()) return {};
+  const ServiceRecord service = registry::find_service_record(state, job.service);
+  if (!is_deploying(service) || !passes_files_on(state, service)) return {};
+  const ServiceDeployment& deployment = *service.deployment;
+  if (job.version != deployment.to && job.version != deployment.from) return {};
+  const std::uint32_t number = job.version == deployment.to ? deployment.from : deployment.to;
+  const JobRecord* other = state.find(JobId(find_version(service, number)->job));
+  return {other, replaced_instance(other->tasks.front(), service, index)};
+}
+
+AgentId agent_that_ran(const ClusterState& state, const JobTask& task) {
+  if (task.attempt == 0) return {};
+  const TaskKey key{jobs_framework(), task.task};
+  const TaskRecord* last = state.find(key);
+  for (auto at = state.history().rbegin(); last == nullptr && at != state.history().rend(); ++at) {
+    if (at->key == key) last = &*at;
+  }
+  const bool has_run = last != nullptr && last->status.state != TaskState::dropped &&
+                       last->status.reason != "launch_failed";
+  return has_run ? last->agent : AgentId();
+}
+
+}  // namespace
+
+bool passes_files_on(const ClusterState& state, const ServiceRecord& service) {
+  if (!service.deployment) return false;
+  const ServiceVersion* from = find_version(service, service.deployment->from);
+  const ServiceVersion* to = find_version(service, service.deployment->to);
+  if (from == nullptr || to == nullptr || from->images != to->images) return false;
+  const JobRecord* old = state.find(JobId(from->job));
+  const JobRecord* fresh = state.find(JobId(to->job));
+  if (old == nullptr || fresh == nullptr) return false;
+  const StageSpec& next = fresh->spec.stages.front();
+  if (!next.settings.keep_files || next.settings.gang) return false;
+  StageSpec before = old->spec.stages.front();
+  before.instances = next.instances;
+  before.settings.colocate_resources = next.settings.colocate_resources;
+  return before == next;
+}
+
+AgentId agent_with_files(const ClusterState& state, const JobRecord& job, std::uint32_t index,
+                         bool was_wanted) {
+  const JobTasks& tasks = job.tasks.front();
+  const LayerOwner other = owner_in_other_version(state, job.spec, index);
+  if (other.task != nullptr && other.task->ended_at > tasks[index].ended_at)
+    return agent_that_ran(state, *other.task);
+  // A number that is used again beside running ones may be meant to move an instance elsewhere.
+  if (!was_wanted &&
+      std::ranges::find(tasks, JobTask::State::launched, &JobTask::state) != tasks.end())
+    return {};
+  return agent_that_ran(state, tasks[index]);
+}
+
+void label_kept_files(const ClusterState& state, const JobRecord& job, TaskSpec& task) {
+  task.labels[job_instance_label] = std::to_string(submission_stamp(job));
+  LayerOwner owner = owner_in_other_version(state, job.spec, task.job->index);
+  if (owner.task == nullptr) owner = {&job, &job.tasks.front()[task.job->index]};
+  if (owner.task->attempt == 0) return;
+  task.labels[files_task_label] = owner.task->task.value();
+  task.labels[files_job_label] = std::to_string(submission_stamp(*owner.job));
+}
+
+}  // namespace cluster::jobs

@@ -1,0 +1,123 @@
+#include "master/jobs/rooms.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace cluster::jobs {
+namespace {
+
+// True if one of the rooms `fits`. `misses` remembers the smallest needs for which none did.
+bool search_rooms(std::vector<Resources>& misses, const Resources& need, const auto& rooms,
+                  const auto& fits) {
+  const auto is_part = [&](const Resources& one) { return need.contains(one); };
+  if (rooms.empty() || std::ranges::any_of(misses, is_part)) return false;
+  if (std::ranges::any_of(rooms, fits)) return true;
+  std::erase_if(misses, [&](const Resources& one) { return one.contains(need); });
+  misses.push_back(need);
+  return false;
+}
+
+}  // namespace
+
+void Rooms::begin(Time now, const Market& market) {
+  std::erase_if(trials_, [&](const auto& trial) { return trial.second <= now; });
+  changed_ = std::exchange(closed_, {});
+  not_new_.clear();
+  for (Allocator::Room& room : market.allocator.take_changed_rooms()) {
+    AgentFacts facts = market.facts_of(room.agent);
+    features_[room.agent] = std::move(facts.features);
+    changed_.insert(room.agent);
+    if (room.free.empty()) {
+      rooms_.erase(room.agent);
+    } else {
+      rooms_[room.agent] = {.free = std::move(room.free), .has_problem = facts.has_problem};
+    }
+  }
+  std::erase_if(changed_, [this](const AgentId& agent) { return !rooms_.contains(agent); });
+  for (const AgentId& agent : changed_) {
+    AgentRoom* room = find(agent);
+    room->is_closed = room->has_problem && trials_.contains(agent);
+    if (room->is_closed) {
+      closed_.insert(agent);
+    } else {
+      on_grown(*room);
+    }
+  }
+}
+
+void Rooms::on_grown(const AgentRoom& room) {
+  const auto fits = [&](const Resources& need) { return room.free.contains(need); };
+  std::erase_if(too_much_, fits);
+  std::erase_if(not_new_, fits);
+}
+
+bool Rooms::is_full_for(const Resources& need) {
+  return !search_rooms(too_much_, need, rooms_, [&](const auto& item) {
+    return !item.second.is_closed && item.second.free.contains(need);
+  });
+}
+
+AgentRoom* Rooms::find(const AgentId& agent) {
+  const auto room = rooms_.find(agent);
+  return room == rooms_.end() ? nullptr : &room->second;
+}
+
+const AgentRoom* Rooms::find(const AgentId& agent) const {
+  const auto room = rooms_.find(agent);
+  return room == rooms_.end() ? nullptr : &room->second;
+}
+
+bool Rooms::has_new(const Resources& need) {
+  if (changed_.size() >= rooms_.size() && is_full_for(need))
+    return false;  // This search is faster.
+  return search_rooms(not_new_, need, changed_, [&](const AgentId& agent) {
+    const auto room = rooms_.find(agent);
+    return room != rooms_.end() && !room->second.is_closed && room->second.free.contains(need);
+  });
+}
+
+void Rooms::take(Time now, const AgentId& agent, const Resources& resources) {
+  AgentRoom& room = rooms_.at(agent);
+  room.free -= resources;
+  if (!room.has_problem) return;
+  trials_[agent] = now + trial_interval_;
+  close(agent);
+}
+
+void Rooms::give_back(const AgentId& agent, const Resources& resources) {
+  AgentRoom& room = rooms_.at(agent);
+  room.free += resources;
+  room.is_closed = false;
+  closed_.erase(agent);
+  trials_.erase(agent);
+  on_grown(room);
+}
+
+void Rooms::refresh(const AgentId& agent, const Market& market) {
+  const auto [room, is_new] = rooms_.try_emplace(agent);
+  room->second.free = market.allocator.available(agent);
+  if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
+}
+
+void Rooms::close(const AgentId& agent) {
+  rooms_.at(agent).is_closed = true;
+  closed_.insert(agent);
+}
+
+void Rooms::reopen(AgentRoom& room) {
+  room.is_closed = false;
+  on_grown(room);
+}
+
+Time Rooms::next_trial() const {
+  Time next = time_never;
+  for (const auto& [agent, at] : trials_) next = std::min(next, at);
+  return next;
+}
+
+const std::vector<AgentFeature>* Rooms::features_of(const AgentId& agent) const {
+  const auto known = features_.find(agent);
+  return known == features_.end() ? nullptr : &known->second.get();
+}
+
+}  // namespace cluster::jobs

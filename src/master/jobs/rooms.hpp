@@ -1,0 +1,82 @@
+// The free resources of the agents, as the job scheduler sees them in a round. They are updated
+// with what has changed, because there may be ten thousand agents and a round every few
+// milliseconds.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "cluster/allocator.hpp"
+#include "master/jobs/stage_agents.hpp"
+
+namespace cluster::master {
+class VolumeReports;
+}
+
+namespace cluster::jobs {
+
+// The features that agents have reported.
+using FeaturesOfAgents = std::map<AgentId, Shared<std::vector<AgentFeature>>>;
+
+// Describes an agent beside its resources.
+struct AgentFacts {
+  Shared<std::vector<AgentFeature>> features{};
+  bool has_problem = false;  // Other agents are preferable.
+  bool can_evict = false;    // It is connected, and ends tasks to make room for others.
+};
+
+// The resources that can be claimed, and the agents as their master knows them.
+struct Market {
+  Allocator& allocator;
+  std::function<AgentFacts(const AgentId&)> facts_of;
+  // False: the round has taken long, and the rest can wait for the next one.
+  std::function<bool()> has_time = [] { return true; };
+  const master::VolumeReports* volumes = nullptr;  // Null: no agent has reported any.
+};
+
+class Rooms {
+ public:
+  // An agent with a problem gets one task in this time, which shows whether others could start.
+  explicit Rooms(Duration trial_interval) : trial_interval_(trial_interval) {}
+
+  // Begins a round: takes what has changed, and opens the rooms that the last round has closed.
+  void begin(Time now, const Market&);
+
+  // Returns null if nothing is free on the agent. Valid until the next round.
+  AgentRoom* find(const AgentId&);
+  const AgentRoom* find(const AgentId&) const;
+  std::map<AgentId, AgentRoom>& all() { return rooms_; }
+  // True if this much is free on an agent where less may have been free in the last round.
+  bool has_new(const Resources& need);
+  // True if no agent has this much free.
+  bool is_full_for(const Resources& need);
+
+  void take(Time now, const AgentId&, const Resources&);
+  void give_back(const AgentId&, const Resources&);
+  // Takes over what is free on the agent after a reservation was released or restored.
+  void refresh(const AgentId&, const Market&);
+  void close(const AgentId&);  // The agent gets no further task in this round.
+  void reopen(AgentRoom&);     // The caller had closed it for one choice.
+  // Returns when an agent with a problem may get its next task.
+  Time next_trial() const;
+
+  // Returns null if nothing is known of the agent.
+  const std::vector<AgentFeature>* features_of(const AgentId&) const;
+  const FeaturesOfAgents& features() const { return features_; }
+
+ private:
+  void on_grown(const AgentRoom&);
+
+  const Duration trial_interval_;
+  std::map<AgentId, AgentRoom> rooms_;  // Only those with free resources.
+  FeaturesOfAgents features_;
+  std::set<AgentId> changed_;        // Since the last round.
+  std::set<AgentId> closed_;         // In this round.
+  std::map<AgentId, Time> trials_;   // When agents with a problem may get their next task.
+  std::vector<Resources> too_much_;  // No agent has one of these free. None contains another one.
+  std::vector<Resources> not_new_;   // The same for the agents in `changed_`.
+};
+
+}  // namespace cluster::jobs

@@ -1,0 +1,181 @@
+#include "master/jobs/task.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "api/model/service_volumes.hpp"
+#include "api/model/stage_results.hpp"
+#include "base/check.hpp"
+#include "base/task/spec_rules.hpp"
+#include "base/task/task_needs.hpp"
+#include "base/text/json_writer.hpp"
+#include "cluster/project_names.hpp"
+#include "master/state/format.hpp"
+#include "master/state/task_inputs.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+// A task's launch contains them, and must fit an entry of the log.
+constexpr std::size_t results_size_max = 256u << 10;
+
+// Returns the text of the only task, or a JSON list of the texts of all. Empty: there is none, or
+// they are too long for a variable.
+std::string results_of(const JobTasks& tasks) {
+  constexpr std::size_t variable_size_max = 64u << 10;
+  constexpr std::size_t item_size_min = 3;  // "",
+  if (tasks.size() == 1) return std::string(tasks.front().output->result.view());
+  if (tasks.size() > variable_size_max / item_size_min) return {};
+  std::string text;
+  JsonWriter writer(text);
+  bool has_results = false;
+  writer.open_array();
+  for (const JobTask& task : tasks) {
+    has_results |= !task.output->result.empty();
+    writer.value(task.output->result.view());
+    if (text.size() > variable_size_max) return {};
+  }
+  writer.close_array();
+  return has_results ? text : "";
+}
+
+bool has_any_result(const JobTasks& tasks) {
+  bool is_found = false;
+  tasks.for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+    is_found = is_found || !task.output->result.empty();
+  });
+  return is_found;
+}
+
+void add_stage_files(TaskSpec& task, const JobRecord& record, std::uint32_t number,
+                     const ClusterState& state) {
+  const JobSpec& job = record.spec;
+  const StageSpec& stage = job.stages[number];
+  const JobTasks& tasks = record.tasks[number];
+  const bool recomputes = state.format() >= registry::format_of_task_inputs;
+  for (std::uint32_t i = 0; i < tasks.size(); ++i) {
+    if (!tasks[i].output->agent) continue;
+    const bool is_lost = recomputes && !registry::has_reachable_outputs(state, tasks[i]);
+    // The report of a failure must not depend on a machine that has failed.
+    if (is_lost && job.stages[task.job->stage].settings.when == StageCondition::failed) continue;
+    // Without an address the copy fails at once, and the outputs are computed again.
+    const AgentRecord* agent = is_lost ? nullptr : state.find(tasks[i].output->agent);
+    StageFiles files{.task = task_id_of(job, {job.id, number, i, tasks[i].attempt}).value(),
+                     .agent = agent == nullptr ? "" : to_string(agent->endpoint),
+                     .path = "inputs/" + stage.name};
+    // An array of one task has both paths.
+    if (tasks.size() == 1) task.settings.files_from.push_back(files);
+    files.path += "/" + std::to_string(i);
+    if (tasks.size() > 1 || is_array(stage)) task.settings.files_from.push_back(std::move(files));
+  }
+}
+
+}  // namespace
+
+std::string task_name_of(const JobSpec& job, const StageSpec& stage) {
+  std::string name = job.name.empty() ? job.id.value() : job.name;
+  if (job.stages.size() == 1) return name;
+  const std::size_t room = rules::text_length_max - stage.name.size() - 1;
+  if (name.size() > room) {
+    std::size_t end = room;
+    // Do not cut a UTF-8 character.
+    while (end > 0 && (static_cast<unsigned char>(name[end]) & 0xc0) == 0x80) --end;
+    name.resize(end);
+  }
+  return name + "/" + stage.name;
+}
+
+TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
+  CLUSTER_CHECK(ref.stage < job.stages.size(), "a instance belongs to a stage", job.id);
+  const StageSpec& stage = job.stages[ref.stage];
+  TaskSpec task;
+  task.id = task_id_of(job, ref);
+  task.name = task_name_of(job, stage);
+  task.command = stage.command;
+  if (ref.index < stage.commands.size()) {
+    const Command& own = stage.commands[ref.index];
+    task.command.argv = own.argv;
+    task.command.shell = own.shell;
+    for (const auto& [name, value] : own.environment) task.command.environment[name] = value;
+  }
+  auto& environment = task.command.environment;
+  environment["CLUSTER_JOB"] = job.id.value();
+  if (!stage.settings.project.empty()) environment["CLUSTER_PROJECT"] = stage.settings.project;
+  environment["CLUSTER_STAGE"] = stage.name;
+  environment["CLUSTER_TASK"] = task.id.value();
+  environment["CLUSTER_INDEX"] = std::to_string(ref.index);
+  environment["CLUSTER_INSTANCES"] = std::to_string(stage.instances);
+  environment["CLUSTER_ATTEMPT"] = std::to_string(ref.attempt);
+  if (is_array(stage)) environment["CLUSTER_INPUT"] = input_of(stage, ref.index);
+  if (!job.service.empty()) {
+    environment["CLUSTER_SERVICE"] = unqualified_name(job.service);
+    environment["CLUSTER_VERSION"] = std::to_string(job.version);
+  }
+  task.resources = stage.resources;
+  task.kill_grace = stage.kill_grace;
+  task.settings = without_job_settings(stage.settings);
+  task.settings.volumes = mounts_of(stage.settings, job.service, ref.index);
+  // An earlier leader may have accepted this in a batch.
+  if (job.kind != JobKind::service) task.settings.keep_files = false;
+  task.labels = {{"job", job.id.value()}, {"stage", stage.name}};
+  task.job = ref;
+  task.job_role = role_of(job);
+  if (task.job_role.empty()) task.job_role.push_back('*');
+  return task;
+}
+
+void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std::size_t>& stages,
+                 const ClusterState& state, const std::vector<AgentFeature>* features) {
+  if (stages.empty()) return;
+  const JobSpec& job = record.spec;
+  const bool has_files = features != nullptr && unmet_need({"results_from"}, *features).empty();
+  constexpr std::size_t names_size = 64;  // The rest of a variable, beside the stage's name.
+  // Failure hooks and stored jobs may follow both "a-b" and "a_b". These get only files.
+  std::map<std::string, std::set<std::size_t>> writers;
+  for (const std::size_t number : stages) {
+    if (has_files && has_any_result(record.tasks[number]))
+      writers[result_variable_of(job.stages[number].name)].insert(number);
+  }
+  std::size_t size = 0;
+  for (const std::size_t number : stages) {
+    const auto stage = static_cast<std::uint32_t>(number);
+    const std::string& name = job.stages[stage].name;
+    const JobTasks& tasks = record.tasks[stage];
+    std::string results = results_of(tasks);
+    const std::size_t more = names_size + name.size() + results.size();
+    if (!results.empty() && size + more <= results_size_max &&
+        writers[result_variable_of(name)].size() < 2) {
+      size += more;
+      StageResults file{.stage = name,
+                        .variable = result_variable_of(name),
+                        .wrap = tasks.size() == 1 && is_array(job.stages[stage])};
+      task.command.environment[file.variable] = std::move(results);
+      if (has_files) task.settings.results_from.push_back(std::move(file));
+    } else if (state.format() >= registry::format_of_task_inputs && has_any_result(tasks)) {
+      // An agent that cannot make the file rejects the task instead of running it without results.
+      task.settings.results_from.push_back({.stage = name});
+    }
+    if (!job.stages[stage].settings.outputs.empty()) add_stage_files(task, record, stage, state);
+  }
+}
+
+void drop_optional_settings(TaskSpec& task, const std::vector<AgentFeature>* features) {
+  if (!task.settings.await_reader) return;
+  task.settings.await_reader =
+      features != nullptr && unmet_need({"await_reader"}, *features).empty();
+}
+
+std::vector<std::string> needs_of_stage(const JobSpec& job, std::size_t number) {
+  const StageSpec& stage = job.stages[number];
+  TaskSettings settings = without_job_settings(stage.settings);
+  const bool gets_files =
+      !stage.after.empty() && std::ranges::any_of(job.stages, [&](const StageSpec& other) {
+        return !other.settings.outputs.empty() && std::ranges::count(stage.after, other.name) > 0;
+      });
+  if (gets_files) settings.files_from.emplace_back();
+  settings.await_reader = false;  // Other agents run the task without it; readers notice gaps.
+  return needs_of(settings);
+}
+
+}  // namespace cluster::jobs

@@ -1,0 +1,129 @@
+#include "master/jobs/upload_collector.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <string_view>
+
+#include "api/model/schedule.hpp"
+#include "api/model/uploads.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "base/text/base64.hpp"
+#include "master/state/task_inputs.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+constexpr Duration collection_interval = std::chrono::minutes(1);
+constexpr Duration collection_delay = std::chrono::seconds(1);
+// A client has this long to submit the job for which it has stored a chunk.
+constexpr std::chrono::hours upload_time_max{1};
+constexpr std::size_t collection_batch = 500;  // Limits decoded schedules, and removals.
+
+std::set<std::string> manifests_of(const JobSpec& job) {
+  std::set<std::string> manifests;
+  std::string role;
+  for (const StageSpec& stage : job.stages) {
+    for (const Upload& upload : stage.settings.uploads) {
+      if (role.empty()) role = document_of_chunk(role_of(job));
+      manifests.insert(role + upload.digest);
+    }
+  }
+  return manifests;
+}
+
+}  // namespace
+
+UploadCollector::UploadCollector(const ClusterState& state, Time now) : state_(state) {
+  if (has_chunks()) due_ = now + collection_interval;
+}
+
+void UploadCollector::on(Time now, const std::vector<ClusterEvent>& events) {
+  for (const ClusterEvent& event : events) {
+    if (event.document.starts_with(upload_documents)) due_ = std::min(due_, now + collection_delay);
+  }
+}
+
+std::vector<RemoveDocument> UploadCollector::take_due(master::Timestamp at) {
+  if (at.now < due_) return {};
+  due_ = at.now + collection_delay;
+  if (!read_schedules()) return {};
+  due_ = has_chunks() ? at.now + collection_interval : time_never;
+  // Nobody knows what such a schedule needs.
+  if (std::ranges::any_of(schedules_, [](const auto& one) { return !one.second.is_readable; }))
+    return {};
+
+  std::map<std::string, WallTime> used;
+  for (const auto& [manifest, until] : last_uses()) {
+    for (std::string& name : registry::documents_of_upload(state_, manifest)) {
+      WallTime& latest = used[std::move(name)];
+      latest = std::max(latest, until);
+    }
+  }
+  std::multimap<WallTime, const DocumentRecord*, std::greater<>> chunks;
+  const auto& documents = state_.documents();
+  for (auto one = documents.lower_bound(std::string(upload_documents));
+       one != documents.end() && one->first.starts_with(upload_documents); ++one) {
+    const WallTime until = used[one->first];
+    const WallTime stored_at = decode_stored_chunk(one->second.value.view()).stored_at;
+    const bool awaits_job = stored_at > until && stored_at > at.wall - upload_time_max;
+    chunks.emplace(awaits_job ? WallTime::max() : until, &one->second);
+  }
+  std::vector<RemoveDocument> removals;
+  std::map<std::string_view, std::size_t> of_roles;
+  std::size_t total = 0;
+  for (const auto& [until, chunk] : chunks) {
+    std::size_t& of_role =
+        of_roles[std::string_view(chunk->name).substr(0, chunk->name.rfind('/'))];
+    const bool fits = of_role < role_upload_size_max / 2 && total < total_upload_size_max / 2;
+    if (until == WallTime::max() || (until != WallTime{} && fits)) {
+      of_role += stored_chunk_size(chunk->value.view());
+      total += stored_chunk_size(chunk->value.view());
+    } else if (removals.size() < collection_batch) {
+      removals.push_back({.name = chunk->name, .replaces = chunk->revision});
+    }
+  }
+  return removals;
+}
+
+bool UploadCollector::has_chunks() const {
+  const auto first = state_.documents().lower_bound(std::string(upload_documents));
+  return first != state_.documents().end() && first->first.starts_with(upload_documents);
+}
+
+bool UploadCollector::read_schedules() {
+  const auto& documents = state_.documents();
+  std::erase_if(schedules_, [&](const auto& one) { return !documents.contains(one.first); });
+  const std::string prefix = document_of_schedule("");
+  std::size_t decoded = 0;
+  for (auto one = documents.lower_bound(prefix);
+       one != documents.end() && one->first.starts_with(prefix); ++one) {
+    Schedule& known = schedules_[one->first];
+    if (known.revision == one->second.revision) continue;
+    if (++decoded > collection_batch) return false;
+    known = {.revision = one->second.revision};
+    const auto record = parse_schedule_record(one->second.value.view());
+    if (!record) continue;
+    const auto encoded = from_base64(record->job);
+    if (!encoded) continue;
+    const auto job = wire::decode_job_spec(ByteView(*encoded));
+    known.is_readable = job.has_value();
+    if (job) known.manifests = manifests_of(*job);
+  }
+  return true;
+}
+
+std::map<std::string, WallTime> UploadCollector::last_uses() const {
+  std::map<std::string, WallTime> uses;
+  for (const auto& [id, job] : state_.jobs()) {
+    // The job of a version is active for as long as its service can roll back to it.
+    const WallTime until = is_terminal(job.state) ? job.ended_at : WallTime::max();
+    for (const std::string& manifest : manifests_of(job.spec))
+      uses[manifest] = std::max(uses[manifest], until);
+  }
+  for (const auto& [name, schedule] : schedules_) {
+    for (const std::string& manifest : schedule.manifests) uses[manifest] = WallTime::max();
+  }
+  return uses;
+}
+
+}  // namespace cluster::jobs

@@ -1,0 +1,126 @@
+#include "master/jobs/volume_locations.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "cluster/project_names.hpp"
+#include "master/jobs/colocations.hpp"
+#include "master/jobs/placement_rules.hpp"
+#include "master/state/task_volumes.hpp"
+#include "master/volume_reports.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+bool is_usable_copy(const VolumeSearch& search, const AgentId& holder, const std::string& role) {
+  const AgentRecord* agent = search.state.find(holder);
+  return agent != nullptr && agent->state != AgentRecord::State::gone &&
+         may_use_volume(role_of(search.job.stages[search.stage]), role);
+}
+
+// Returns the agents to which instances of services return for this volume.
+std::set<AgentId> service_homes_of(const VolumeSearch& search, const std::string& volume) {
+  std::set<AgentId> agents;
+  const std::string prefix = document_of_volumes(project_of_name(volume));
+  const auto& documents = search.state.documents();
+  for (auto at = documents.lower_bound(prefix);
+       at != documents.end() && at->first.starts_with(prefix); ++at) {
+    const ByteView text = at->second.value.view();
+    if (text.find(volume) == ByteView::npos) continue;
+    const auto known = parse_service_volumes(text);
+    if (!known) continue;
+    for (const VolumeHome& home : known->homes) {
+      if (home.volume == volume && home.csi.driver.empty() &&
+          is_usable_copy(search, AgentId(home.agent), home.role))
+        agents.emplace(home.agent);
+    }
+  }
+  return agents;
+}
+
+std::set<AgentId> holders_of_volume(const VolumeSearch& search, const std::string& volume) {
+  if (const auto moved = find_followed(search.state, volume);
+      moved && is_usable_copy(search, AgentId(moved->agent), moved->role))
+    return {AgentId(moved->agent)};
+  const master::VolumeReports& reports = *search.market.volumes;
+  std::set<AgentId> holders;
+  for (const auto& [agent, copy] : reports.known_copies_of(volume)) {
+    if (copy->exists && copy->csi.driver.empty() && copy->identity.superseded_by == 0 &&
+        is_usable_copy(search, agent, copy->identity.role))
+      holders.insert(agent);
+  }
+  const bool have_all_reported = reports.all().size() >= search.state.agents().size();
+  if (holders.size() == 1 && have_all_reported) return holders;
+  // The record also has volumes that their first task has yet to create.
+  const std::set<AgentId> homes = service_homes_of(search, volume);
+  return homes.empty() ? holders : homes;
+}
+
+// Tasks without a group have one volume of a name on each agent. Returns an empty id unless the
+// task's home or its rules select one of these.
+AgentId choose_volume_holder(const VolumeSearch& search, std::set<AgentId> holders) {
+  if (holders.size() == 1) return *holders.begin();
+  std::erase_if(holders, [&](const AgentId& agent) {
+    return !PlacementRules::why_never(search.job, search.stage, *search.state.find(agent)).empty();
+  });
+  if (holders.contains(search.home)) return search.home;
+  return holders.size() == 1 ? *holders.begin() : AgentId();
+}
+
+std::string why_reports_are_missing(const VolumeSearch& search, const std::string& volume) {
+  if (!search.is_new_leader) return {};
+  for (const auto& [id, agent] : search.state.agents()) {
+    if (agent.state == AgentRecord::State::registered && search.market.volumes->of(id) == nullptr &&
+        !search.market.facts_of(id).can_evict)
+      return "waits for agent " + id.value() + " to reconnect, which may have its volume " + volume;
+  }
+  return {};
+}
+
+// An instance returns to its own volumes, which need not be on the agent of a shared one.
+bool is_missing_at_home(const VolumeSearch& search, const std::string& volume) {
+  const master::VolumeReports& reports = *search.market.volumes;
+  return reports.of(search.home) != nullptr && reports.find(search.home, volume) == nullptr;
+}
+
+}  // namespace
+
+VolumeLocations locate_volumes(const VolumeSearch& search) {
+  VolumeLocations result;
+  const TaskSettings& settings = search.job.stages[search.stage].settings;
+  if (settings.colocate.empty() || search.market.volumes == nullptr) return result;
+  for (const VolumeMount& mount : settings.volumes) {
+    const std::string& volume = mount.source;
+    if (!is_on_agent_disk(mount)) continue;
+    const AgentId recorded = find_volume_agent(search.state, volume);
+    if (recorded && (recorded == search.home || !is_missing_at_home(search, volume))) continue;
+    // A service's own record decides, also if its volume was given up.
+    const ServiceVolumes own = registry::find_service_volumes(search.state, search.job.service);
+    if (is_lone(mount) && std::ranges::count(own.homes, volume, &VolumeHome::volume) > 0) continue;
+    if (recorded) {
+      result.problem = "its own volumes are on agent " + search.home.value() + ", but " + volume +
+                       " is on agent " + recorded.value() +
+                       "; restore a backup of one into a volume with a new name";
+      continue;
+    }
+    const std::set<AgentId> holders = holders_of_volume(search, volume);
+    if (holders.empty()) {
+      if (result.problem.empty()) result.problem = why_reports_are_missing(search, volume);
+    } else if (const AgentId holder = choose_volume_holder(search, holders)) {
+      result.found[volume] = holder;
+    } else {
+      result.problem = "several agents have a volume " + volume + ", such as " +
+                       holders.begin()->value() + " and " + holders.rbegin()->value() +
+                       "; select one with a placement rule, or delete the others with `cluster "
+                       "volumes remove --agent`";
+    }
+  }
+  return result;
+}
+
+AgentId preferred_volume_agent(const ClusterState& state, const TaskSettings& settings) {
+  if (!settings.colocate.starts_with(volume_group_prefix) || !settings.placement.empty()) return {};
+  return find_main_volume_agent(state, settings.project);
+}
+
+}  // namespace cluster::jobs

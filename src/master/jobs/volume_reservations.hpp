@@ -1,0 +1,81 @@
+// Reserves resources for instances that return to their volumes, while they have no task there.
+// Otherwise a waiting batch would take the place of a database that restarts. Pure.
+//
+// Reservations follow from the replicated state, so a new leader computes the same ones.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster/allocator.hpp"
+#include "master/jobs/homes.hpp"
+
+namespace cluster::jobs {
+
+struct VolumeReservation {
+  std::uint32_t instance = 0;
+  AgentId agent{};
+  Resources resources{};
+  Account account{};
+  bool is_waiting = false;  // The instance starts there as soon as it can.
+  bool is_move_target = false;
+};
+
+// Returns the reservations of a service, which may have been removed.
+std::vector<VolumeReservation> reservations_of(const ClusterState&, const Homes&,
+                                               const std::string& service);
+
+// Returns the room that the volume sets of an evacuated agent reserve on their targets.
+std::vector<VolumeReservation> reservations_of_sets(const Homes&, const AgentId& source);
+
+// Holds the reservations in the allocator, so that they also count for frameworks and quotas.
+class VolumeReservations {
+ public:
+  // Both must outlive this object.
+  VolumeReservations(const ClusterState&, const Homes&);
+
+  void on(const ClusterEvent&);
+  // True if `update` has to be called, even if no task waits.
+  bool is_due() const { return !changed_.empty(); }
+
+  struct Hooks {
+    // True if the instance's launch has claimed resources and is not committed yet.
+    std::function<bool(const std::string& service, std::uint32_t instance)> is_launching;
+    // True if tasks are being preempted there. Reservations leave those resources alone.
+    std::function<bool(const AgentId&)> is_preempting;
+  };
+  // Call it before each round. A reservation takes what is free, and the rest when tasks end.
+  void update(Allocator&, const Hooks&);
+
+  // Frees what is held for the instance on the agent, and returns it.
+  Resources release(Allocator&, const std::string& service, std::uint32_t instance, const AgentId&);
+  // Undoes `release` if the instance was not launched.
+  void restore(Allocator&, const std::string& service, std::uint32_t instance, const AgentId&,
+               const Resources&);
+
+  // Returns a clause for the reason of a task that lacks one of the reserved resources, or an empty
+  // text. An empty id stands for any agent.
+  std::string explain(const JobSpec& waiting, const Resources& need, const AgentId& = {}) const;
+
+ private:
+  struct Entry {
+    VolumeReservation wanted;
+    Resources held{};
+  };
+  Entry* find(const std::string& service, std::uint32_t instance, const AgentId&);
+  static void hold(const std::string& service, Entry&, Allocator&, const Hooks&);
+  void recompute(const std::string& service);
+
+  const ClusterState& state_;
+  const Homes& homes_;
+  std::set<std::string> services_;  // Those with volumes.
+  std::set<std::string> changed_;
+  // The keys are services, and the documents of evacuations. No list is empty.
+  std::map<std::string, std::vector<Entry>> entries_;
+};
+
+}  // namespace cluster::jobs

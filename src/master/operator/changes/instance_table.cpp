@@ -1,0 +1,144 @@
+#include "master/operator/changes/instance_table.hpp"
+
+#include <charconv>
+#include <string_view>
+#include <utility>
+
+#include "api/model/job_network.hpp"
+#include "master/operator/queries/client_machines.hpp"
+
+namespace cluster::operators {
+namespace {
+
+constexpr std::size_t empty_groups_max = 10'000;
+
+}  // namespace
+
+void InstanceTable::mark(const JobId& id) {
+  if (!is_listed_) return;
+  const JobRecord* job = state_.find(id);
+  if (job != nullptr && is_client(*job)) {
+    const std::set<std::string>& groups = allowing_.at(group_of(*job));
+    marked_.insert(groups.begin(), groups.end());
+  }
+  if (job != nullptr && (is_discoverable(job->spec) || changed_network(state_, *job))) {
+    const std::string& group = group_of(*job);
+    if (group_of_job_.emplace(id, group).second) jobs_[group].insert(id);
+    marked_.insert(group);
+    return;
+  }
+  const auto known = group_of_job_.find(id);
+  if (known == group_of_job_.end()) return;
+  std::set<JobId>& jobs = jobs_[known->second];
+  jobs.erase(id);
+  if (jobs.empty()) jobs_.erase(known->second);
+  marked_.insert(std::move(known->second));
+  group_of_job_.erase(known);
+}
+
+void InstanceTable::mark(const AgentId& agent) {
+  network_.mark(agent);
+  const TasksOfAgent* tasks = is_listed_ ? state_.tasks_of(agent) : nullptr;
+  if (tasks == nullptr) return;
+  for (const TaskKey& key : tasks->keys) {
+    const TaskRecord* task = state_.find(key);
+    if (task != nullptr && task->job) mark(task->job->job);
+  }
+}
+
+void InstanceTable::note_clients(const std::string& group,
+                                 const std::vector<const JobRecord*>& jobs) {
+  if (const auto last = clients_of_.extract(group)) {
+    for (const std::string& name : last.mapped()) {
+      allowing_[name].erase(group);
+      if (allowing_[name].empty()) allowing_.erase(name);
+    }
+  }
+  for (const JobRecord* job : jobs) {
+    if (job->state != JobState::active) continue;
+    for (const std::string& name : allowed_clients_of(*job)) {
+      allowing_[name].insert(group);
+      clients_of_[group].insert(name);
+    }
+  }
+}
+
+void InstanceTable::list(const std::string& group, const InstanceSources& sources,
+                         ClientMachines& clients) {
+  std::vector<const JobRecord*> jobs;
+  if (const auto known = jobs_.find(group); known != jobs_.end()) {
+    for (const JobId& id : known->second) {
+      if (const JobRecord* job = state_.find(id)) jobs.push_back(job);
+    }
+  }
+  note_clients(group, jobs);
+  InstanceList found = list_group(sources, jobs, clients);
+  if (found.is_complete) {
+    incomplete_.erase(group);
+  } else {
+    incomplete_.insert(group);
+  }
+  std::vector<wire::InstanceRow>& rows = found.rows.rows;
+  const auto known = groups_.find(group);
+  if (known == groups_.end() ? rows.empty() : known->second.rows == rows) return;
+  Group& changed = groups_[group];
+  if (changed.revision != 0) {
+    changes_.erase(changed.revision);
+    if (changed.rows.empty()) --empty_;
+  }
+  if (rows.empty()) ++empty_;
+  registry::subtract(digest_, changed.digest);
+  registry::add(digest_, found.digest);
+  changed = {.rows = std::move(rows), .revision = ++revision_, .digest = found.digest};
+  changes_[revision_] = group;
+}
+
+void InstanceTable::refresh(const InstanceSources& sources) {
+  if (!std::exchange(is_listed_, true)) {
+    for (const auto& [id, job] : state_.jobs()) mark(id);
+  } else if (marked_.empty() && !network_.is_marked()) {
+    return;
+  }
+  ClientMachines clients(sources);
+  for (const std::string& group : std::exchange(marked_, {})) list(group, sources, clients);
+  if (network_.refresh(sources, revision_ + 1)) ++revision_;
+  if (empty_ > empty_groups_max) forget_empty_groups();
+  registry::Digest all = digest_;
+  registry::add(all, network_.digest());
+  cursor_ = std::to_string(term_) + "-" + std::to_string(revision_) + "-" + cursor_of(all);
+}
+
+// Clients that do not know the latest changes get the whole list then.
+void InstanceTable::forget_empty_groups() {
+  std::erase_if(groups_, [this](const auto& one) {
+    return one.second.rows.empty() && changes_.erase(one.second.revision) > 0;
+  });
+  empty_ = 0;
+  oldest_ = revision_;
+}
+
+wire::InstanceRows InstanceTable::since(const std::string& cursor) const {
+  const std::string own = std::to_string(term_) + "-";
+  std::uint64_t known = 0;
+  if (cursor.starts_with(own)) {
+    std::from_chars(cursor.data() + own.size(), cursor.data() + cursor.size(), known);
+  }
+  wire::InstanceRows answer{.cursor = cursor_};
+  answer.cluster = std::to_string(state_.cluster().value());
+  answer.is_change = known >= oldest_ && known <= revision_;
+  answer.network = network_.since(answer.is_change ? known : 0);
+  const auto add = [&](const Group& group) {
+    answer.rows.insert(answer.rows.end(), group.rows.begin(), group.rows.end());
+  };
+  if (!answer.is_change) {
+    for (const auto& [name, group] : groups_) add(group);
+    return answer;
+  }
+  for (auto one = changes_.upper_bound(known); one != changes_.end(); ++one) {
+    answer.changed.push_back(one->second);
+    add(groups_.at(one->second));
+  }
+  return answer;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,80 @@
+// Remembers the instances that agents lead their tasks to, so that a change costs the masters and
+// the agents time for that change only. Pure.
+//
+// It belongs to one term of the leading master. A client says with its cursor what it knows. One of
+// another term gets the whole list, unless it has the present one: most changes of the leader
+// change no instances, and thousands of agents may ask then.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "master/operator/changes/network_table.hpp"
+#include "master/operator/queries/instance_rows.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::operators {
+
+class InstanceTable {
+ public:
+  // `state` must outlive this object. No two terms have the same `term`.
+  InstanceTable(const ClusterState& state, std::uint64_t term)
+      : state_(state), term_(term), network_(state) {}
+
+  // These note what may have changed.
+  void mark(const JobId&);
+  void mark(const AgentId&);
+  void mark(const std::string& group) { marked_.insert(group); }
+  bool mark_network(const ClusterEvent& event) { return network_.mark(event); }
+  // True if instances accept connections from the machines of this job's tasks.
+  bool is_client(const JobRecord& job) const { return allowing_.contains(group_of(job)); }
+
+  // Lists again what was marked. The first call lists everything.
+  void refresh(const InstanceSources&);
+  bool is_listed() const { return is_listed_; }             // Until then, marks have no effect.
+  bool is_complete() const { return incomplete_.empty(); }  // See `InstanceList`.
+  const std::string& cursor() const { return cursor_; }
+  // True if a client with this cursor has the present list, whichever master has sent it.
+  bool is_present(std::string_view cursor) const {
+    return cursor.ends_with(std::string_view(cursor_).substr(cursor_.rfind('-')));
+  }
+  // Returns what a client with this cursor does not know.
+  wire::InstanceRows since(const std::string& cursor) const;
+
+ private:
+  struct Group {
+    std::vector<wire::InstanceRow> rows{};
+    std::uint64_t revision = 0;  // It changed last at this one.
+    registry::Digest digest{};
+  };
+  void list(const std::string& group, const InstanceSources&, ClientMachines&);
+  void note_clients(const std::string& group, const std::vector<const JobRecord*>&);
+  void forget_empty_groups();
+
+  const ClusterState& state_;
+  const std::uint64_t term_;
+  NetworkTable network_;
+  bool is_listed_ = false;
+  std::uint64_t revision_ = 1;
+  registry::Digest digest_{};                     // The sum of those of all groups.
+  std::string cursor_ = "0-0";                    // The term, the revision, and the digest.
+  std::uint64_t oldest_ = 1;                      // Changes after this revision are known.
+  std::map<std::string, Group> groups_;           // A group that had instances stays, without rows.
+  std::map<std::uint64_t, std::string> changes_;  // The groups by their revisions.
+  std::size_t empty_ = 0;                         // Groups without rows.
+  std::set<std::string> marked_;
+  std::set<std::string> incomplete_;
+  // The jobs of kind `service`, and the group of each.
+  std::map<std::string, std::set<JobId>> jobs_;
+  std::map<JobId, std::string> group_of_job_;
+  // The groups whose `allow_from` has a name, and the names of each such group.
+  std::map<std::string, std::set<std::string>> allowing_;
+  std::map<std::string, std::set<std::string>> clients_of_;
+};
+
+}  // namespace cluster::operators

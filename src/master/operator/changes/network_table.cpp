@@ -1,0 +1,136 @@
+#include "master/operator/changes/network_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/job_network.hpp"
+#include "cluster/project_names.hpp"
+#include "master/state/projects.hpp"
+#include "master/state/task_network.hpp"
+#include "registry/common/row_hash.hpp"
+
+namespace cluster::operators {
+namespace {
+
+wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& task,
+                                  const JobRecord& job) {
+  const TaskSettings& settings = job.spec.stages[task.job->stage].settings;
+  wire::NetworkTask row{.address = task.details->address,
+                        .project = settings.project,
+                        .name = group_of(job),
+                        .segments = settings.network.segments,
+                        .allow_from = settings.allow_from,
+                        .is_internal = settings.network.internal};
+  if (auto changed = changed_network(state, job)) {
+    row.segments = std::move(changed->segments);
+    row.is_internal = changed->internal;
+  }
+  // The name of a job in the default project is free text, and may look qualified.
+  if (project_of_name(row.name) != row.project) row.name = job.spec.id.value();
+  if (row.allow_from.empty()) return row;
+  for (const PublishedPort& port : settings.network.publish) {
+    (port.protocol == "udp" ? row.published_udp : row.published_tcp).push_back(port.target);
+  }
+  return row;
+}
+
+}  // namespace
+
+bool NetworkTable::mark(const ClusterEvent& event) {
+  using Kind = ClusterEvent::Kind;
+  if (event.kind == Kind::task_launched || event.kind == Kind::task_ended) {
+    // An ended task may be in the history already.
+    const TaskRecord* task = state_.find(event.task);
+    if (task == nullptr ? !is_used_ : task->details->address == 0) return false;
+    is_all_marked_ = is_all_marked_ || !is_used_;
+  } else if (const JobId id = job_of_network_document(event.document)) {
+    const JobRecord* job = state_.find(id);
+    if (job == nullptr) return false;
+    for (const JobTask& one : job->tasks.front()) {
+      if (const TaskRecord* task = state_.find(TaskKey{jobs_framework(), one.task}))
+        mark(task->agent);
+    }
+  } else if (event.kind == Kind::document_changed) {
+    const auto project = is_used_ ? project_of_document(event.document) : std::nullopt;
+    if (project) projects_.insert(project->empty() ? std::string(default_project) : *project);
+    return project.has_value();
+  } else if (event.kind != Kind::agent_registered && event.kind != Kind::agent_lost &&
+             event.kind != Kind::agent_changed) {
+    return false;
+  }
+  mark(event.agent);
+  return is_marked();
+}
+
+void NetworkTable::mark(const AgentId& agent) {
+  if (is_used_ && agent) agents_.insert(agent);
+}
+
+void NetworkTable::mark_all() {
+  for (const auto& [id, agent] : state_.agents()) {
+    if (is_used_) break;
+    is_used_ = agent.network.subnet != 0 && !registry::addressed_tasks(state_, id).empty();
+  }
+  if (!is_used_) return;
+  for (const auto& [id, agent] : state_.agents()) agents_.insert(id);
+  for (const ProjectRecord& one : registry::all_projects(state_.tables()))
+    projects_.insert(one.name);
+}
+
+bool NetworkTable::refresh(const InstanceSources& sources, std::uint64_t revision) {
+  if (std::exchange(is_all_marked_, false)) mark_all();
+  bool has_changed = false;
+  for (const AgentId& id : std::exchange(agents_, {})) {
+    has_changed |= set(row_of_agent(id, sources), revision);
+  }
+  for (const std::string& name : std::exchange(projects_, {})) {
+    wire::NetworkRow row{.project = name};
+    if (auto project = registry::find_project(state_.tables(), name)) {
+      row.allow_from = std::move(project->allow_from);
+    }
+    has_changed |= set(std::move(row), revision);
+  }
+  return has_changed;
+}
+
+wire::NetworkRow NetworkTable::row_of_agent(const AgentId& id,
+                                            const InstanceSources& sources) const {
+  wire::NetworkRow row{.agent = id.value()};
+  const AgentRecord* agent = state_.find(id);
+  if (agent == nullptr || agent->network.subnet == 0) return row;
+  row.machine = sources.address_of(*agent);
+  row.network = agent->network;
+  row.is_unreachable = agent->state != AgentRecord::State::registered;
+  for (const TaskRecord* task : registry::addressed_tasks(state_, id)) {
+    const JobRecord* job = task->job ? state_.find(task->job->job) : nullptr;
+    if (job == nullptr || task->job->stage >= job->spec.stages.size()) continue;
+    row.tasks.push_back(network_task_of(state_, *task, *job));
+  }
+  std::ranges::sort(row.tasks, {}, &wire::NetworkTask::address);
+  return row;
+}
+
+bool NetworkTable::set(wire::NetworkRow row, std::uint64_t revision) {
+  const std::string key = wire::key_of_row(row);
+  if (wire::is_removal(row) && !entries_.contains(key)) return false;
+  Entry& entry = entries_[key];
+  if (entry.row == row) return false;
+  registry::subtract(digest_, entry.digest);
+  entry = {.row = std::move(row), .revision = revision};
+  if (wire::is_removal(entry.row)) return true;
+  entry.digest = registry::RowHash(registry::RowKind::agent).add(wire::to_json(entry.row)).finish();
+  registry::add(digest_, entry.digest);
+  return true;
+}
+
+std::vector<wire::NetworkRow> NetworkTable::since(std::uint64_t revision) const {
+  std::vector<wire::NetworkRow> rows;
+  for (const auto& [key, entry] : entries_) {
+    if (revision == 0 ? !wire::is_removal(entry.row) : entry.revision > revision) {
+      rows.push_back(entry.row);
+    }
+  }
+  return rows;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,268 @@
+#include "master/operator/image_resolver.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/wire/monitor_messages.hpp"
+#include "master/controllers/services/changes.hpp"
+#include "master/core.hpp"
+#include "master/parts/secrets.hpp"
+#include "master/state/format.hpp"
+
+namespace cluster::operators {
+namespace {
+
+constexpr std::size_t image_sources_max = 3;
+// Agents give up after five seconds.
+constexpr Duration resolve_time_max = std::chrono::milliseconds(5500);
+constexpr Duration pin_interval = std::chrono::milliseconds(500);
+constexpr Duration pin_pause_max = std::chrono::minutes(5);
+constexpr std::size_t pins_examined_max = 50;  // Services in each interval.
+
+template <class Body>
+auto* deployment_in(Body& body) {
+  auto* plan = body.template get_if<wire::PlanRequest>();
+  return plan != nullptr && plan->deploy ? &*plan->deploy
+                                         : body.template get_if<wire::DeployRequest>();
+}
+
+bool resolves_images(const AgentId& agent, const master::Core& core) {
+  return core.is_connected(agent) &&
+         unmet_need({std::string(feature_image_digests)}, core.features(agent).get()).empty();
+}
+
+std::vector<std::string> images_to_pin(const wire::DeployRequest& deploy) {
+  if (!deploy.settings.pin_images) return {};
+  return unpinned_images(deploy.job.stages.front().settings, deploy.images);
+}
+
+// Returns the image whose volumes must be looked up, or "".
+std::string image_with_volumes(const wire::DeployRequest& deploy) {
+  const TaskSettings& tasks = deploy.job.stages.front().settings;
+  if (!tasks.image_volumes || !deploy.image_volumes.empty()) return {};
+  TaskSettings pinned{.image = tasks.image};
+  apply_pins(pinned, deploy.images, {});
+  return pinned.image;
+}
+
+}  // namespace
+
+ImageResolver::ImageResolver(runtime::Host& host, const ClusterState& state,
+                             master::MasterDriver& master)
+    : host_(host), state_(state), master_(master) {
+  alarm_ = host.make_alarm([this] {
+    master_.act(lifeline_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
+      if (core != nullptr) examine_due(*core);
+    }));
+  });
+}
+
+bool ImageResolver::is_needed(const wire::AdminBody& body) const {
+  const wire::DeployRequest* deploy = deployment_in(body);
+  return deploy != nullptr && state_.format() >= registry::format_of_image_pins &&
+         deploy->job.kind == JobKind::service && deploy->job.stages.size() == 1 &&
+         (!images_to_pin(*deploy).empty() || !image_with_volumes(*deploy).empty()) &&
+         problem_of(deploy->job.stages.front().settings).empty();
+}
+
+void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
+                            std::function<void(wire::AdminBody)> done) {
+  const wire::DeployRequest& wanted = *deployment_in(body);
+  const auto images = images_to_pin(wanted);
+  const std::string with_volumes = image_with_volumes(wanted);
+  const auto sources = sources_for(wanted.job.name, core);
+  // Clients of earlier versions repeat a request after three seconds, which must not restart the
+  // wait.
+  std::vector<std::string> key = images;
+  key.push_back(wanted.job.name);
+  key.push_back(with_volumes);
+  if (!waiting_.contains(key)) {
+    ask(images, with_volumes, sources, [this, key](const services::VersionImages& found) {
+      const auto all = waiting_.extract(key);
+      for (const OnImages& one : all.mapped()) one(found);
+    });
+  }
+  waiting_[key].emplace_back([body = std::move(body), done = std::move(done)](
+                                 const services::VersionImages& found) mutable {
+    wire::DeployRequest& deploy = *deployment_in(body);
+    deploy.images.insert(found.pins.begin(), found.pins.end());
+    deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
+    deploy.image_problem = found.problem;
+    if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
+    done(std::move(body));
+  });
+}
+
+std::vector<ImageResolver::Source> ImageResolver::running_instances(
+    const JobRecord& job, const master::Core& core) const {
+  constexpr std::size_t looked_at_max = 100;
+  std::vector<Source> sources;
+  std::size_t looked_at = 0;
+  for (const JobTask& instance : job.tasks.front()) {
+    if (instance.state != JobTask::State::launched) continue;
+    if (++looked_at > looked_at_max || sources.size() == image_sources_max) break;
+    const TaskRecord* task = state_.find(TaskKey{jobs_framework(), instance.task});
+    const AgentRecord* agent = task == nullptr ? nullptr : state_.find(task->agent);
+    if (agent == nullptr || !resolves_images(task->agent, core)) continue;
+    if (core.status_of(*task).state != TaskState::running) continue;
+    sources.push_back({.agent = {task->agent, agent->endpoint}, .task = instance.task.value()});
+  }
+  return sources;
+}
+
+// Agents that run the service come first, because others may lack its credentials or files.
+std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string& service,
+                                                              const master::Core& core) const {
+  std::vector<Source> sources;
+  const auto add = [&](const admin::AgentTarget& agent) {
+    if (std::ranges::count(sources, agent, &Source::agent) == 0)
+      sources.push_back({.agent = agent,
+                         .credentials = master::registry_credentials_for(core.parts(), agent.id)});
+  };
+  const auto known = services::find_service(state_, service);
+  const ServiceVersion* version =
+      known ? find_version(known->record, known->record.current) : nullptr;
+  if (const JobRecord* job = version == nullptr ? nullptr : state_.find(JobId(version->job))) {
+    for (const Source& source : running_instances(*job, core)) add(source.agent);
+  }
+  for (const auto& [id, agent] : state_.agents()) {
+    if (sources.size() == image_sources_max) break;
+    if (resolves_images(id, core)) add({id, agent.endpoint});
+  }
+  return sources;
+}
+
+void ImageResolver::ask(const std::vector<std::string>& images, const std::string& with_volumes,
+                        const std::vector<Source>& sources, OnImages done) {
+  struct Lookup {
+    std::map<std::string, std::vector<Result<std::string>>> answers;
+    std::string volumes = "unknown";
+    std::size_t open = 1;
+    OnImages done;
+  };
+  const auto lookup = std::make_shared<Lookup>();
+  lookup->done = std::move(done);
+  const auto count_down = [lookup] {
+    if (--lookup->open > 0) return;
+    services::VersionImages found{.volumes = lookup->volumes};
+    for (const auto& [image, answers] : lookup->answers) {
+      const auto digest = services::agreed_digest(answers);
+      if (!digest) {
+        found.problem = "cannot look up the image " + image + ": " + digest.error().context;
+        continue;
+      }
+      found.pins[image] = *digest;
+      if (*digest == digest_varies) {
+        found.problem = "the image " + image + " differs between agents, so it is not pinned";
+      }
+    }
+    lookup->done(found);
+  };
+  if (!agents_)
+    agents_ = std::make_unique<admin::Client>(host_, std::vector{master_.own_endpoint()});
+  const auto send = [&](const Source& source, const std::string& image, bool lists_volumes) {
+    ++lookup->open;
+    const auto add = lifeline_.guard(
+        [lookup, image, lists_volumes, count_down](const Result<std::string>& text) {
+          if (!lists_volumes) lookup->answers[image].push_back(text);
+          if (lists_volumes && text && !text->empty()) lookup->volumes = *text;
+          count_down();
+        });
+    const wire::ResolveImage request{.image = image,
+                                     .task = source.task,
+                                     .credentials = source.credentials,
+                                     .lists_volumes = lists_volumes};
+    agents_->ask_agent(source.agent, request, resolve_time_max)
+        .then([&host = host_, add](Result<wire::AdminBody> body) {
+          const auto answer = admin::expect<wire::ImageDigest>(std::move(body));
+          const auto text = answer ? Result<std::string>(answer->digest) : answer.error();
+          // A program that embeds the master may have results delivered on a thread of its own.
+          host.post([add = add, text]() mutable { add(text); });
+        });
+  };
+  for (const std::string& image : images) {
+    lookup->answers.try_emplace(image);
+    for (const Source& source : sources) send(source, image, false);
+  }
+  if (!with_volumes.empty() && !sources.empty()) send(sources.front(), with_volumes, true);
+  host_.post(lifeline_.guard(count_down));
+}
+
+void ImageResolver::lead(bool is_leading) {
+  unpinned_.clear();
+  if (!is_leading) return;
+  for (const auto& [name, document] : state_.documents()) mark(name);
+}
+
+void ImageResolver::on_applied(const std::vector<ClusterEvent>& events) {
+  for (const ClusterEvent& event : events) {
+    if (event.kind == ClusterEvent::Kind::document_changed) mark(event.document);
+  }
+}
+
+void ImageResolver::mark(const std::string& document) {
+  const auto service = service_of_document(document);
+  if (!service) return;
+  if (unpinned_.empty()) alarm_->set(host_.now() + pin_interval);
+  unpinned_[*service] = {.due = host_.now(), .pause = pin_interval};
+}
+
+void ImageResolver::examine_due(const master::Core& core) {
+  std::vector<std::pair<Time, std::string>> due;
+  for (const auto& [service, retry] : unpinned_) {
+    if (retry.due <= host_.now()) due.emplace_back(retry.due, service);
+  }
+  std::ranges::sort(due);
+  due.resize(std::min(due.size(), pins_examined_max));
+  for (const auto& [since, service] : due) {
+    if (!examine(service, unpinned_.at(service), core)) unpinned_.erase(service);
+  }
+  if (!unpinned_.empty()) alarm_->set(host_.now() + pin_interval);
+}
+
+bool ImageResolver::examine(const std::string& service, Retry& retry, const master::Core& core) {
+  const auto known = services::find_service(state_, service);
+  if (!known || known->record.is_stopping) return false;
+  bool is_open = false;
+  for (const services::Goal& goal : services::goals_of(known->record)) {
+    const ServiceVersion* version = find_version(known->record, goal.version);
+    const JobRecord* job = version == nullptr ? nullptr : state_.find(JobId(version->job));
+    if (job == nullptr || goal.count == 0 || !version->settings.pin_images) continue;
+    const auto images = unpinned_images(job->spec.stages.front().settings, version->images);
+    if (images.empty()) continue;
+    is_open = true;
+    if (state_.format() < registry::format_of_image_pins) continue;
+    const auto sources = running_instances(*job, core);
+    if (sources.empty()) continue;
+    retry.pause = std::min(2 * retry.pause, pin_pause_max);
+    ask(images, "", sources,
+        [this, service, id = version->job](const services::VersionImages& found) {
+          if (!found.pins.empty()) store(service, id, found.pins);
+        });
+  }
+  retry.due = host_.now() + retry.pause;
+  return is_open;
+}
+
+// If the record changes meanwhile, the proposal is refused and the service is examined again.
+void ImageResolver::store(const std::string& service, const std::string& job,
+                          const ImagePins& pins) {
+  master_.act(lifeline_.guard([this, service, job, pins](master::Timestamp at, master::Core* core,
+                                                         master::Effects& effects) {
+    auto known = services::find_service(state_, service);
+    if (core == nullptr || !known) return;
+    const auto version = std::ranges::find(known->record.versions, job, &ServiceVersion::job);
+    if (version == known->record.versions.end() || !version->settings.pin_images) return;
+    const std::size_t before = version->images.size();
+    version->images.insert(pins.begin(), pins.end());  // A digest is never replaced.
+    if (version->images.size() == before) return;
+    version->image_problem.clear();
+    effects.propose(SetDocument{.name = document_of_service(service),
+                                .value = Bytes(to_json(known->record)),
+                                .replaces = known->revision,
+                                .jobs = {},
+                                .at = at.wall});
+  }));
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,21 @@
+// Admission applies the roles of projects to a request, and checks that they exist. Pure.
+#pragma once
+
+#include "cluster/result.hpp"
+#include "master/operator/access.hpp"
+#include "master/operator/request.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::operators {
+
+// Fills in the roles that a request leaves open: a job in a project gets the project's, and a new
+// project the caller's. The caller must have been identified.
+void assign_project_roles(Request&, const ClusterState&);
+
+// Running something in a project, and using its secrets, needs the right for the project's role.
+void add_project_needs(RequestNeeds&, const ClusterState&);
+
+// Fails if the request adds something to a project that is not active, or that it does not fit.
+Result<void> check_project(const wire::AdminBody&, const ClusterState&);
+
+}  // namespace cluster::operators

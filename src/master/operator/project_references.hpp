@@ -1,0 +1,13 @@
+// A job that waits for a service of another project, or is placed by it, shows whether and where
+// that service runs. Pure.
+#pragma once
+
+#include "master/operator/access.hpp"
+
+namespace cluster::operators {
+
+// Requires `view` for such services, unless their project allows connections from the job's. It
+// does so only while host privileges are enforced, so an upgrade rejects no existing job file.
+void add_reference_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&);
+
+}  // namespace cluster::operators

@@ -1,0 +1,40 @@
+#include "master/operator/queries/agents_of_view.hpp"
+
+#include <algorithm>
+
+namespace cluster::operators {
+
+AgentsOfView::AgentsOfView(const View& view) : view_(view) {
+  for_each_holder(view, [&](const FrameworkId&, const AgentId& agent, const auto& resources) {
+    held_.add(agent, resources);
+  });
+  all_.reserve(view.state.agents.size());
+  auto connected = view.live.agents.begin();  // Both are sorted.
+  for (const auto& [id, record] : view.state.agents) {
+    while (connected != view.live.agents.end() && *connected < id) ++connected;
+    const auto problems = view.live.problems.find(id);
+    all_.push_back(
+        {.record = &record,
+         .held = &held_[id],
+         .is_connected = connected != view.live.agents.end() && *connected == id,
+         .problems = problems == view.live.problems.end() ? nullptr : &problems->second});
+  }
+}
+
+wire::AgentRow AgentsOfView::row(const AgentOfView& agent) const {
+  wire::AgentRow row{.record = *agent.record,
+                     .connected = agent.is_connected,
+                     .used = agent.held->used(),
+                     .tasks = agent.held->tasks()};
+  if (agent.problems != nullptr) row.problems = *agent.problems;
+  const auto features = view_.live.features.find(agent.record->id);
+  if (features != view_.live.features.end()) row.features = features->second;
+  const auto process = view_.live.processes.find(agent.record->id);
+  if (process != view_.live.processes.end()) {
+    row.version = process->second.version;
+    row.certificate = process->second.certificate;
+  }
+  return row;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,74 @@
+// The agents of a view, with what their tasks hold. Records are not copied, because there may be
+// many thousands of agents, and most answers show few of them. Pure.
+#pragma once
+
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "api/wire/resource_messages.hpp"
+#include "master/operator/queries/holdings.hpp"
+#include "master/operator/queries/queries.hpp"
+
+namespace cluster::operators {
+
+// Adds up what agents or frameworks hold. Most tasks of one of them share the text of its id, so
+// the text's address finds its sum without a comparison. The ids must outlive this object.
+template <class Id>
+class HoldingsById {
+ public:
+  void add(const Id& id, const Shared<Resources>& resources) {
+    if (&id.value() != last_text_) {
+      Holdings*& known = by_text_[&id.value()];
+      if (known == nullptr) known = &by_id_[id];
+      last_ = known;
+      last_text_ = &id.value();
+    }
+    last_->add(resources);
+  }
+  const Holdings& operator[](const Id& id) { return by_id_[id]; }
+
+ private:
+  std::unordered_map<Id, Holdings> by_id_;
+  std::unordered_map<const std::string*, Holdings*> by_text_;
+  const std::string* last_text_ = nullptr;
+  Holdings* last_ = nullptr;
+};
+
+// Calls `f(framework, agent, resources)` for each task that holds resources, including launches
+// that are being committed.
+template <class F>
+void for_each_holder(const View& view, F f) {
+  for (const auto& [key, task] : view.state.tasks) {
+    if (!is_terminal(task.status.state)) f(key.framework, task.agent, task.resources);
+  }
+  for (const auto& [key, task] : view.live.tasks) {
+    if (!task.committed) f(key.framework, task.agent, task.resources);
+  }
+}
+
+struct AgentOfView {
+  const AgentRecord* record = nullptr;
+  const Holdings* held = nullptr;
+  bool is_connected = false;
+  const std::vector<wire::AgentProblem>* problems = nullptr;  // Null: it has none.
+};
+
+class AgentsOfView {
+ public:
+  // `view` must outlive this object.
+  explicit AgentsOfView(const View& view);
+  AgentsOfView(const AgentsOfView&) = delete;
+  AgentsOfView& operator=(const AgentsOfView&) = delete;
+
+  const std::vector<AgentOfView>& all() const { return all_; }  // Sorted by id.
+  wire::AgentRow row(const AgentOfView&) const;
+
+ private:
+  const View& view_;
+  HoldingsById<AgentId> held_;
+  std::vector<AgentOfView> all_;
+};
+
+}  // namespace cluster::operators

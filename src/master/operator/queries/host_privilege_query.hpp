@@ -1,0 +1,11 @@
+// Lists the workloads and the grants that enforcement of the right `host` concerns.
+#pragma once
+
+#include "api/wire/access_messages.hpp"
+#include "master/operator/queries/queries.hpp"
+
+namespace cluster::operators {
+
+wire::HostPrivilegeRows host_privilege_rows(const View&, const registry::CallerRights&);
+
+}  // namespace cluster::operators

@@ -1,0 +1,163 @@
+#include "master/operator/queries/project_queries.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/model/job_task_ids.hpp"
+#include "api/model/project_scope.hpp"
+#include "base/metrics/metrics.hpp"
+#include "cluster/project_names.hpp"
+#include "master/operator/lists/lists.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/project_gate.hpp"
+#include "master/state/projects.hpp"
+
+namespace cluster::operators {
+namespace {
+
+constexpr std::size_t measured_projects_max = 100;  // The first by their names.
+
+std::string shown_project_of(std::string_view name) {
+  const std::string_view project = project_of_name(name);
+  return std::string(project.empty() ? default_project : project);
+}
+
+bool may_view_schedule(const DocumentRecord& document, const registry::CallerRights& rights) {
+  if (rights.allows(Right::view, {})) return true;
+  const auto schedule = parse_schedule_record(document.value.view());
+  return schedule && rights.allows(Right::view, registry::object_of(*schedule));
+}
+
+// True if the plain name means the job, its service, one of its instances or one of its tasks.
+bool answers_to(const JobSpec& job, const std::string& name) {
+  const std::string key = qualified_name(project_of_name(job.id.value()), name);
+  const std::size_t dot = key.find_last_not_of("0123456789");
+  const bool is_instance =
+      !job.service.empty() && dot == job.service.size() && key.starts_with(job.service + ".");
+  return is_instance || key == job.id.value() || key == lookup_name_of(job) ||
+         job_of_task_id(key) == job.id;
+}
+
+wire::ProjectRows projects_having(const View& view, const std::string& name,
+                                  const registry::CallerRights& rights) {
+  std::set<std::string> current;
+  std::set<std::string> ended;
+  for (const auto& [id, job] : view.state.jobs) {
+    if (answers_to(job.spec, name) && rights.allows(Right::view, registry::object_of(job.spec)))
+      (is_terminal(job.state) ? ended : current).insert(shown_project_of(id.value()));
+  }
+  for (const auto& [key, document] : view.state.documents) {
+    const auto schedule = schedule_of_document(key);
+    if (schedule && unqualified_name(*schedule) == name && may_view_schedule(document, rights))
+      current.insert(shown_project_of(*schedule));
+  }
+  for (const auto& [id, framework] : view.state.frameworks) {
+    if (view.state.tasks.get(TaskKey{id, TaskId(name)}) != nullptr &&
+        rights.allows(Right::view, registry::object_of(framework)))
+      current.emplace(default_project);
+  }
+  wire::ProjectRows response;
+  for (const std::string& project : current.empty() ? ended : current)
+    response.rows.push_back({.name = project});
+  return response;
+}
+
+ProjectState state_of_project(const View& view, const ProjectRecord& project) {
+  if (project.is_removed) return ProjectState::removed;
+  if (registry::project_gate(view.state, project.name) == ProjectGate::open)
+    return ProjectState::active;
+  const auto migration =
+      decode_migration(view.state.documents.get(migration_documents + project.name)->value.view());
+  const bool is_over = migration && (migration->info.state == MigrationState::migrated ||
+                                     migration->info.state == MigrationState::discarded);
+  return is_over ? ProjectState::migrated : ProjectState::migrating;
+}
+
+std::map<std::string, ProjectInfo> visible_projects(const View& view,
+                                                    const registry::CallerRights& rights) {
+  std::map<std::string, ProjectInfo> projects;
+  projects[std::string(default_project)].name = default_project;
+  for (const ProjectRecord& record : registry::all_projects(view.state)) {
+    if (!rights.allows(Right::view, registry::object_of(record))) continue;
+    projects[record.name] = {
+        .name = record.name,
+        .role = record.role,
+        .allow_from = record.allow_from,
+        .notes = record.notes,
+        .state = state_of_project(view, record),
+        .revision = view.state.documents.get(document_of_project(record.name))->revision,
+        .default_resources = record.default_resources};
+  }
+  return projects;
+}
+
+}  // namespace
+
+wire::ProjectRows project_rows(const View& view, const wire::GetProjects& request,
+                               const registry::CallerRights& rights) {
+  if (!request.having.empty()) return projects_having(view, request.having, rights);
+  std::map<std::string, ProjectInfo> projects = visible_projects(view, rights);
+  const auto add = [&](const std::string& name, std::uint32_t ProjectInfo::*count,
+                       bool is_counted) {
+    const auto found = projects.find(shown_project_of(name));
+    if (found == projects.end()) return;
+    ProjectInfo& project = found->second;
+    if (is_counted) ++(project.*count);
+    if (project.state == ProjectState::removed && count != &ProjectInfo::secrets)
+      project.state = ProjectState::removing;
+  };
+  const bool sees_all = rights.allows(Right::view, {});
+  for (const auto& [key, document] : view.state.documents) {
+    if (const auto service = service_of_document(key)) {
+      add(*service, &ProjectInfo::services,
+          sees_all || rights.allows(Right::view, registry::object_of(view.state, JobId(*service))));
+    } else if (const auto schedule = schedule_of_document(key)) {
+      add(*schedule, &ProjectInfo::schedules, may_view_schedule(document, rights));
+    }
+  }
+  for (const auto& [id, job] : view.state.jobs) {
+    if (is_terminal(job.state)) continue;
+    add(id.value(), &ProjectInfo::jobs,
+        job.spec.service.empty() && rights.allows(Right::view, registry::object_of(job.spec)));
+  }
+  for (const auto& [name, secret] : view.state.secrets) {
+    add(name, &ProjectInfo::secrets,
+        rights.allows(Right::secrets, registry::object_of_secret(view.state, name)));
+  }
+  wire::ProjectRows response;
+  for (auto& [name, project] : projects) response.rows.push_back(std::move(project));
+  return response;
+}
+
+Metrics project_metrics(const ClusterState& state) {
+  std::map<std::string, JobCount> counts{{std::string(default_project), {}}};
+  for (const ProjectRecord& project : registry::all_projects(state.tables())) {
+    if (!project.is_removed && counts.size() < measured_projects_max)
+      counts.try_emplace(project.name);
+  }
+  for (const auto& [id, job] : state.jobs()) {
+    const auto sum =
+        is_terminal(job.state) ? counts.end() : counts.find(shown_project_of(id.value()));
+    if (sum == counts.end()) continue;
+    const JobCount count = count_tasks(job);
+    sum->second.launched += count.launched;
+    if (job.state == JobState::active) sum->second.waiting += count.waiting;
+  }
+  Metrics metrics;
+  for (const auto& [name, count] : counts) {
+    metrics.push_back(gauge(labelled("cluster_master_project_tasks", "project", name),
+                            "Launched tasks of the project's jobs and services.", count.launched));
+  }
+  for (const auto& [name, count] : counts) {
+    metrics.push_back(gauge(labelled("cluster_master_project_tasks_waiting", "project", name),
+                            "Tasks of the project that are not launched.", count.waiting));
+  }
+  return metrics;
+}
+
+}  // namespace cluster::operators

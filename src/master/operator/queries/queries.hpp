@@ -1,0 +1,45 @@
+// Answers the queries about the cluster's state: which agents, frameworks, tasks, jobs and roles
+// there are. Pure: it reads an immutable view, so it can run on any thread.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/wire/admin_body.hpp"
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "master/live_view.hpp"
+#include "master/parts/offer_book.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::operators {
+
+struct View {
+  ClusterView state;
+  master::LiveView live;
+  // Tasks of jobs that are not launched, with the reasons. Only for queries about tasks.
+  std::vector<wire::TaskRow> waiting;
+  // How many instances each version of a service has. Only for queries about services, and for
+  // `Service::read` on request.
+  std::map<std::string, std::vector<wire::VersionCount>> services;
+  // Oldest first. Only for `Service::read`, and for queries about tasks.
+  std::vector<master::OutstandingOffer> offers;
+};
+
+// The caller of a query needs this right for some role or job.
+struct QueryAccess {
+  // For the audit trail: "list agents". Empty: a `RequestKind` or access.cpp names the right.
+  std::string_view what;
+  Right right = Right::view;
+};
+// Returns null unless `answer` answers the request.
+const QueryAccess* find_query(const wire::AdminBody&);
+// Returns the response, which is a `Failure` if the requested object does not exist. Lists have
+// only the rows that the caller may see.
+wire::AdminBody answer(const wire::AdminBody& query, const View&,
+                       const registry::CallerRights& rights = registry::CallerRights::everything());
+
+}  // namespace cluster::operators

@@ -1,0 +1,96 @@
+#include "master/operator/queries/state_metrics.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/metrics/metrics.hpp"
+#include "master/operator/lists/lists.hpp"
+#include "master/operator/queries/project_queries.hpp"
+#include "master/state/holdings.hpp"
+
+namespace cluster::operators {
+namespace {
+
+using AgentState = AgentRecord::State;
+
+constexpr std::size_t roles_listed_max = 100;  // The first by their names.
+
+struct AgentSums {
+  std::map<AgentState, std::uint64_t> agents{
+      {AgentState::registered, 0}, {AgentState::unreachable, 0}, {AgentState::gone, 0}};
+  double cpus = 0;
+  double cpus_used = 0;
+  double memory = 0;  // In MiB.
+  double memory_used = 0;
+};
+
+AgentSums sums_of_agents(const ClusterState& state) {
+  AgentSums sums;
+  for (const auto& [id, agent] : state.agents()) {
+    ++sums.agents[agent.state];
+    if (agent.state != AgentState::registered) continue;
+    sums.cpus += agent.total.cpus().to_double();
+    sums.memory += agent.total.mem().to_double();
+    const TasksOfAgent* its = state.tasks_of(id);
+    if (its == nullptr) continue;
+    for (const HeldResources& held : its->held) {
+      sums.cpus_used += held.resources->cpus().to_double() * held.tasks;
+      sums.memory_used += held.resources->mem().to_double() * held.tasks;
+    }
+  }
+  return sums;
+}
+
+}  // namespace
+
+Metrics state_metrics(const ClusterState& state, const RolesByName& roles) {
+  constexpr double mebibyte = 1 << 20;
+  const AgentSums sums = sums_of_agents(state);
+  Metrics metrics;
+  for (const auto& [its_state, count] : sums.agents) {
+    metrics.push_back(
+        gauge(labelled("cluster_master_agents", "state", registry::to_string(its_state)),
+              "Agents in this state.", count));
+  }
+  std::map<JobState, std::uint64_t> jobs{{JobState::active, 0},
+                                         {JobState::stopping, 0},
+                                         {JobState::succeeded, 0},
+                                         {JobState::failed, 0},
+                                         {JobState::stopped, 0}};
+  std::uint64_t waiting = 0;
+  for (const auto& [id, job] : state.jobs()) {
+    ++jobs[job.state];
+    if (job.state == JobState::active) waiting += count_tasks(job).waiting;
+  }
+  for (const auto& [its_state, count] : jobs) {
+    metrics.push_back(gauge(labelled("cluster_master_jobs", "state", to_string(its_state)),
+                            "Jobs in this state, as far as they are kept.", count));
+  }
+  metrics.push_back(gauge("cluster_master_tasks_waiting",
+                          "Tasks of active jobs that are not launched.", waiting));
+  metrics.push_back(gauge("cluster_master_cpus", "Processors of registered agents.", sums.cpus));
+  metrics.push_back(gauge("cluster_master_cpus_used",
+                          "Processors of registered agents that tasks hold.", sums.cpus_used));
+  metrics.push_back(
+      gauge("cluster_master_memory_bytes", "Memory of registered agents.", sums.memory * mebibyte));
+  metrics.push_back(gauge("cluster_master_memory_used_bytes",
+                          "Memory of registered agents that tasks hold.",
+                          sums.memory_used * mebibyte));
+  for (const Metric& metric : project_metrics(state)) metrics.push_back(metric);
+  std::size_t listed = 0;
+  for (const auto& [name, role] : roles) {
+    if (++listed > roles_listed_max) break;
+    const double cpus = sums.cpus > 0 ? role.used.cpus().to_double() / sums.cpus : 0;
+    const double memory = sums.memory > 0 ? role.used.mem().to_double() / sums.memory : 0;
+    metrics.push_back(gauge(labelled("cluster_master_role_share", "role", name),
+                            "Part of all processors, or of all memory if that is more, that the "
+                            "tasks of the role hold.",
+                            std::max(cpus, memory)));
+  }
+  return metrics;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,169 @@
+#include "master/operator/queries/task_query.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "api/wire/spec_codec.hpp"
+#include "base/text/json_text.hpp"
+#include "master/operator/json/object_json.hpp"
+#include "master/operator/queries/standing.hpp"
+#include "master/operator/queries/tasks_of_view.hpp"
+#include "master/operator/request.hpp"
+#include "master/parts/activity.hpp"
+#include "master/state/access_objects.hpp"
+
+namespace cluster::operators {
+namespace {
+
+using registry::CallerRights;
+
+bool may_view(const ClusterState& state, const CallerRights& rights, const TaskRecord& task) {
+  return rights.allows(
+      Right::view, registry::object_of(state.tables(), task.job, state.find(task.key.framework)));
+}
+
+// Returns the last task with this key that has ended, or null.
+const TaskRecord* find_ended(const ClusterState& state, const CallerRights& rights,
+                             const TaskKey& wanted) {
+  const TaskHistory& history = state.history();
+  const auto found = std::find_if(history.rbegin(), history.rend(), [&](const TaskRecord& row) {
+    const bool is_framework = !wanted.framework || row.key.framework == wanted.framework;
+    return is_framework && row.key.task == wanted.task && may_view(state, rights, row);
+  });
+  return found == history.rend() ? nullptr : &*found;
+}
+
+Error no_task(const TaskKey& key) {
+  const std::string framework = key.framework ? key.framework.value() + "/" : "";
+  return {Errc::not_found, "no task " + framework + key.task.value()};
+}
+
+// How long a task of a job waited for an offer: since the job was submitted, or since the last
+// attempt ended. None if that is no longer known.
+std::optional<wire::TaskSpan> wait_of(const ClusterState& state, const TaskRecord& task) {
+  const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
+  if (job == nullptr) return std::nullopt;
+  WallTime since = job->submitted_at;
+  if (task.job->attempt > 1) since = job->tasks[task.job->stage][task.job->index].ended_at;
+  if (since == WallTime{} || since > task.launched_at) return std::nullopt;
+  return wire::TaskSpan{.name = "wait", .begins = since, .ends = task.launched_at};
+}
+
+// Returns what the task has written to the file CLUSTER_RESULT.
+Bytes result_of_attempt(const ClusterState& state, const JobRef& ref) {
+  const JobRecord* job = state.find(ref.job);
+  if (job == nullptr || ref.stage >= job->tasks.size() || ref.index >= job->tasks[ref.stage].size())
+    return {};
+  const JobTask& task = job->tasks[ref.stage][ref.index];
+  return task.attempt == ref.attempt ? task.output->result : Bytes();
+}
+
+Bytes without_environment(const Bytes& bytes) {
+  auto spec = wire::decode_task_spec(bytes.view());
+  if (bytes.empty() || !spec) return {};
+  spec->command.environment.clear();
+  for (TaskContainer& container : spec->settings.containers) container.environment.clear();
+  return wire::encode(*spec);
+}
+
+}  // namespace
+
+Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& caller, Right right,
+                                   const TaskKey& key) {
+  const registry::AccessControl access(state);
+  if (!access.rights_of(caller).allows_some(right)) {
+    return Error{Errc::permission, access.refusal_without_object(caller, right)};
+  }
+  const TaskRecord* task = state.find(key);
+  if (task == nullptr) {
+    const TaskHistory& history = state.history();
+    const auto ended = std::find_if(history.rbegin(), history.rend(),
+                                    [&](const TaskRecord& one) { return one.key == key; });
+    if (ended != history.rend()) task = &*ended;
+  }
+  if (task == nullptr) return no_task(key);
+  const AccessObject object =
+      registry::object_of(state.tables(), task->job, state.find(key.framework));
+  if (access.allows(caller, right, object)) return task;
+  if (!access.allows(caller, Right::view, object)) return no_task(key);
+  return Error{Errc::permission, access.refusal(caller, right, object)};
+}
+
+Result<TaskKey> find_task(const ClusterState& state, const CallerRights& rights,
+                          const TaskKey& wanted) {
+  std::vector<TaskKey> found;
+  const auto add = [&](const TaskKey& key) {
+    const TaskRecord* task = state.find(key);
+    if (task != nullptr && may_view(state, rights, *task)) found.push_back(key);
+  };
+  if (wanted.framework) {
+    add(wanted);
+  } else {
+    for (const auto& [framework, record] : state.frameworks()) add({framework, wanted.task});
+  }
+  if (found.size() == 1) return found.front();
+  if (found.empty()) {
+    const TaskRecord* ended = find_ended(state, rights, wanted);
+    return ended == nullptr ? Result<TaskKey>(no_task(wanted)) : ended->key;
+  }
+  std::string frameworks;
+  for (const TaskKey& key : found) frameworks += " " + key.framework.value();
+  return Error{Errc::invalid_argument, "several frameworks have a task " + wanted.task.value() +
+                                           "; name one of" + frameworks};
+}
+
+wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
+                        const CallerRights& rights, const TaskKey& key) {
+  const TaskRecord* living = state.find(key);
+  const TaskRecord& task = living == nullptr ? *find_ended(state, rights, key) : *living;
+  const FrameworkRecord* framework = state.find(key.framework);
+  const bool may_exec =
+      rights.allows(Right::exec, registry::object_of(state.tables(), task.job, framework));
+  const TaskStatus status = living == nullptr ? task.status : core.status_of(task);
+  wire::TaskAnswer answer{
+      .row = task_row({.record = &task, .status = &status}, state.find(task.agent)),
+      .role = framework == nullptr ? "" : framework->role,
+      .spec = may_exec ? task.spec : without_environment(task.spec),
+      .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
+  if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) {
+    answer.row.standing = standing_of(stage);
+    answer.role = answer.row.standing.role;
+  }
+  if (task.job) answer.row.status.data = {};
+  if (rights.allows(Right::output, registry::object_of(state.tables(), task.job, framework)) &&
+      task.job) {
+    answer.row.status.data = result_of_attempt(state, *task.job);
+  }
+  const master::Activity& activity = core.activity();
+  std::vector<TaskDetails::Step> steps = task.details->steps;
+  if (steps.empty()) steps = activity.steps_of(key);
+  // The masters end a lost task without a report of its agent.
+  if (status.state != (steps.empty() ? TaskState::staging : steps.back().state)) {
+    steps.push_back({.state = status.state, .at = status.at});
+  }
+  std::ranges::move(steps, std::back_inserter(answer.steps));
+  if (auto wait = wait_of(state, task)) answer.spans.push_back(*std::move(wait));
+  std::ranges::copy(activity.spans_of(key), std::back_inserter(answer.spans));
+  return answer;
+}
+
+wire::AdminBody answer(const wire::GetTask& request, const View& view, const CallerRights& rights) {
+  const auto row = std::ranges::find(view.waiting, request.task.task,
+                                     [](const wire::TaskRow& one) { return one.key.task; });
+  const bool is_found =
+      row != view.waiting.end() &&
+      (!request.task.framework || request.task.framework == row->key.framework) &&
+      rights.allows(Right::view, registry::object_of(view.state, row->job, nullptr));
+  if (!is_found) return wire::Failure{no_task(request.task)};
+  wire::TaskAnswer answer{.row = OfferHolders(view, rights).explained(*row)};
+  answer.row.standing = standing_of(registry::stage_of(view.state, row->job));
+  answer.role = answer.row.standing.role;
+  return answer;
+}
+
+std::string to_json(const wire::TaskAnswer& answer) { return printed(json_of(answer), 2); }
+
+}  // namespace cluster::operators

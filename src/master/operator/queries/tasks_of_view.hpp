@@ -1,0 +1,137 @@
+// The tasks of a view: those that wait, those of the state with the latest reports of their agents,
+// and the history. Records are not copied, because there may be a million tasks, and most answers
+// show few of them. Pure.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "master/operator/queries/offer_holders.hpp"
+#include "master/operator/queries/queries.hpp"
+#include "master/state/access_control.hpp"
+
+namespace cluster::operators {
+
+// The leading master knows this of one task. It refers to the view or the state.
+struct KnownTask {
+  const TaskRecord* record = nullptr;      // Null: the task was not launched yet.
+  const wire::TaskRow* waiting = nullptr;  // Set if there is no record.
+  const TaskStatus* status = nullptr;      // The latest that is known.
+  // Only for tasks of a view. Null: no agent has reported the task to this leader.
+  const master::LivingTask* living = nullptr;
+  const FrameworkRecord* framework = nullptr;  // Null: it is not known.
+
+  const TaskKey& key() const { return record != nullptr ? record->key : waiting->key; }
+  const std::string& name() const { return record != nullptr ? record->name : waiting->name; }
+  const std::optional<JobRef>& job() const {
+    return record != nullptr ? record->job : waiting->job;
+  }
+  // Its earlier statuses, and the time of the latest. The task must have a record.
+  const std::vector<TaskDetails::Step>& steps() const {
+    return living != nullptr ? living->steps : record->details->steps;
+  }
+  // That of `status`, or `killing` after a request to kill.
+  TaskState state() const {
+    const bool is_killed =
+        record != nullptr && record->kill_requested && !is_terminal(status->state);
+    return is_killed ? TaskState::killing : status->state;
+  }
+};
+
+// Makes the row of a task that has a record, without its standing. `agent` is that of the task, or
+// null if it is not known.
+wire::TaskRow task_row(const KnownTask&, const AgentRecord* agent);
+
+struct TaskFilter {
+  JobId job{};           // Empty: all tasks.
+  bool waiting = true;   // Tasks that were not launched yet.
+  bool launched = true;  // Tasks that run, or whose end was not acknowledged.
+  bool ended = true;     // False: leaves out those of them that have ended.
+  std::size_t history_max = static_cast<std::size_t>(-1);
+};
+
+class TasksOfView {
+ public:
+  // Both must outlive this object.
+  TasksOfView(const View&, const registry::CallerRights&);
+  TasksOfView(const TasksOfView&) = delete;
+  TasksOfView& operator=(const TasksOfView&) = delete;
+
+  // Calls `use(task)` for the tasks that the caller may view, until it returns false: first for
+  // those that wait, then for those of the state, then for the history, latest first.
+  template <class Use>
+  void each(const TaskFilter&, Use use) const;
+
+  bool sees_all() const { return sees_all_; }  // The caller may view every task.
+  std::size_t size() const;                    // Counts every task.
+  const AgentRecord* agent_of(const KnownTask&) const;
+  const StageSpec* stage_of(const KnownTask&) const;   // Null: see `registry::stage_of`.
+  const std::string& role_of(const KnownTask&) const;  // Empty: it is not known.
+  wire::TaskRow row(const KnownTask&) const;
+
+ private:
+  bool is_visible(const std::optional<JobRef>&, const FrameworkRecord*) const;
+
+  const View& view_;
+  const registry::CallerRights& rights_;
+  const bool sees_all_;
+  const OfferHolders holders_;
+  std::unordered_map<FrameworkId, const FrameworkRecord*> frameworks_;
+  // The others are filled when they are needed. Most tasks of one agent, job or framework share the
+  // text of its id, whose address is the key.
+  mutable std::unordered_map<const std::string*, const AgentRecord*> agent_by_text_;
+  mutable std::unordered_map<const std::string*, const JobRecord*> job_by_text_;
+  mutable std::unordered_map<const std::string*, bool> visible_;
+};
+
+template <class Use>
+void TasksOfView::each(const TaskFilter& filter, Use use) const {
+  KnownTask task;
+  const auto is_chosen = [&](const auto& row) {
+    if (!filter.job.empty() && (!row.job || row.job->job != filter.job)) return false;
+    // Most tasks have the framework of the last one.
+    if (task.framework == nullptr || task.framework->id != row.key.framework) {
+      const auto found = frameworks_.find(row.key.framework);
+      task.framework = found == frameworks_.end() ? nullptr : found->second;
+    }
+    return is_visible(row.job, task.framework);
+  };
+
+  if (filter.waiting) {
+    for (const wire::TaskRow& row : view_.waiting) {
+      task.waiting = &row;
+      task.status = &row.status;
+      if (is_chosen(row) && !use(task)) return;
+    }
+    task.waiting = nullptr;
+  }
+  if (filter.launched) {
+    auto living = view_.live.tasks.begin();  // Both tables are sorted by their keys.
+    for (const auto& [key, record] : view_.state.tasks) {
+      if ((!filter.ended && is_terminal(record.status.state)) || !is_chosen(record)) continue;
+      while (living != view_.live.tasks.end() && living->first < key) ++living;
+      task.record = &record;
+      task.status = &record.status;
+      const bool is_reported = living != view_.live.tasks.end() && living->first == key;
+      task.living = is_reported ? &(*living).second : nullptr;
+      if (is_reported && task.living->latest) task.status = &*task.living->latest;
+      if (!use(task)) return;
+    }
+    task.living = nullptr;
+  }
+  std::size_t room = filter.history_max;
+  const TaskHistory& history = view_.state.history;
+  for (auto record = history.rbegin(); record != history.rend() && room > 0; ++record) {
+    if (!is_chosen(*record)) continue;
+    task.record = &*record;
+    task.status = &record->status;
+    if (!use(task)) return;
+    --room;
+  }
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,195 @@
+// Requests about permissions: grants, tokens, and what the caller may do.
+#include <algorithm>
+#include <utility>
+
+#include "api/model/aws_access_key.hpp"
+#include "api/wire/access_messages.hpp"
+#include "base/bytes/sha256.hpp"
+#include "base/text/hex.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "master/operator/requests/request_kinds.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/format.hpp"
+#include "master/state/host_policy.hpp"
+
+namespace cluster::operators {
+namespace {
+
+constexpr Duration token_lifetime_min = std::chrono::seconds(1);
+constexpr Duration token_lifetime_max = std::chrono::hours(24 * 3650);
+
+// Anybody who connects there can claim to be a master, and read the tokens of others.
+constexpr const char* needs_tls =
+    "this cluster uses plain text, so anybody can claim to be anybody, and permissions would "
+    "protect nothing: start all masters and agents with certificates first (cluster certs --help)";
+
+std::string comma_list(const std::vector<std::string>& names) {
+  std::string list;
+  for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
+  return list;
+}
+
+RequestNeeds needs_for(const Context&, const wire::SetGrantRequest& set) {
+  return needs("grant rights to " + grant_id(set.grant), Right::permissions);
+}
+
+void set_grant(const Call& call, const wire::SetGrantRequest& set) {
+  if (!call.has_format(registry::format_of_access)) return;
+  GrantRecord grant = set.grant;
+  grant.principal = stored_principal(grant.principal);
+  grant.id = grant_id(grant);
+  grant.set_at = call.at.wall;
+  grant.set_by = call.request.who;
+  if (!call.is_valid(problem_of(grant))) return;
+  if (has_right_of_format_11(grant.rights) && !call.has_format(registry::format_of_teams)) return;
+  if (!registry::AccessControl(call.state).is_enforced()) {
+    if (call.request.is_plain) return call.fail(Errc::unsupported, needs_tls);
+    const Caller& caller = call.request.caller;
+    const bool is_for_caller =
+        is_for_permissions(grant) && registry::AccessControl::concerns(grant, caller);
+    if (!caller.is_trusted && !is_for_caller) {
+      return call.fail(
+          Errc::invalid_argument,
+          "from the first grant on, everybody needs rights, and you would have none: begin with "
+          "`cluster rights grant " +
+              (caller.name.empty() ? "NAME" : caller.name) + " admin`");
+    }
+  }
+  std::string what = "grant " + comma_list(grant.rights) + " to " + grant.id;
+  call.propose(std::move(what), SetGrant{std::move(grant)});
+}
+
+RequestNeeds needs_for(const Context&, const wire::RemoveGrantRequest& remove) {
+  return needs("remove the grant " + remove.grant, Right::permissions);
+}
+
+void remove_grant(const Call& call, const wire::RemoveGrantRequest& remove) {
+  if (!call.has_format(registry::format_of_access)) return;
+  if (!call.state.grants().contains(remove.grant)) {
+    return call.fail(Errc::not_found, "there is no grant to " + remove.grant);
+  }
+  call.propose("remove the grant to " + remove.grant, RemoveGrant{remove.grant},
+               [&state = call.state, id = remove.grant](const std::string& why) -> wire::AdminBody {
+                 if (!state.grants().contains(id)) return wire::Done{};
+                 return failure(Errc::invalid_argument, why);
+               });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::MakeTokenRequest& make) {
+  std::string what = "make a token for " + make.principal;
+  const Caller& caller = context.request.caller;
+  // A token cannot prolong itself.
+  const bool is_own =
+      context.request.token.empty() && !caller.workload && make.principal == caller.name &&
+      !caller.name.empty() && make.lifetime <= own_token_lifetime_max &&
+      std::ranges::all_of(make.groups, [&](const std::string& group) {
+        return std::ranges::find(caller.groups, stored_name(group)) != caller.groups.end();
+      });
+  if (is_own) return {.what = std::move(what)};
+  return needs(std::move(what), Right::permissions);
+}
+
+void make_token(const Call& call, const wire::MakeTokenRequest& make) {
+  if (!call.has_format(registry::format_of_access)) return;
+  if (call.request.is_plain) return call.fail(Errc::unsupported, needs_tls);
+  if (!call.random) return call.fail(Errc::unsupported, "this master makes no tokens");
+  if (make.lifetime < token_lifetime_min || make.lifetime > token_lifetime_max) {
+    return call.fail(Errc::invalid_argument, "a token lasts from one second to ten years");
+  }
+  const std::string id = hex_of(call.random());
+  std::string secret;
+  for (int i = 0; i < 4; ++i) secret += hex_of(call.random());
+  Sha256 sum;
+  sum.add(secret);
+  std::vector<std::string> groups;
+  for (const std::string& group : make.groups) groups.push_back(stored_name(group));
+  TokenRecord token{
+      .id = id,
+      .principal = make.principal,
+      .groups = std::move(groups),
+      .hash = sum.bytes(),
+      .description = make.description,
+      .made_at = call.at.wall,
+      .expires_at = call.at.wall + std::chrono::duration_cast<WallTime::duration>(make.lifetime),
+      .made_by = call.request.who};
+  if (!call.is_valid(problem_of(token))) return;
+  const std::string text = registry::make_token(id, secret);
+  call.propose(
+      "make token " + id + " for " + make.principal, AddToken{std::move(token)}, refusal_is_failure,
+      wire::TokenAnswer{
+          .id = id, .token = text, .aws_access_key_id = aws_access_key_id(call.secrets, text)});
+}
+
+RequestNeeds needs_for(const Context& context, const wire::RemoveTokenRequest& remove) {
+  std::string what = "remove token " + remove.token;
+  const TokenRecord* token = context.state.tokens().get(remove.token);
+  const bool is_own = token != nullptr && token->principal == context.request.caller.name;
+  if (is_own) return {.what = std::move(what)};
+  return needs(std::move(what), Right::permissions);
+}
+
+void remove_token(const Call& call, const wire::RemoveTokenRequest& remove) {
+  if (!call.has_format(registry::format_of_access)) return;
+  const TokenRecord* token = call.state.tokens().get(remove.token);
+  if (!token) return call.fail(Errc::not_found, "there is no token " + remove.token);
+  call.propose("remove token " + token->id + " of " + token->principal, RemoveToken{token->id},
+               // It was removed in the meantime.
+               refusal_is_done);
+}
+
+std::string host_policy_text(const wire::SetHostPolicy& set) {
+  return set.is_enforced ? "enforce the right host" : "stop enforcing the right host";
+}
+
+RequestNeeds needs_for(const Context&, const wire::SetHostPolicy& set) {
+  return needs(host_policy_text(set), Right::permissions);
+}
+
+void set_host_policy(const Call& call, const wire::SetHostPolicy& set) {
+  if (!call.has_format(registry::format_of_teams) || !call.has_room()) return;
+  if (set.is_enforced == registry::enforces_host_privileges(call.state.tables()))
+    return call.reply(wire::Done{});
+  if (set.is_enforced && !registry::AccessControl(call.state).is_enforced()) {
+    return call.fail(Errc::invalid_argument,
+                     "there is no grant, so everybody has every right; begin with `cluster rights "
+                     "grant NAME admin`");
+  }
+  call.change_document(
+      registry::host_policy_document, host_policy_text(set), [set](const DocumentRecord*) {
+        if (!set.is_enforced) return ChangedDocument();
+        return ChangedDocument{.value = Bytes(std::string(registry::host_policy_value))};
+      });
+}
+
+// Everybody may see what they may do.
+RequestNeeds needs_for(const Context&, const wire::CheckAccess&) { return {}; }
+
+void check_access(const Call& call, const wire::CheckAccess& check) {
+  const registry::AccessControl access(call.state);
+  const Caller& caller = call.request.caller;
+  const AccessObject object = registry::with_role(call.state, check.object);
+  const bool is_free =
+      check.right == Right::host && !registry::enforces_host_privileges(call.state.tables());
+  call.reply(
+      wire::AccessAnswer{.principal = caller.name,
+                         .groups = caller.groups,
+                         .is_enforced = access.is_enforced(),
+                         .refusal = is_free ? "" : access.refusal(caller, check.right, object),
+                         .project = access.rights_of(caller).only_project()});
+}
+
+}  // namespace
+
+RequestKinds access_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::SetGrantRequest, needs_for, set_grant>(),
+      request_kind<wire::RemoveGrantRequest, needs_for, remove_grant>(),
+      request_kind<wire::MakeTokenRequest, needs_for, make_token>(),
+      request_kind<wire::RemoveTokenRequest, needs_for, remove_token>(),
+      request_kind<wire::SetHostPolicy, needs_for, set_host_policy>(),
+      request_kind<wire::CheckAccess, needs_for, check_access>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

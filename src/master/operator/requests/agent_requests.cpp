@@ -1,0 +1,161 @@
+// Requests that drain an agent, schedule its maintenance, declare it gone, or change its
+// reservations and volumes.
+#include <utility>
+
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "base/bytes/crc32c.hpp"
+#include "base/task/spec_rules.hpp"
+#include "master/operator/requests/request_kinds.hpp"
+#include "master/state/format.hpp"
+#include "master/state/holdings.hpp"
+
+namespace cluster::operators {
+namespace {
+
+using Change = wire::ChangeAgentRequest;
+using ServiceState = AgentRecord::Service;
+
+// Returns true if the agent already is what the change would make of it.
+bool is_done(const AgentRecord* agent, const Change& change) {
+  if (std::holds_alternative<Change::Gone>(change.to)) {
+    return !agent || agent->state == AgentRecord::State::gone;
+  }
+  if (!agent || std::holds_alternative<AgentLabelChange>(change.to)) return false;
+  if (const auto* window = std::get_if<Change::Window>(&change.to)) {
+    return agent->maintenance == *window;
+  }
+  const ServiceState wanted = std::get<ServiceState>(change.to);
+  return agent->service == wanted ||
+         (wanted == ServiceState::draining && agent->service == ServiceState::drained);
+}
+
+ClusterCommand command_of(const Change& change, WallTime at) {
+  if (std::holds_alternative<Change::Gone>(change.to)) {
+    return DeclareGone{.agent = change.agent, .reason = "by an operator", .at = at};
+  }
+  if (const auto* window = std::get_if<Change::Window>(&change.to)) {
+    return ScheduleMaintenance{.agent = change.agent, .window = *window};
+  }
+  if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
+    return LabelAgent{.agent = change.agent, .change = *labels};
+  }
+  return SetService{.agent = change.agent, .service = std::get<ServiceState>(change.to), .at = at};
+}
+
+std::string text_of(const Change& change) {
+  const std::string agent = "agent " + change.agent.value();
+  if (std::holds_alternative<Change::Gone>(change.to)) return "declare " + agent + " gone";
+  if (const auto* window = std::get_if<Change::Window>(&change.to)) {
+    return (*window ? "schedule maintenance of " : "cancel maintenance of ") + agent;
+  }
+  if (std::holds_alternative<AgentLabelChange>(change.to)) return "label " + agent;
+  switch (std::get<ServiceState>(change.to)) {
+    case ServiceState::active: return "reactivate " + agent;
+    case ServiceState::deactivated: return "deactivate " + agent;
+    case ServiceState::draining:
+    case ServiceState::drained: break;
+  }
+  return "drain " + agent;
+}
+
+RequestNeeds needs_for(const Context&, const Change& change) {
+  return needs(text_of(change), Right::agents);
+}
+
+std::string problem_of_labels(const AgentLabelChange& change) {
+  if (change.labels.size() + change.remove.size() > 200) return "an agent has at most 100 labels";
+  const auto is_name = [](const std::string& name) { return !name.empty() && name.size() <= 255; };
+  for (const std::string& name : change.remove) {
+    if (!is_name(name)) return "the name of a label has 1 to 255 characters";
+  }
+  for (const auto& [name, value] : change.labels) {
+    if (!is_name(name)) return "the name of a label has 1 to 255 characters";
+    if (value.size() > 255) return "the value of the label " + name + " has over 255 characters";
+    if (name == "hostname" || name == "agent")
+      return "placement rules reserve the name " + name + "; give the label another one";
+  }
+  return {};
+}
+
+void change_agent(const Call& call, const Change& change) {
+  const AgentRecord* agent = call.state.find(change.agent);
+  if (agent == nullptr) return call.fail(Errc::not_found, "no agent " + change.agent.value());
+  if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
+    if (!call.is_valid(problem_of_labels(*labels))) return;
+    if (!call.has_format(registry::format_of_agent_labels)) return;
+  }
+  if (is_done(agent, change)) return call.reply(wire::Done{});
+  call.propose(text_of(change), command_of(change, call.at.wall),
+               [&state = call.state, change](const std::string& why) -> wire::AdminBody {
+                 if (is_done(state.find(change.agent), change)) return wire::Done{};
+                 return failure(Errc::failed, why);
+               });
+}
+
+std::string role_in(const wire::ChangeReservationRequest& change) {
+  const Holders& holders =
+      is_of_volume(change.kind) ? change.volume.holders : change.reservation.holders;
+  return holders.empty() ? std::string() : holders.back().role;
+}
+
+std::string text_of(const wire::ChangeReservationRequest& change) {
+  using Kind = OperationRecord::Kind;
+  const auto verb = [&] {
+    switch (change.kind) {
+      case Kind::reserve: return "reserve ";
+      case Kind::unreserve: return "unreserve ";
+      case Kind::create_volume: return "create ";
+      case Kind::destroy_volume: return "remove ";
+      case Kind::grow_volume: return "grow ";
+      case Kind::shrink_volume: return "shrink ";
+    }
+    return "change ";
+  };
+  const std::string subject = is_of_volume(change.kind) ? "volume " + change.volume.id.value()
+                                                        : change.reservation.resources.to_string() +
+                                                              " for role " + role_in(change);
+  return verb() + subject + " on agent " + change.agent.value();
+}
+
+// The state knows the role of a volume; the request may name another one.
+RequestNeeds needs_for(const Context& context, const wire::ChangeReservationRequest& change) {
+  std::string role = role_in(change);
+  const AgentRecord* agent = context.state.find(change.agent);
+  if (agent != nullptr && is_of_volume(change.kind)) {
+    const Volume* volume = registry::find_volume(*agent, change.volume.id);
+    if (volume != nullptr) role = volume->holders.back().role;
+  }
+  return needs(text_of(change), Right::agents, {.role = std::move(role)});
+}
+
+void change_reservation(const Call& call, const wire::ChangeReservationRequest& change) {
+  const std::string& volume = change.volume.id.value();
+  if (is_of_volume(change.kind) &&
+      !call.is_valid(rules::problem_of_id("the volume's id", volume))) {
+    return;
+  }
+  if (!call.has_format(registry::format_of_reservations)) return;
+  // Only the removal of a volume is stored for a while.
+  const std::string id = "operator-" + std::to_string(call.at.wall.time_since_epoch().count()) +
+                         "-" + std::to_string(crc32c(change.agent.value() + "/" + volume));
+  call.propose(text_of(change), StartOperation{{.id = OperationId(id),
+                                                .framework = {},
+                                                .agent = change.agent,
+                                                .kind = change.kind,
+                                                .reservation = change.reservation,
+                                                .volume = change.volume,
+                                                .since = call.at.wall}});
+}
+
+}  // namespace
+
+RequestKinds agent_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::ChangeAgentRequest, needs_for, change_agent>(),
+      request_kind<wire::ChangeReservationRequest, needs_for, change_reservation>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

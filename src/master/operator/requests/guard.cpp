@@ -1,0 +1,237 @@
+#include "master/operator/requests/guard.hpp"
+
+#include <utility>
+
+#include "api/model/pool.hpp"
+#include "api/model/project.hpp"
+#include "api/wire/access_messages.hpp"
+#include "api/wire/input_messages.hpp"
+#include "api/wire/pool_messages.hpp"
+#include "api/wire/project_messages.hpp"
+#include "api/wire/receipt_messages.hpp"
+#include "api/wire/resource_messages.hpp"
+#include "api/wire/schedule_messages.hpp"
+#include "api/wire/service_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "base/bytes/sha256.hpp"
+#include "master/operator/access.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/format.hpp"
+#include "master/state/revisions.hpp"
+
+namespace cluster::operators {
+namespace {
+
+constexpr std::chrono::hours users_key_lifetime{24};
+constexpr std::chrono::hours retry_key_lifetime{1};
+
+// The members share their keys, so that copies of one program can repeat each other's changes. So
+// do the tasks of a job.
+std::string key_scope_of(const Caller& caller) {
+  if (caller.is_trusted) return "members";
+  return caller.workload ? "job " + caller.workload->job.value() : "user " + caller.name;
+}
+
+// The receipts that earlier versions have stored do not cover these fields.
+void clear_admission_fields(wire::AdminBody& body) {
+  const auto clear = [](JobSpec& job) {
+    job.host_network_stages.clear();
+    for (StageSpec& stage : job.stages) {
+      stage.assumed_resources = {};
+      if (!stage.settings.project.empty()) stage.settings.role.clear();
+    }
+  };
+  if (auto* deploy = body.get_if<wire::DeployRequest>()) clear(deploy->job);
+  if (auto* submit = body.get_if<wire::SubmitJobRequest>()) clear(submit->job);
+  if (auto* put = body.get_if<wire::PutUploadChunk>()) put->role.clear();
+  if (auto* change = body.get_if<wire::ChangeProjectRequest>()) change->role.clear();
+}
+
+// Leaves out what a client may compute differently each time, and the values of secrets, which
+// could be guessed from their hash.
+std::uint64_t fingerprint_of(wire::AdminBody body) {
+  clear_admission_fields(body);
+  if (auto* deploy = body.get_if<wire::DeployRequest>()) {
+    deploy->job.id = {};
+    deploy->images.clear();
+    deploy->image_problem.clear();
+    deploy->image_volumes.clear();
+  } else if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
+    submit->job.settings.deadline.clear();
+  } else if (auto* change = body.get_if<wire::ChangeBookingRequest>()) {
+    change->booking.from = change->booking.until = {};
+  } else if (auto* agent = body.get_if<wire::ChangeAgentRequest>()) {
+    auto* window = std::get_if<wire::ChangeAgentRequest::Window>(&agent->to);
+    if (window != nullptr && *window)
+      **window = {.ends = WallTime((*window)->ends - (*window)->begins)};
+  } else if (auto* secret = body.get_if<wire::SetSecretRequest>()) {
+    secret->value = Bytes(std::to_string(secret->value.size()));
+  } else if (auto* service = body.get_if<wire::ChangeServiceRequest>()) {
+    const VolumeHome home = service->volume;
+    service->volume = {.instance = home.instance, .volume = home.volume, .agent = home.agent};
+  }
+  return short_sha256(wire::encode(wire::AdminMessage{.body = std::move(body)}).view());
+}
+
+// Returns the row whose revision a request can expect.
+std::optional<ExpectedRevision> changed_row(const wire::AdminBody& body,
+                                            const ClusterState& state) {
+  using enum ExpectedRevision::Table;
+  const auto row = [](ExpectedRevision::Table table, std::string name) {
+    return ExpectedRevision{.table = table, .name = std::move(name)};
+  };
+  if (const auto* deploy = body.get_if<wire::DeployRequest>()) {
+    const std::string& name = deploy->job.name;
+    return row(documents, deploy->schedule.times.empty() ? document_of_service(name)
+                                                         : document_of_schedule(name));
+  }
+  if (const auto* change = body.get_if<wire::ChangeServiceRequest>()) {
+    const std::string document = document_of_service(change->name);
+    return state.documents().contains(document) ? row(documents, document)
+                                                : row(jobs, change->name);
+  }
+  if (const auto* stop = body.get_if<wire::StopJobRequest>()) {
+    const std::string& name = stop->job.value();
+    return state.find(stop->job) != nullptr ? row(jobs, name)
+                                            : row(documents, document_of_service(name));
+  }
+  if (const auto* it = body.get_if<wire::ChangeProjectRequest>())
+    return row(documents, document_of_project(it->name));
+  if (const auto* it = body.get_if<wire::ChangePoolRequest>())
+    return row(documents, pool_document<PoolRecord>(it->pool.name));
+  if (const auto* it = body.get_if<wire::ChangeScheduleRequest>())
+    return row(documents, document_of_schedule(it->name));
+  if (const auto* it = body.get_if<wire::SubmitJobRequest>()) return row(jobs, it->job.id.value());
+  if (const auto* it = body.get_if<wire::RetryJobRequest>()) return row(jobs, it->job.value());
+  if (const auto* it = body.get_if<wire::SetSecretRequest>()) return row(secrets, it->name);
+  if (const auto* it = body.get_if<wire::ResealSecretRequest>()) return row(secrets, it->name);
+  if (const auto* it = body.get_if<wire::RemoveSecretRequest>()) return row(secrets, it->name);
+  if (const auto* it = body.get_if<wire::SetQuotaRequest>()) return row(roles, it->role);
+  if (const auto* it = body.get_if<wire::SetWeightRequest>()) return row(roles, it->role);
+  if (const auto* it = body.get_if<wire::ChangeAgentRequest>())
+    return row(agents, it->agent.value());
+  if (const auto* it = body.get_if<wire::ChangeReservationRequest>())
+    return row(agents, it->agent.value());
+  if (const auto* it = body.get_if<wire::SetGrantRequest>())
+    return row(grants, grant_id(it->grant));
+  if (const auto* it = body.get_if<wire::RemoveGrantRequest>()) return row(grants, it->grant);
+  return std::nullopt;
+}
+
+// The state never holds the secret of a token.
+Bytes stored_response(const wire::AdminBody& response) {
+  const auto* token = response.get_if<wire::TokenAnswer>();
+  if (token == nullptr) return wire::pack_response(response);
+  return wire::pack_response(
+      failure(Errc::already_exists,
+              "this idempotency key has created token " + token->id +
+                  ", whose secret is shown only once; remove the token, and use a new key"));
+}
+
+// A receipt must show no more than the lists do.
+bool may_view_changed_row(const Request& request, const ClusterState& state) {
+  const wire::AdminBody& body = request.body;
+  if (body.is<wire::SetSecretRequest, wire::SetGrantRequest>()) return true;
+  const auto rights = registry::AccessControl(state).rights_of(request.caller);
+  if (rights.allows(Right::view, {})) return true;
+  if (body.is<wire::ChangeAgentRequest, wire::ChangeReservationRequest>())
+    return rights.allows_some(Right::view);
+  if (const auto* set = body.get_if<wire::SetQuotaRequest>())
+    return rights.allows(Right::view, {.role = set->role});
+  if (const auto* set = body.get_if<wire::SetWeightRequest>())
+    return rights.allows(Right::view, {.role = set->role});
+  const auto needed = needs_of(request, state).needs;
+  return !needed.empty() && rights.allows(Right::view, needed.front().object);
+}
+
+// Clients of the HTTP API mark the keys that they make for their own retries.
+bool is_retry_key(const wire::ChangeGuard& guard) {
+  return !guard.is_users_key || guard.key.starts_with("cluster-retry:");
+}
+
+// The audit trail is enough for a client's own retries, unless they want a row.
+std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const ClusterState& state) {
+  const bool is_users_key = request.guard.is_users_key;
+  const wire::ReceiptWish wish = request.guard.wish.value_or(wire::ReceiptWish());
+  if (state.format() < registry::format_of_receipts || (!is_users_key && !wish.wants_row))
+    return std::nullopt;
+  const bool is_brief = is_retry_key(request.guard);
+  ReceiptTerms terms{
+      .owner = short_sha256((is_brief ? "retries of " : "") + key_scope_of(request.caller)),
+      .expires_at = WallTime(is_brief ? retry_key_lifetime : users_key_lifetime),
+      .call = wish.call,
+      .note = wish.note};
+  if (wish.wants_row && may_view_changed_row(request, state))
+    terms.subject = changed_row(request.body, state);
+  return terms;
+}
+
+}  // namespace
+
+Audited Guard::attach(Audited command, const wire::AdminBody& response) const {
+  command.expected = expected;
+  command.receipt = receipt;
+  if (command.receipt) command.receipt->response = stored_response(response);
+  command.terms = terms;
+  if (command.terms) command.terms->expires_at += command.at.time_since_epoch();
+  return command;
+}
+
+void Guard::respond_unchanged(Audited origin, const wire::AdminBody& response, const Reply& reply,
+                              master::Effects& effects) const {
+  if (!receipt || !is_users_key || response.is<wire::Failure>()) return reply(response);
+  origin.what += " (no change)";
+  origin.command = std::make_shared<const AnyCommand>(AnyCommand{NoChange()});
+  Audited command = attach(std::move(origin), response);
+  command.expected.reset();  // It has been compared.
+  effects.propose(std::move(command),
+                  [reply, response](master::Timestamp, const Result<void>& kept, master::Effects&) {
+                    reply(kept ? response : wire::Failure{kept.error()});
+                  });
+}
+
+std::uint64_t receipt_key_of(const std::string& idempotency_key, const Caller& caller) {
+  return short_sha256(key_scope_of(caller) + '\0' + idempotency_key);
+}
+
+std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller& caller) {
+  const wire::ChangeGuard& guard = request.guard;
+  if (guard.key.empty() || request.is_dry_run || wire::is_read_only(request.body)) return {};
+  // A client that has lost the response needs a new token. Nobody knows the secret of the first.
+  if (request.body.is<wire::MakeTokenRequest>() && !guard.is_users_key) return {};
+  return receipt_key_of(guard.key, caller);
+}
+
+std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& caller) {
+  const auto key = receipt_key_of(request, caller);
+  if (!key) return std::nullopt;
+  return ChangeReceipt{
+      .key = *key,
+      .request = request.fingerprint ? *request.fingerprint : fingerprint_of(request.body)};
+}
+
+Result<Guard> guard_of(const Request& request, const ClusterState& state) {
+  const wire::ChangeGuard& wanted = request.guard;
+  if (wire::is_read_only(request.body)) return Guard();
+  if (state.format() < registry::format_of_guards) {
+    if (!wanted.is_users_key && !wanted.has_revision) return Guard();
+    return Error{Errc::unsupported, wire::format_is_too_old};
+  }
+  if (wanted.wish && wanted.wish->note.size() > wire::receipt_note_size_max)
+    return Error{Errc::too_large, "the note of a receipt has at most 256 KiB"};
+  Guard guard{.receipt = receipt_of(request, request.caller), .is_users_key = wanted.is_users_key};
+  if (guard.receipt) guard.terms = receipt_terms_of(request, state);
+  if (!wanted.has_revision) return guard;
+  guard.expected = changed_row(request.body, state);
+  if (!guard.expected) {
+    return Error{Errc::invalid_argument,
+                 "this change takes no expected revision: only services, schedules, jobs, secrets, "
+                 "roles and agents have one"};
+  }
+  guard.expected->revision = wanted.revision;
+  std::string conflict = registry::conflict_of(state, *guard.expected);
+  if (!conflict.empty()) return Error{Errc::conflict, std::move(conflict)};
+  return guard;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,197 @@
+// Requests that submit, stop and retry jobs, or wait for them.
+#include <algorithm>
+#include <utility>
+
+#include "api/model/failure_hook.hpp"
+#include "api/model/job_network.hpp"
+#include "api/model/job_settings.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "api/wire/task_messages.hpp"
+#include "master/controllers/services/requests/service_requests.hpp"
+#include "master/controllers/services/route_claims.hpp"
+#include "master/operator/requests/request_kinds.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/format.hpp"
+#include "master/state/task_inputs.hpp"
+
+namespace cluster::operators {
+namespace {
+
+wire::AdminBody other_job(const JobId& job) {
+  return failure(Errc::already_exists, "job " + job.value() + " exists with another spec");
+}
+
+RequestNeeds needs_for(const Context& context, const wire::GetJob& get) {
+  return needs("see job " + get.job.value(), Right::view,
+               registry::object_of(context.state, get.job));
+}
+
+void get_job(const Call& call, const wire::GetJob& get) {
+  const JobRecord* job = call.state.find(get.job);
+  if (!job) return call.reply(no_job(get.job));
+  if (job->revision > get.after) return call.query();
+  call.query_when(get.wait, [&state = call.state, get](const ClusterEvent& event) {
+    if (event.job != get.job) return false;
+    const JobRecord* now = state.find(get.job);
+    return now == nullptr || now->revision > get.after;
+  });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::SubmitJobRequest& submit) {
+  const std::string& id = submit.job.id.value();
+  RequestNeeds all = needs_to_run("submit job " + id, submit.job, id);
+  // The job shows how those have ended.
+  for (const std::string& text : submit.job.settings.after_jobs) {
+    const auto other = parse_job_dependency(text);
+    if (other) all.needs.push_back({Right::view, registry::object_of(context.state, other->job)});
+  }
+  return all;
+}
+
+void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
+  const JobSpec spec = with_inherited_hook(submit.job);
+  if (!call.is_valid(problem_of(spec))) return;
+  if (const JobRecord* known = call.state.find(spec.id)) {
+    return call.reply(known->spec == spec || known->spec == submit.job ? wire::Done{}
+                                                                       : other_job(spec.id));
+  }
+  if (!call.has_format(format_for(spec)) || !call.is_allowed(spec)) return;
+  if (!spec.service.empty()) {
+    return call.fail(Errc::invalid_argument,
+                     "a version of a service is made with `cluster deploy`");
+  }
+  if (spec.stages.front().settings.ordered) {
+    return call.fail(Errc::invalid_argument,
+                     "an ordered service has versions; use `cluster deploy`");
+  }
+  if (spec.stages.front().settings.image_volumes)
+    return call.fail(Errc::invalid_argument, "image_volumes needs versions; use `cluster deploy`");
+  if (const std::string taken = services::problem_of_job_claims(call.state, spec); !taken.empty())
+    return call.fail(Errc::already_exists, taken);
+  if (auto stored = registry::check_uploads(call.state, spec); !stored) {
+    return call.reply(wire::Failure{std::move(stored).error()});
+  }
+  call.propose("submit job " + spec.id.value(), SubmitJob{.job = spec, .at = call.at.wall},
+               [&state = call.state, spec](const std::string& why) -> wire::AdminBody {
+                 // A tool that lost its connection may have sent the same request twice.
+                 const JobRecord* known = state.find(spec.id);
+                 if (!known) return failure(Errc::invalid_argument, why);
+                 return known->spec == spec ? wire::Done{} : other_job(spec.id);
+               });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::StopJobRequest& stop) {
+  return needs("stop job " + stop.job.value(), Right::run,
+               registry::object_of(context.state, stop.job));
+}
+
+void stop_job(const Call& call, const wire::StopJobRequest& stop) {
+  const JobRecord* job = call.state.find(stop.job);
+  if (!job && call.state.documents().contains(document_of_service(stop.job.value()))) {
+    return change_service(call, wire::ChangeServiceRequest{.name = stop.job.value(),
+                                                           .action = wire::ServiceAction::remove});
+  }
+  if (!job) return call.reply(no_job(stop.job));
+  if (!job->spec.service.empty() &&
+      call.state.documents().contains(document_of_service(job->spec.service))) {
+    return call.fail(Errc::invalid_argument, "job " + stop.job.value() +
+                                                 " is a version of service " + job->spec.service +
+                                                 "; stop or roll back the service");
+  }
+  if (job->state != JobState::active) return call.reply(wire::Done{});
+  call.propose("stop job " + stop.job.value(),
+               StopJob{.job = stop.job, .reason = "stopped by an operator", .at = call.at.wall},
+               // The job has ended in the meantime.
+               refusal_is_done);
+}
+
+RequestNeeds needs_for(const Context& context, const wire::RetryJobRequest& retry) {
+  return needs("retry job " + retry.job.value(), Right::run,
+               registry::object_of(context.state, retry.job));
+}
+
+void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
+  if (!call.state.find(retry.job)) return call.reply(no_job(retry.job));
+  if (!call.has_format(registry::format_of_conditions)) return;
+  if (auto stored = registry::check_uploads(call.state, call.state.find(retry.job)->spec);
+      !stored) {
+    return call.reply(wire::Failure{std::move(stored).error()});
+  }
+  if (!call.is_allowed(call.state.find(retry.job)->spec)) return;
+  call.propose("retry job " + retry.job.value(),
+               RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
+}
+
+RequestNeeds needs_for(const Context& context, const wire::SetJobNetwork& set) {
+  return needs("change the network of job " + set.job.value(), Right::run,
+               registry::object_of(context.state, set.job));
+}
+
+std::string problem_of_job_network(const ClusterState& state, const JobRecord& job,
+                                   const JobNetwork& wanted) {
+  JobSpec spec = job.spec;
+  NetworkSettings& network = spec.stages.front().settings.network;
+  if (job.state != JobState::active || spec.kind != JobKind::batch || spec.stages.size() != 1 ||
+      network.mode != NetworkMode::cluster)
+    return "only an active batch with one stage and the network mode cluster can change its "
+           "network";
+  const auto has_address = [&](const JobTask& one) {
+    const TaskRecord* task = state.find(TaskKey{jobs_framework(), one.task});
+    return task != nullptr && task->details->address != 0;
+  };
+  if (wanted.internal && !network.internal && !std::ranges::all_of(job.tasks.front(), has_address))
+    return "only running tasks with an address can be isolated, and agents without root give none";
+  network = with_job_network(network, wanted);
+  network.publish.clear();  // The job has claimed these already.
+  const std::string problem = problem_of(spec);
+  return problem.empty() ? services::problem_of_job_claims(state, spec) : problem;
+}
+
+// A stored job may be retried, so its document stays.
+void remove_stale_job_networks(const Call& call) {
+  const auto& documents = call.state.documents();
+  for (auto one = documents.lower_bound(std::string(job_network_documents));
+       one != documents.end() && one->first.starts_with(job_network_documents); ++one) {
+    if (call.state.find(job_of_network_document(one->first)) == nullptr)
+      call.effects.propose(RemoveDocument{.name = one->first, .replaces = one->second.revision});
+  }
+}
+
+void set_job_network(const Call& call, const wire::SetJobNetwork& set) {
+  const JobRecord* job = call.state.find(set.job);
+  if (job == nullptr) return call.reply(no_job(set.job));
+  const auto given = parse_job_network(set.network);
+  if (!call.is_valid(given ? problem_of_job_network(call.state, *job, given->network)
+                           : given.error().context) ||
+      !call.has_room())
+    return;
+  remove_stale_job_networks(call);
+  const Bytes value(to_json(JobNetworkRecord{given->network, submission_stamp(*job)}));
+  call.change_document(document_of_job_network(set.job),
+                       "change the network of job " + set.job.value(),
+                       [value](const DocumentRecord*) { return ChangedDocument{value}; });
+}
+
+}  // namespace
+
+RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::string& name) {
+  const AccessObject object{.role = role_of(job), .job = name, .is_job = true};
+  RequestNeeds all = needs(std::move(what), Right::run, object);
+  for (const StageSpec& stage : job.stages) {
+    std::ranges::copy(registry::needs_of(stage.settings, object), std::back_inserter(all.needs));
+  }
+  return all;
+}
+
+RequestKinds job_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::GetJob, needs_for, get_job>(),
+      request_kind<wire::SubmitJobRequest, needs_for, submit_job>(),
+      request_kind<wire::StopJobRequest, needs_for, stop_job>(),
+      request_kind<wire::RetryJobRequest, needs_for, retry_job>(),
+      request_kind<wire::SetJobNetwork, needs_for, set_job_network>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,382 @@
+#include "master/operator/service.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "api/model/caller.hpp"
+#include "base/metrics/metrics.hpp"
+#include "master/controllers/pki/authority/documents.hpp"
+#include "master/controllers/pki/signer.hpp"
+#include "master/operator/access.hpp"
+#include "master/operator/authority_checks.hpp"
+#include "master/operator/port_admission.hpp"
+#include "master/operator/queries/state_metrics.hpp"
+#include "master/operator/queries/visible_counts.hpp"
+#include "master/operator/requests/requests.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/format.hpp"
+#include "registry/service/key_service.hpp"
+
+namespace cluster::operators {
+namespace {
+
+// True for requests about the log, which forwards changes to its leader.
+bool is_about_log(const wire::AdminBody& body) {
+  return body.is<wire::GetMembers, wire::ChangeMembersRequest, wire::AddMemberRequest,
+                 wire::TransferLeadershipRequest, wire::BeginBackup, wire::ReadSnapshot,
+                 wire::ReadEntries>();
+}
+
+// True for those of them that belong into the audit trail.
+bool is_recorded(const wire::AdminBody& body) {
+  return body.is<wire::ChangeMembersRequest, wire::AddMemberRequest,
+                 wire::TransferLeadershipRequest, wire::BeginBackup>();
+}
+
+// Returns the jobs, services and tasks that the queries ask about.
+std::set<std::string> names_in(const std::vector<Query>& queries) {
+  std::set<std::string> names;
+  for (const Query& query : queries) {
+    if (const auto* get = query.body.get_if<wire::GetTasks>()) names.insert(get->job.value());
+    if (const auto* get = query.body.get_if<wire::GetTask>()) names.insert(get->task.task.value());
+    if (const auto* get = query.body.get_if<wire::GetExplanation>()) names.insert(get->name);
+  }
+  names.erase("");
+  return names;
+}
+
+// Returns the names of the keys that stored secrets need and the box, which may be null, lacks.
+std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* box) {
+  std::set<std::string> tried;
+  std::vector<std::string> missing;
+  for (const auto& [name, secret] : state.secrets()) {
+    if (!tried.insert(secret.value.key).second) continue;
+    if (box == nullptr || !box->open(name, secret.value)) missing.push_back(secret.value.key);
+  }
+  for (const pki::SealedKey& sealed : pki::signing_keys_of(state)) {
+    if (tried.insert(sealed.key).second && !pki::open_key(box, sealed))
+      missing.push_back(sealed.key);
+  }
+  return missing;
+}
+
+std::vector<Endpoint> master_listeners(Service& service, const std::vector<Peer>& members,
+                                       const std::vector<wire::ApiListener>& apis) {
+  std::vector<Endpoint> endpoints;
+  for (const Peer& member : members) {
+    endpoints.push_back(member.endpoint);
+    const auto http = parse_endpoint(service.http_of(member.id));
+    if (!http) continue;
+    endpoints.push_back(*http);
+    for (const wire::ApiListener& api : apis) {
+      if (api.port != 0) endpoints.push_back({http->host, static_cast<std::uint16_t>(api.port)});
+    }
+  }
+  return endpoints;
+}
+
+}  // namespace
+
+Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts parts,
+                 ServiceOptions options)
+    : host_(host),
+      parts_(std::move(parts)),
+      options_(std::move(options)),
+      gate_(host, parts_.log),
+      log_requests_(parts_.log, parts_.read_state),
+      audit_(host, parts_.log, parts_.registry.state()),
+      peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
+      changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),
+      instances_(host, parts_.registry, parts_.master),
+      images_(host, parts_.registry.state(), parts_.master),
+      listener_(
+          host, listener,
+          [this](Request request, Reply reply) { handle(std::move(request), std::move(reply)); },
+          options_.listener),
+      thread_(host) {
+  alarm_ = host_.make_alarm([this] {
+    if (requests_) requests_->on_time(host_.now());
+    answer_queries();
+  });
+  parts_.master.on_leading(lifeline_.guard([this](bool leading) { lead(leading); }));
+  changes_.observe_live([this](const master::LiveChange& change) { instances_.on_live(change); });
+  // The master has subscribed before, so its core already knows the events.
+  parts_.registry.subscribe(
+      lifeline_.guard([this](Position, const std::vector<ClusterEvent>& events) {
+        if (!requests_) return;
+        images_.on_applied(events);
+        requests_->on_applied(events);
+        answer_queries();
+      }));
+}
+
+Service::~Service() = default;
+
+void Service::lead(bool leading) {
+  images_.lead(leading);
+  if (requests_) {
+    refused_ += requests_->refused();
+    const std::unique_ptr<Requests> last = std::exchange(requests_, nullptr);
+    last->stop(parts_.master.leader());
+  }
+  if (leading) {
+    requests_ = std::make_unique<Requests>(parts_.registry.state(), options_.limits, parts_.secrets,
+                                           [&host = host_] { return host.random_seed(); });
+  } else {
+    for (const auto& read : std::exchange(readers_, {})) read(nullptr);
+  }
+}
+
+void Service::read(std::function<void(const View*)> read, bool with_waiting_tasks) {
+  if (!requests_) return read(nullptr);
+  want_waiting_tasks_ = want_waiting_tasks_ || with_waiting_tasks;
+  readers_.push_back(std::move(read));
+  answer_queries();
+}
+
+void Service::handle(Request request, Reply reply) {
+  const wire::AdminBody& body = request.body;
+  if (body.is<wire::GetStatus>()) {
+    if (request.caller.name == anonymous_peer) {
+      if (auto known = parts_.master.identify(request.caller); !known)
+        return reply(wire::Failure{known.error()});
+    }
+    return reply(status_for(request.caller));
+  }
+  const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
+  if (is_about_keys || is_about_log(body) || body.is<wire::GetMetrics>()) {
+    return answer_after_catch_up(std::move(request), std::move(reply));
+  }
+  parts_.master.act(lifeline_.guard(
+      [this, request = std::move(request), reply = std::move(reply)](
+          master::Timestamp at, master::Core* core, master::Effects& effects) mutable {
+        if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
+        const Caller sender = request.caller;
+        const auto caller = parts_.master.identify(sender);
+        if (caller && requests_->replay(request, *caller, reply)) return;
+        const auto admitted = admit(request, caller, parts_.registry.state());
+        if (!admitted) return refuse(request, admitted.error(), reply);
+        if (auto fits = check_own_certificates(host_, request.body); !fits)
+          return reply(wire::Failure{fits.error()});
+        const auto ports = check_published_ports(request, parts_.registry.state(), [this] {
+          return master_listeners(*this, parts_.master.members(),
+                                  apis_ ? apis_() : std::vector<wire::ApiListener>());
+        });
+        if (!ports && ports.error().code == Errc::permission)
+          return refuse(request, ports.error(), reply);
+        if (!ports) return reply(wire::Failure{ports.error()});
+        if (images_.is_needed(request.body)) {
+          request.caller = sender;  // The request is admitted again after the wait.
+          return images_.resolve(request.body, *core,
+                                 [this, request, reply](wire::AdminBody resolved) mutable {
+                                   request.body = std::move(resolved);
+                                   handle(std::move(request), reply);
+                                 });
+        }
+        if (request.body.is<wire::GetChanges>()) {
+          return changes_.on(std::move(request), std::move(reply));
+        }
+        if (request.body.is<wire::GetInstances>()) {
+          return instances_.on(std::move(request), std::move(reply));
+        }
+        requests_->on(at, *core, request, reply, effects);
+        answer_queries();
+      }));
+}
+
+void Service::answer_after_catch_up(Request request, Reply reply) {
+  // A token replaces the certificate, even that of a master.
+  const bool is_trusted = request.caller.is_trusted && request.caller.token.empty();
+  if (gate_.has_caught_up() || is_trusted) {
+    return answer_here(std::move(request), std::move(reply), parts_.master.is_leading());
+  }
+  // Operators need these to find out why there is no leader.
+  if (request.body.is<wire::GetMetrics, wire::GetMembers>()) {
+    return gate_.after_start([this, request = std::move(request), reply = std::move(reply)] {
+      answer_here(request, reply, parts_.master.is_leading());
+    });
+  }
+  gate_.catch_up(
+      [this, request = std::move(request), reply = std::move(reply)](const Result<void>& result) {
+        if (!result) return reply(wire::Failure{result.error()});
+        answer_here(request, reply, parts_.master.is_leading());
+      });
+}
+
+void Service::answer_here(Request request, Reply reply, bool is_current) {
+  const Caller sender = request.caller;
+  const auto admitted =
+      admit(request, parts_.master.identify(request.caller), parts_.registry.state());
+  if (!admitted) {
+    if (is_current) return refuse(request, admitted.error(), reply);
+    request.caller = sender;  // Its token is examined again.
+    parts_.log.read_barrier().then(
+        lifeline_.guard([this, request = std::move(request),
+                         reply = std::move(reply)](const Result<Position>&) mutable {
+          answer_here(std::move(request), std::move(reply), true);
+        }));
+    return;
+  }
+  const wire::AdminBody& body = request.body;
+  if (body.is<wire::GetMetrics>()) {
+    return reply(wire::MetricsAnswer{parts_.metrics ? parts_.metrics() : Metrics{}});
+  }
+  if (registry::is_about_keys(body)) {
+    return parts_.keys->answer(body, [reply = std::move(reply)](Result<wire::AdminBody> result) {
+      reply(result ? *std::move(result) : wire::Failure{std::move(result).error()});
+    });
+  }
+  if (!is_recorded(body)) {
+    log_requests_.on(body, reply);
+    return;
+  }
+  log_requests_.on(
+      body, lifeline_.guard([this, request, reply = std::move(reply)](wire::AdminBody response) {
+        const auto* failure = response.get_if<wire::Failure>();
+        audit_.done(request, failure != nullptr ? failure->error.message() : std::string());
+        reply(std::move(response));
+      }));
+}
+
+void Service::refuse(const Request& request, const Error& why, const Reply& reply) {
+  ++denied_;
+  audit_.refused(request, why.context);
+  reply(wire::Failure{why});
+}
+
+std::string Service::http_of(NodeId member) {
+  if (member == options_.self) return http_;
+  peers_.watch(parts_.master.members());
+  return peers_.http_of(member);
+}
+
+wire::MasterStatus Service::status_for(const Caller& sender) {
+  const ClusterState& state = parts_.registry.state();
+  const Leadership leadership = parts_.log.leadership();
+  const auto caller = parts_.master.identify(sender);
+  const bool knows_rights =
+      caller && (caller->is_trusted || !gate_.is_starting() || parts_.master.is_leading());
+  const VisibleCounts counts =
+      count_visible(state, knows_rights ? registry::AccessControl(state).rights_of(*caller)
+                                        : registry::CallerRights());
+  wire::MasterStatus status{.self = options_.self,
+                            .cluster = options_.cluster,
+                            .term = leadership.term,
+                            .leader = leadership.leader,
+                            .log_end = parts_.log.range().end.value(),
+                            .applied = parts_.registry.last_change().value(),
+                            .digest = parts_.registry.digest()[0],
+                            .agents = counts.agents,
+                            .frameworks = counts.frameworks,
+                            .tasks = counts.tasks,
+                            .jobs = counts.jobs,
+                            .members = {},
+                            .version = options_.version,
+                            .process = options_.process,
+                            .http = http_,
+                            .format = state.format()};
+  status.knows_await_reader = true;
+  status.has_receipts = state.format() >= registry::format_of_receipts;
+  status.is_https = is_https_;
+  if (apis_) status.apis = apis_();
+  if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {
+    status.missing_keys = missing_keys_of(state, std::to_address(parts_.secrets));
+  }
+  const std::vector<Peer>& members = parts_.master.members();
+  peers_.watch(members);
+  for (const Peer& member : members) {
+    status.members.push_back({.id = member.id,
+                              .endpoint = member.endpoint,
+                              .reachable = peers_.is_reachable(member.id),
+                              .certificate = peers_.certificate_of(member.id)});
+  }
+  return status;
+}
+
+bool Service::has_readers() const {
+  return !readers_.empty() || (requests_ && requests_->has_queries());
+}
+
+void Service::answer_queries() {
+  set_alarm();
+  if (is_answering_ || !requests_ || !has_readers()) return;
+  parts_.master.act(lifeline_.guard([this](master::Timestamp at, master::Core* core,
+                                           master::Effects&) {
+    if (is_answering_ || !core || !requests_ || !has_readers()) return;
+    is_answering_ = true;
+    std::vector<Query> queries = requests_->take_queries();
+    View view = view_for(queries, at, *core);
+    want_waiting_tasks_ = false;
+    auto done = lifeline_.guard([this] {
+      is_answering_ = false;
+      answer_queries();
+    });
+    thread_.run([&host = host_, queries = std::move(queries), readers = std::exchange(readers_, {}),
+                 view = std::move(view), done = std::move(done)]() mutable {
+      for (const Query& query : queries) query.reply(answer(query.body, view, query.rights));
+      for (const auto& read : readers) read(&view);
+      // This may free much memory, for which the node thread need not wait.
+      queries.clear();
+      readers.clear();
+      view = View();
+      host.post(std::move(done));
+    });
+  }));
+}
+
+View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
+                       master::Core& core) const {
+  View view{.state = parts_.registry.view(), .live = core.view(at)};
+  const bool is_about_tasks =
+      want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
+        return query.body.is<wire::GetTasks, wire::GetTask, wire::GetExplanation>();
+      });
+  if (is_about_tasks && parts_.waiting_tasks)
+    view.waiting = parts_.waiting_tasks(view.live, names_in(queries));
+  const bool is_about_services =
+      want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
+        return query.body.is<wire::GetServices>();
+      });
+  if (is_about_services && parts_.count_service) {
+    for (const auto& [name, document] : parts_.registry.state().documents()) {
+      if (const auto service = service_of_document(name)) {
+        view.services.emplace(*service, parts_.count_service(*service));
+      }
+    }
+  }
+  if (!readers_.empty() || is_about_tasks) {
+    for (const auto& [id, offer] : core.outstanding_offers().all()) {
+      view.offers.push_back(offer);
+    }
+  }
+  return view;
+}
+
+void Service::set_alarm() { alarm_->set(requests_ ? requests_->deadline() : time_never); }
+
+void Service::add_to(Metrics& of_master) const {
+  const RequestListener::Counts& counts = listener_.counts();
+  const std::uint64_t refused = refused_ + (requests_ ? requests_->refused() : 0);
+  const std::map<std::string_view, std::uint64_t> more = {
+      {"cluster_master_sessions", listener_.sessions()},
+      {"cluster_master_sessions_refused_total", counts.sessions_refused},
+      {"cluster_master_protocol_errors_total", counts.protocol_errors},
+      {"cluster_master_limits_hit_total", counts.refused + refused},
+      {"cluster_master_permission_refused_total", denied_}};
+  for (Metric& metric : of_master) {
+    const auto one = more.find(metric.name);
+    if (one != more.end()) metric.value += static_cast<double>(one->second);
+  }
+  if (!requests_) return;
+  of_master.push_back(gauge("cluster_master_waiting_questions",
+                            "Requests of operators' tools that wait for a change.",
+                            requests_->pending()));
+  of_master.push_back(gauge("cluster_master_change_readers",
+                            "Clients that wait for changes of the state.", changes_.waiting()));
+  const Metrics of_state = state_metrics(parts_.registry.state(), changes_.roles());
+  of_master.insert(of_master.end(), of_state.begin(), of_state.end());
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,164 @@
+// Answers every request that an operator's tool may send to a master, whether the master leads or
+// not. Requests arrive on the admin lane of the master's listener, or from a gateway in the same
+// process (`handle`).
+//
+// Each request is admitted only if its sender may do it (access.hpp). Refused ones, and changes
+// that the state does not record itself, appear in the audit trail.
+//
+// Queries are answered on another thread, from a view of the state that is taken when that thread
+// is free. One view serves all requests that wait for it. So the node thread spends little time on
+// lists, however long they are and however many tools ask.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/wire/member_messages.hpp"
+#include "base/bytes/secret_box.hpp"
+#include "cluster/log.hpp"
+#include "cluster/metrics.hpp"
+#include "master/driver.hpp"
+#include "master/operator/audit_writer.hpp"
+#include "master/operator/catch_up_gate.hpp"
+#include "master/operator/changes/changes.hpp"
+#include "master/operator/changes/instances.hpp"
+#include "master/operator/image_resolver.hpp"
+#include "master/operator/log_requests.hpp"
+#include "master/operator/peer_watch.hpp"
+#include "master/operator/queries/queries.hpp"
+#include "master/operator/queries/query_thread.hpp"
+#include "master/operator/request.hpp"
+#include "master/operator/request_listener.hpp"
+#include "master/replica/driver.hpp"
+#include "runtime/host.hpp"
+
+namespace cluster::registry {
+class KeyService;
+}
+
+namespace cluster::operators {
+
+class Requests;
+struct Query;
+
+// The parts of a master that answer requests. They must outlive the service.
+struct ServiceParts {
+  Log& log;
+  registry::RegistryDriver& registry;
+  master::MasterDriver& master;
+  registry::KeyService* keys = nullptr;  // Null: requests about users' keys fail.
+  // See `LogRequests`.
+  LogRequests::ReadState read_state = {};
+  // Returns the tasks of jobs that are not launched, with the reason in `why`.
+  std::function<std::vector<wire::TaskRow>(const master::LiveView&,
+                                           const std::set<std::string>& named)>
+      waiting_tasks = {};
+  CountService count_service = {};               // None: the numbers of instances are not known.
+  std::function<Metrics()> metrics = {};         // Returns the metrics of the process.
+  std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
+};
+
+struct ServiceOptions {
+  NodeId self;
+  ClusterUid cluster;
+  Duration ping_interval = std::chrono::seconds(1);  // For checking which other masters respond.
+  std::string version;
+  std::int64_t process = 0;  // The process id, shown to operators.
+  RequestLimits limits;
+  ListenerLimits listener;
+};
+
+// Used only on the node thread.
+class Service {
+ public:
+  // Starts serving the admin lane of the listener.
+  Service(runtime::Host&, runtime::ListenerId, ServiceParts, ServiceOptions);
+  ~Service();
+  Service(const Service&) = delete;
+  Service& operator=(const Service&) = delete;
+
+  // Requests that only the leader can answer get an AdminRedirect from other masters.
+  void handle(Request, Reply);
+
+  // Calls `read` once with a view of the state, on the thread that answers queries. All readers
+  // that wait at that time get the same view; it has the outstanding offers. It has the tasks that
+  // wait, and the numbers of services' instances, only if one of the readers wants them. Null: this
+  // master does not lead; then `read` may be called at once. If this object is destroyed first,
+  // `read` is not called.
+  void read(std::function<void(const View*)> read, bool with_waiting_tasks = false);
+
+  // A part that examines rights itself waits for this first: see `CatchUpGate::after_start`.
+  void after_start(std::function<void()> then) { gate_.after_start(std::move(then)); }
+
+  // Counts and audits a request that a gateway has denied by itself. Its body is not used.
+  void record_refusal(const Request& request, const std::string& what, const std::string& why) {
+    ++denied_;
+    audit_.refused(request, why, what);
+  }
+
+  // Tells the other masters where this one serves HTTP.
+  void set_http(std::string endpoint) { http_ = std::move(endpoint); }
+  void set_https(bool is_https) { is_https_ = is_https; }
+  // Sets the source of `MasterStatus::apis`. Null: this master has none.
+  void set_apis(std::function<std::vector<wire::ApiListener>()> apis) { apis_ = std::move(apis); }
+  SecretBox* secrets() const { return parts_.secrets.get(); }  // It may be null.
+  // Returns where a master serves HTTP; "" if it does not, or is not connected to this one.
+  std::string http_of(NodeId member);
+  // Called when a result of `http_of` has changed. Null: nobody observes it.
+  void on_http(std::function<void()> observer) { peers_.on_http(std::move(observer)); }
+
+  // Call it when `ServiceParts::count_service` returns something new for a service.
+  void on_counts(const std::string& service) { changes_.on_counts(service); }
+
+  // Grows with each change of what this master knows beyond the log. Answers to queries may differ
+  // if this number or the log's position has changed.
+  std::uint64_t live_changes() const { return changes_.live_changes(); }
+
+  // Adds the sessions and requests of tools to the master's metrics.
+  void add_to(Metrics& of_master) const;
+
+ private:
+  void lead(bool leading);
+  // Answers a request that every master can answer, once its grants and tokens are recent enough.
+  void answer_after_catch_up(Request, Reply);
+  // `is_current`: this master knows even the latest grants and tokens.
+  void answer_here(Request, Reply, bool is_current);
+  void refuse(const Request&, const Error& why, const Reply&);
+  // Everybody may find the leader, but the counts have only what the sender may see.
+  wire::MasterStatus status_for(const Caller& sender);
+  void answer_queries();
+  bool has_readers() const;
+  View view_for(const std::vector<Query>&, master::Timestamp, master::Core&) const;
+  void set_alarm();
+
+  runtime::Host& host_;
+  const ServiceParts parts_;
+  const ServiceOptions options_;
+  CatchUpGate gate_;
+  LogRequests log_requests_;
+  AuditWriter audit_;
+  std::uint64_t denied_ = 0;  // Requests whose senders lacked a right.
+  PeerWatch peers_;
+  Changes changes_;
+  Instances instances_;
+  ImageResolver images_;
+  std::string http_;
+  bool is_https_ = false;
+  std::function<std::vector<wire::ApiListener>()> apis_;
+  std::unique_ptr<Requests> requests_;  // Set while this master leads.
+  std::vector<std::function<void(const View*)>> readers_;
+  bool want_waiting_tasks_ = false;  // One of the readers does.
+  std::uint64_t refused_ = 0;        // The count of earlier terms.
+  std::unique_ptr<runtime::Alarm> alarm_;
+  bool is_answering_ = false;  // The query thread is busy.
+  runtime::Lifeline lifeline_;
+  RequestListener listener_;
+  QueryThread thread_;  // Declared last: its work must end first.
+};
+
+}  // namespace cluster::operators

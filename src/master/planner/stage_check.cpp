@@ -1,0 +1,174 @@
+#include "master/planner/stage_check.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace cluster::planner {
+namespace {
+
+std::string standing_of_agent(const AgentRecord& agent) {
+  switch (agent.state) {
+    case AgentRecord::State::unreachable: return "it is unreachable";
+    case AgentRecord::State::gone: return "it was declared gone";
+    case AgentRecord::State::registered: break;
+  }
+  switch (agent.service) {
+    case AgentRecord::Service::deactivated: return "it is deactivated";
+    case AgentRecord::Service::draining: return "it is being drained";
+    case AgentRecord::Service::drained: return "it is drained";
+    case AgentRecord::Service::active: break;
+  }
+  return {};
+}
+
+}  // namespace
+
+StageCheck::StageCheck(const ClusterView& state, const master::LiveView& live, const JobRecord& job,
+                       std::size_t stage, MayName may_name)
+    : state_(state),
+      live_(live),
+      job_(job),
+      stage_(stage),
+      may_name_(std::move(may_name)),
+      bookings_(bookings_in(state.documents)) {
+  jobs::PlacementRules rules(job.spec, stage);
+  for (const auto& [id, other] : state.jobs) {
+    if (!is_terminal(other.state)) rules.add_from(other.spec);
+  }
+  for (const auto& [id, other] : state.jobs) {
+    if (!is_terminal(other.state) && rules.counts(other.spec)) jobs_.push_back(&other);
+  }
+  for (const auto& [id, agent] : state.agents) free_[id] = agent.total;
+  count_tasks();
+}
+
+// Subtracts what tasks hold, and counts those that the rules compare, in one pass.
+void StageCheck::count_tasks() {
+  std::map<JobId, const JobRecord*> jobs;
+  for (const JobRecord* job : jobs_) jobs[job->spec.id] = job;
+  std::map<std::tuple<const JobRecord*, std::size_t, AgentId>, std::int32_t> running;
+  const auto hold = [&](const AgentId& agent, const Resources& resources) {
+    const auto free = free_.find(agent);
+    if (free != free_.end() && free->second.compatible(resources)) free->second -= resources;
+  };
+  for (const auto& [key, task] : state_.tasks) {
+    if (is_terminal(task.status.state)) continue;
+    hold(task.agent, task.resources);
+    if (!task.job) continue;
+    const auto job = jobs.find(task.job->job);
+    if (job != jobs.end()) ++running[{job->second, task.job->stage, task.agent}];
+  }
+  for (const auto& [key, task] : live_.tasks) {
+    if (!task.committed) hold(task.agent, task.resources);
+  }
+  std::map<AgentId, const AgentRecord*> agents;
+  for (const auto& [id, agent] : state_.agents) agents[id] = &agent;
+  for (const auto& [where, tasks] : running) {
+    const auto& [job, stage, agent] = where;
+    if (const auto found = agents.find(agent); found != agents.end()) {
+      running_.push_back({job, stage, found->second, tasks});
+    }
+  }
+}
+
+jobs::Executors StageCheck::executors() const {
+  const std::string& name = stage().settings.executor;
+  if (name.empty()) return std::nullopt;
+  std::map<AgentId, TaskId> executors;
+  for (const Running& one : running_) {
+    const bool is_executor = one.job == &job_ && job_.spec.stages[one.stage].name == name;
+    if (is_executor) executors.emplace(one.agent->id, TaskId(name));
+  }
+  return executors;
+}
+
+// Returns why the leader offers nothing of a registered agent.
+std::string StageCheck::blocked_by(const AgentId& agent) const {
+  if (!std::ranges::binary_search(live_.agents, agent)) return "it is not connected";
+  const auto problems = live_.problems.find(agent);
+  if (problems == live_.problems.end()) return {};
+  for (const wire::AgentProblem& problem : problems->second) {
+    if (problem.blocks_launches) return "it gets no tasks at present: " + problem.message;
+  }
+  return {};
+}
+
+std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
+  const JobSpec& spec = assumed.job != nullptr ? *assumed.job : job_.spec;
+  jobs::StageAgents agents(spec, stage_, executors());
+  for (const auto& [id, other] : state_.jobs) {
+    if (!is_terminal(other.state)) agents.rules().add_from(other.spec);
+  }
+  std::map<AgentId, jobs::AgentRoom> rooms;
+  std::optional<AgentRecord> changed;  // The record of the agent that is assumed.
+  std::vector<Finding> findings;
+  const auto add = [&](const AgentRecord& agent, const AgentRecord& shown, bool is_assumed) {
+    Finding finding{.agent = &shown};
+    jobs::AgentRoom& room = rooms[agent.id];
+    const std::string problem = is_assumed ? std::string() : blocked_by(shown.id);
+    const BookingRecord* booking = bookings_.against(agent.id, job_, stage_, live_.at);
+    room.free = agent.id == shown.id ? free_on(agent.id) : agent.total;
+    const auto features = live_.features.find(shown.id);
+    const std::vector<AgentFeature>* known =
+        features == live_.features.end() ? nullptr : &features->second.get();
+    finding.obstacle = agents.add(agent, known, &room);
+    if (finding.obstacle == Obstacle::away || finding.obstacle == Obstacle::out_of_service) {
+      finding.why = standing_of_agent(agent);
+    } else if (finding.obstacle == Obstacle::feature) {
+      finding.why = unmet_need(agents.needs(), *known);
+    } else if (finding.obstacle == Obstacle::executor) {
+      finding.why = "no task of stage " + stage().settings.executor + ", the executor, runs there";
+    } else if (finding.obstacle == Obstacle::none && !problem.empty()) {
+      finding.obstacle = Obstacle::out_of_service;
+      finding.why = problem;
+      room.is_closed = true;
+    } else if (finding.obstacle == Obstacle::none && booking != nullptr) {
+      finding.obstacle = Obstacle::reserved;
+      finding.why = "it is " + text_of(*booking);
+      room.is_closed = true;
+    }
+    findings.push_back(std::move(finding));
+  };
+  for (const auto& [id, agent] : state_.agents) {
+    if (id != assumed.repaired) {
+      add(agent, agent, false);
+      continue;
+    }
+    changed = agent;
+    changed->service = AgentRecord::Service::active;
+    add(*changed, agent, true);
+  }
+  for (const auto& [id, agent] : state_.agents) {
+    if (id != assumed.added_like) continue;
+    changed = agent;
+    changed->state = AgentRecord::State::registered;
+    changed->service = AgentRecord::Service::active;
+    changed->id = AgentId("~new");  // Comes after all other ids.
+    changed->hostname = "~new";
+    add(*changed, agent, true);
+  }
+  for (const Running& one : running_) {
+    const JobSpec& of = one.job == &job_ ? spec : one.job->spec;
+    agents.add_tasks(*one.agent, of, one.stage, one.tasks);
+  }
+  for (Finding& finding : findings) {
+    if (finding.obstacle != Obstacle::none) continue;
+    const bool is_new = &finding == &findings.back() && assumed.added_like;
+    const AgentRecord& agent =
+        is_new || finding.agent->id == assumed.repaired ? *changed : *finding.agent;
+    std::size_t rule = 0;
+    finding.obstacle = agents.obstacle_of(agent.id, &rule);
+    if (finding.obstacle != Obstacle::rule) continue;
+    finding.why = agents.rules().why(agents.rules().class_of(agent), rule, may_name_);
+    finding.rule = agents.rules().own_index(rule);
+  }
+  return findings;
+}
+
+bool StageCheck::would_run(const Assumption& assumed) {
+  return std::ranges::any_of(
+      examine(assumed), [](const Finding& finding) { return finding.obstacle == Obstacle::none; });
+}
+
+}  // namespace cluster::planner

@@ -1,0 +1,93 @@
+// Builds the denials of `AccessControl`. Each advises the narrowest grant that would help, and
+// reads the same for a hidden object as for one that does not exist.
+#include <string>
+
+#include "cluster/project_names.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/task_callers.hpp"
+
+namespace cluster::registry {
+namespace {
+
+std::string denial_of(const Caller& caller, Right right) {
+  return (caller.name.empty() ? "without a login, nobody has" : caller.name + " lacks") +
+         " the right \"" + std::string(to_string(right)) + "\"";
+}
+
+std::string grant_advice(const Caller& caller, Right right, const std::string& options) {
+  const bool is_cluster_wide =
+      right == Right::keys || right == Right::members || right == Right::permissions;
+  return "; an admin can give it: cluster rights grant " +
+         (caller.name.empty() ? "NAME" : caller.name) + " " + std::string(to_string(right)) +
+         (is_cluster_wide ? "" : options);
+}
+
+// Returns the options of `cluster rights grant` that cover a role and a job.
+std::string scope_options(const std::string& role, const std::string& job) {
+  const auto word = [](const std::string& text) {
+    return text.ends_with('*') ? "'" + text + "'" : text;
+  };
+  if (!project_of_name(job).empty()) return " --project " + std::string(project_of_name(job));
+  if (!role.empty() && role != "*") return " --role " + word(role);
+  if (job.empty() || job == "*") return "";
+  // A generated id ends with 8 or 16 random digits, which differ at the next attempt.
+  const std::size_t dash = job.find_last_not_of("0123456789abcdef");
+  const bool is_generated =
+      dash != job.npos && job[dash] == '-' && (job.size() - dash == 9 || job.size() - dash == 17);
+  return " --job " + word(is_generated ? job.substr(0, dash + 1) + "*" : job);
+}
+
+// Helps a caller who may only have forgotten `--project` or `--role`.
+std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject& shown) {
+  const std::string project(project_of_name(grant.job));
+  if (!project.empty()) {
+    if (unqualified_name(grant.job) != "*" || is_in_project(project, shown.job)) return {};
+    return ", but has it in project " + project + ", which `--project " + project + "` selects";
+  }
+  if (grant.role.empty() || !grant.job.empty()) return {};
+  const std::string hint = ", but has it for role " + grant.role;
+  if (right == Right::secrets && !shown.is_job)
+    return hint + ", whose secrets begin with " + grant.role + "/";
+  if (right != Right::run || !project_of_name(shown.job).empty()) return hint;
+  return hint + "; a new job needs `--role " + grant.role + "`, or role = \"" + grant.role +
+         "\" in its file";
+}
+
+}  // namespace
+
+std::string AccessControl::refusal(const Caller& caller, Right right,
+                                   const AccessObject& object) const {
+  if (allows(caller, right, object)) return "";
+  if (caller.workload) return refusal_of_task(state_, caller, right, object);
+  AccessObject shown = object;
+  if (object.is_job && !allows(caller, Right::view, object)) shown.role.clear();
+  std::string text = denial_of(caller, right);
+  if (!shown.role.empty()) text += " for role " + shown.role;
+  if (!shown.job.empty()) text += (shown.role.empty() ? " for job " : " and job ") + shown.job;
+  if (!shown.user.empty()) text += " as user " + shown.user;
+  const bool may_lack_scope = shown.is_job ? shown.role.empty() || shown.role == "*"
+                                           : right == Right::secrets && !shown.role.empty();
+  if (may_lack_scope && !caller.name.empty()) {
+    const CallerRights rights = rights_of(caller);
+    for (const CallerRights::Part& part : rights.parts_) {
+      const std::string hint = part.rights.has(right) ? scope_hint(part.grant, right, shown) : "";
+      text += hint;
+      if (!hint.empty()) break;
+    }
+  }
+  const std::string user = shown.user.empty() ? "" : " --user " + shown.user;
+  return text + grant_advice(caller, right, scope_options(shown.role, shown.job) + user);
+}
+
+std::string AccessControl::refusal_without_object(const Caller& caller, Right right) const {
+  if (caller.workload) return refusal_of_task(state_, caller, right, {});
+  const CallerRights rights = rights_of(caller);
+  std::string options = right == Right::agents ? "" : " --project PROJECT";
+  if (right != Right::agents && rights.parts_.size() == 1 && !rights.allows_some(right)) {
+    const GrantRecord& only = rights.parts_.front().grant;
+    if (std::string own = scope_options(only.role, only.job); !own.empty()) options = own;
+  }
+  return denial_of(caller, right) + grant_advice(caller, right, options);
+}
+
+}  // namespace cluster::registry

@@ -1,0 +1,84 @@
+// Permissions: grants of rights, tokens, and refused requests in the audit trail.
+#include <algorithm>
+#include <utility>
+
+#include "master/state/apply.hpp"
+#include "master/state/format.hpp"
+
+namespace cluster {
+
+bool RegistryApply::has_other_admin(const std::string& grant) const {
+  return std::ranges::any_of(tables_.grants, [&](const auto& item) {
+    return item.first != grant && is_for_permissions(item.second);
+  });
+}
+
+void RegistryApply::on(const SetGrant& command) {
+  GrantRecord row = command.grant;
+  row.id = grant_id(row);
+  row.set_by = row.set_by.substr(0, state_.limits_.audit_text_max);
+  if (std::string problem = problem_of(row); !problem.empty()) {
+    return refuse({}, std::move(problem));
+  }
+  if (state_.format_ < registry::format_of_teams && has_right_of_format_11(row.rights))
+    return refuse({}, "this right needs format 11");
+  if (!is_for_permissions(row) && !has_other_admin(row.id)) {
+    return refuse({},
+                  "nobody could change permissions any more: first give somebody the right admin, "
+                  "without a role or a job");
+  }
+  const bool is_known = tables_.grants.contains(row.id);
+  if (!is_known && tables_.grants.size() >= state_.limits_.grants_max) {
+    return refuse({}, "there are " + std::to_string(state_.limits_.grants_max) + " grants already");
+  }
+  if (is_known) erase(tables_.grants, std::string(row.id));
+  insert(tables_.grants, std::move(row));
+  events_.push_back(ClusterEvent{.kind = Kind::access_changed});
+}
+
+void RegistryApply::on(const RemoveGrant& command) {
+  if (!tables_.grants.contains(command.grant)) return refuse({}, "there is no such grant");
+  if (tables_.grants.size() > 1 && !has_other_admin(command.grant)) {
+    return refuse(
+        {},
+        "nobody could change permissions any more: remove the other grants first, or give "
+        "somebody else the right admin");
+  }
+  erase(tables_.grants, command.grant);
+  events_.push_back(ClusterEvent{.kind = Kind::access_changed});
+}
+
+void RegistryApply::on(const AddToken& command) {
+  TokenRecord row = command.token;
+  row.made_by = row.made_by.substr(0, state_.limits_.audit_text_max);
+  if (std::string problem = problem_of(row); !problem.empty()) {
+    return refuse({}, std::move(problem));
+  }
+  if (tables_.tokens.contains(row.id)) return refuse({}, "there is a token with this id");
+  // Expired tokens make room for new ones.
+  if (tables_.tokens.size() >= state_.limits_.tokens_max) {
+    const auto first = std::ranges::min_element(tables_.tokens, {}, [](const auto& item) {
+      return std::pair(item.second.expires_at, item.first);
+    });
+    erase(tables_.tokens, std::string((*first).first));
+  }
+  insert(tables_.tokens, std::move(row));
+  events_.push_back(ClusterEvent{.kind = Kind::access_changed});
+}
+
+void RegistryApply::on(const RemoveToken& command) {
+  if (!tables_.tokens.contains(command.token)) return refuse({}, "there is no such token");
+  erase(tables_.tokens, command.token);
+  events_.push_back(ClusterEvent{.kind = Kind::access_changed});
+}
+
+void RegistryApply::on(const RecordRefusal& command) {
+  AuditRecord row = command.row;
+  row.position = at_.value();
+  add_audit(std::move(row));
+  events_.push_back(ClusterEvent{.kind = Kind::audit_recorded});
+}
+
+void RegistryApply::on(const NoChange&) { tell(Kind::audit_recorded); }
+
+}  // namespace cluster

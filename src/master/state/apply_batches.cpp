@@ -1,0 +1,330 @@
+// The stages of batches, and batches that follow others, since format 9 of the state.
+//
+//   stage:  open -> succeeded   all its tasks have succeeded
+//           open -> failed      a task has failed for good, or another stage that it comes after
+//           open -> skipped     its condition is not met
+//
+// A stage may begin when all that it comes after have ended and it is still open. A task that fails
+// for good also fails all other stages, except those that are for this case, unless its stage keeps
+// going.
+#include <algorithm>
+
+#include "master/state/apply.hpp"
+
+namespace cluster {
+namespace {
+
+// The text without white space at its end, which a shell's `echo` leaves there.
+std::string_view without_line_end(std::string_view text) {
+  const std::size_t last = text.find_last_not_of(" \t\r\n");
+  return text.substr(0, last == text.npos ? 0 : last + 1);
+}
+
+bool is_for_failures(const StageSpec& stage) {
+  return stage.settings.when == StageCondition::failed ||
+         stage.settings.when == StageCondition::ended;
+}
+
+// Says why a job that comes after this one can't begin; empty: it can.
+std::string problem_of_end(const JobDependency& dependency, JobState state) {
+  const bool has_succeeded = state == JobState::succeeded;
+  const bool is_met = dependency.when == StageCondition::ended ||
+                      (dependency.when == StageCondition::succeeded) == has_succeeded;
+  if (is_met) return {};
+  return "it comes after job " + dependency.job.value() + ", which " +
+         (state == JobState::stopped ? "was " : "has ") + std::string(to_string(state));
+}
+
+}  // namespace
+
+std::string RegistryApply::problem_of_stage(const JobRecord& job, std::size_t stage) const {
+  if (!job.waits_for.empty()) return "the job waits for job " + job.waits_for.front().value();
+  if (job.stages[stage].outcome != Outcome::open) return "this stage has ended";
+  const ClusterState::StageCounts& counts = state_.job_counts_.at(job.spec.id).stages[stage];
+  if (counts.awaited == 0) return {};
+  for (const std::uint32_t before : counts.before) {
+    if (job.stages[before].outcome == Outcome::open) {
+      return "stage " + job.spec.stages[before].name + " has not ended";
+    }
+  }
+  return {};
+}
+
+// A task of a batch has ended.
+void RegistryApply::stage_progressed(const JobRef& ref, bool has_failed, WallTime at) {
+  const JobRecord& job = *state_.find(ref.job);
+  ClusterState::StageCounts& counts = state_.job_counts_[ref.job].stages[ref.stage];
+  const bool has_succeeded = job.tasks[ref.stage][ref.index].state == JobTask::State::succeeded;
+  --counts.launched;
+  if (has_failed) ++counts.failed;
+  if (has_failed || has_succeeded) --counts.open;
+  if (job.stages[ref.stage].outcome != Outcome::open) return;
+  if (has_failed && !job.spec.stages[ref.stage].settings.keep_going) {
+    return fail_stage(ref.job, ref.stage, at);
+  }
+  if (counts.open > 0) return;
+  end_stages(ref.job, {{ref.stage, counts.failed > 0 ? Outcome::failed : Outcome::succeeded}}, at);
+}
+
+// Fails this stage and all others that are not for this case.
+void RegistryApply::fail_stage(const JobId& id, std::uint32_t stage, WallTime at) {
+  const JobRecord& job = *state_.find(id);
+  EndedStages ended{{stage, Outcome::failed}};
+  for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
+    const bool is_open = i != stage && job.stages[i].outcome == Outcome::open;
+    if (is_open && !is_for_failures(job.spec.stages[i])) ended.emplace_back(i, Outcome::failed);
+  }
+  end_stages(id, std::move(ended), at);
+}
+
+void RegistryApply::end_stages(const JobId& id, EndedStages ended, WallTime at) {
+  ClusterState::JobCounts& counts = state_.job_counts_[id];
+  while (!ended.empty()) {
+    const auto [number, outcome] = ended.back();
+    ended.pop_back();
+    if (state_.find(id)->stages[number].outcome != Outcome::open) continue;
+    change_stage(id, number, [&, outcome = outcome](StageRecord& stage) {
+      stage.outcome = outcome;
+      stage.ended_at = at;
+    });
+    --counts.open_stages;
+    const JobRecord& job = *state_.find(id);
+    for (const std::uint32_t follower : counts.stages[number].followers) {
+      const bool is_last = --counts.stages[follower].awaited == 0;
+      if (job.stages[follower].outcome != Outcome::open) continue;
+      // Only a failed or skipped stage can decide about one that waits for others, too.
+      const bool is_decisive =
+          outcome != Outcome::succeeded && !is_for_failures(job.spec.stages[follower]);
+      if (!is_last && !is_decisive) continue;
+      const Outcome next = outcome_of_waiting(job, follower);
+      if (next != Outcome::open) ended.emplace_back(follower, next);
+    }
+  }
+  tell(Kind::instances_changed, id);
+}
+
+// Returns `open` for a stage that may begin, now or later.
+StageRecord::Outcome RegistryApply::outcome_of_waiting(const JobRecord& job,
+                                                       std::uint32_t number) const {
+  const StageSpec& spec = job.spec.stages[number];
+  const ClusterState::StageCounts& counts = state_.job_counts_.at(job.spec.id).stages[number];
+  bool has_failed = false, has_skipped = false;
+  for (const std::uint32_t before : counts.before) {
+    const Outcome outcome = job.stages[before].outcome;
+    has_failed |= outcome == Outcome::failed;
+    has_skipped |= outcome == Outcome::skipped;
+  }
+  if (!is_for_failures(spec)) {
+    if (has_failed) return Outcome::failed;
+    const bool accepts_skipped =
+        has_format_10() && spec.settings.when == StageCondition::none_failed;
+    if (has_skipped && !accepts_skipped) return Outcome::skipped;
+  }
+  if (counts.awaited > 0) return Outcome::open;
+  if (spec.settings.when == StageCondition::failed && !has_failed) return Outcome::skipped;
+  const auto& wanted = spec.settings.run_if;
+  for (const std::uint32_t before : counts.before) {
+    const auto result = wanted.find(job.spec.stages[before].name);
+    if (result == wanted.end()) continue;
+    const std::string_view written = job.tasks[before].front().output->result.view();
+    if (without_line_end(written) != without_line_end(result->second)) return Outcome::skipped;
+  }
+  return Outcome::open;
+}
+
+void RegistryApply::on(const FailJob& command) {
+  const JobRecord* known = state_.find(command.job);
+  const auto refuse_it = [&](std::string why) { refuse({.job = command.job}, std::move(why)); };
+  if (known == nullptr) return refuse_it("no such job is known");
+  if (known->state != JobState::active || known->stages.empty()) {
+    return refuse_it("the job is no active batch");
+  }
+  EndedStages ended;
+  for (std::uint32_t i = 0; i < known->stages.size(); ++i) {
+    const StageSpec& stage = known->spec.stages[i];
+    const bool is_meant =
+        command.stage.empty() ? !is_for_failures(stage) : stage.name == command.stage;
+    if (is_meant && known->stages[i].outcome == Outcome::open) {
+      ended.emplace_back(i, Outcome::failed);
+    }
+  }
+  if (ended.empty()) return refuse_it("it has ended already");
+  // Stages that are for failures begin now.
+  if (command.stage.empty()) stop_waiting(command.job);
+  change_job(command.job, [&](JobRecord& row) {
+    if (row.message.empty()) row.message = command.reason;
+  });
+  const bool is_one_stage = !command.stage.empty();
+  const std::uint32_t first = ended.front().first;
+  if (is_one_stage && !state_.find(command.job)->spec.stages[first].settings.keep_going) {
+    fail_stage(command.job, first, command.at);
+  } else {
+    end_stages(command.job, std::move(ended), command.at);
+  }
+  settle(command.job, command.at);
+  tell(Kind::job_changed, command.job);
+  trim_ended_jobs();
+}
+
+std::string RegistryApply::problem_of_retry(const RetryJob& command) const {
+  const JobRecord* job = state_.find(command.job);
+  if (job == nullptr) return "no such job is known";
+  if (job->spec.kind != JobKind::batch) return "only a batch can be retried; this is a service";
+  if (!is_terminal(job->state)) return "the job has not ended; stop it first, or wait";
+  if (!has_format_9()) return "the masters are being upgraded";
+  if (command.stage.empty()) {
+    return job->state == JobState::succeeded
+               ? "the job has succeeded; name the stage that is to run again"
+               : "";
+  }
+  const bool is_known = std::ranges::find(job->spec.stages, command.stage, &StageSpec::name) !=
+                        job->spec.stages.end();
+  return is_known ? "" : "the job has no stage " + command.stage;
+}
+
+void RegistryApply::on(const RetryJob& command) {
+  std::string problem = problem_of_retry(command);
+  std::vector<JobId> waits;
+  if (problem.empty()) {
+    problem = problem_of_dependencies(state_.find(command.job)->spec, waits, true);
+  }
+  if (!problem.empty()) return refuse({.job = command.job}, std::move(problem));
+  JobRecord job = *tables_.jobs.erase(command.job);
+  state_.ended_jobs_.erase({job.ended_at, command.job});
+  registry::subtract(state_.digest_, registry::rows_of(job));
+  reset_stages(job, command.stage);
+  job.state = JobState::active;
+  job.ended_at = {};
+  job.message.clear();
+  job.waits_for = std::move(waits);
+  job.retried_at = command.at;
+  job.revision = at_.value();
+  registry::add(state_.digest_, registry::rows_of(job));
+  index(state_, tables_.jobs.insert(std::move(job)));
+  tell(Kind::job_submitted, command.job);
+  review_stages(command.job, command.stage, command.at);
+  settle(command.job, command.at);
+}
+
+// Lets the tasks run again that have not succeeded, and the named stage with all that follow it.
+void RegistryApply::reset_stages(JobRecord& job, const std::string& named) {
+  job.stages.resize(job.tasks.size());
+  const std::vector<ClusterState::StageCounts> graph = counts_of(job).stages;
+  const auto is_complete = [&](std::uint32_t i) { return graph[i].open + graph[i].failed == 0; };
+  std::vector<bool> is_again(graph.size());
+  std::vector<std::uint32_t> open;
+  for (std::uint32_t i = 0; i < graph.size(); ++i) {
+    const bool is_left = !is_complete(i) && job.stages[i].outcome != Outcome::skipped;
+    if (is_left || job.spec.stages[i].name == named) open.push_back(i);
+  }
+  while (!open.empty()) {
+    const std::uint32_t number = open.back();
+    open.pop_back();
+    if (is_again[number]) continue;
+    is_again[number] = true;
+    open.insert(open.end(), graph[number].followers.begin(), graph[number].followers.end());
+  }
+  for (std::uint32_t i = 0; i < graph.size(); ++i) {
+    // Outputs that were lost too often may be computed again.
+    if (has_format_10() && !job.spec.stages[i].settings.outputs.empty() &&
+        !graph[i].followers.empty()) {
+      for (std::size_t index = 0; index < job.tasks[i].size(); ++index) {
+        job.tasks[i].change(index, [](JobTask& task) { task.lost_runs = 0; });
+      }
+    }
+    if (!is_again[i]) {
+      // Also if it had failed with others, and its tasks succeeded before they could be stopped.
+      if (job.stages[i].outcome != Outcome::skipped) job.stages[i].outcome = Outcome::succeeded;
+      continue;
+    }
+    job.stages[i] = {};
+    // Its results are out of date if a stage that it comes after runs again. A gang needs all
+    // members.
+    const bool is_whole =
+        (has_format_10() && is_batch_gang(job, i)) || job.spec.stages[i].name == named ||
+        std::ranges::any_of(graph[i].before, [&](std::uint32_t one) { return is_again[one]; });
+    JobTasks tasks;
+    job.tasks[i].for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
+      const bool stays = task.state == JobTask::State::succeeded && !is_whole;
+      tasks.append(count, stays ? task : JobTask{.attempt = task.attempt, .task = task.task});
+    });
+    job.tasks[i] = std::move(tasks);
+  }
+}
+
+// Ends the stages whose condition is not met by those that do not run again. The named one and
+// those of which a part has succeeded go on in any case.
+void RegistryApply::review_stages(const JobId& id, const std::string& named, WallTime at) {
+  const JobRecord& job = *state_.find(id);
+  EndedStages ended;
+  for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
+    const bool has_begun = state_.job_counts_.at(id).stages[i].open < job.tasks[i].size();
+    if (job.stages[i].outcome != Outcome::open || has_begun) continue;
+    if (job.spec.stages[i].name == named) continue;
+    const Outcome next = outcome_of_waiting(job, i);
+    if (next != Outcome::open) ended.emplace_back(i, next);
+  }
+  if (!ended.empty()) end_stages(id, std::move(ended), at);
+}
+
+std::string RegistryApply::problem_of_dependencies(const JobSpec& spec, std::vector<JobId>& waits,
+                                                   bool may_be_forgotten) const {
+  for (const std::string& text : spec.settings.after_jobs) {
+    const auto dependency = parse_job_dependency(text);
+    const JobRecord* job = dependency ? state_.find(dependency->job) : nullptr;
+    if (job == nullptr && may_be_forgotten) continue;
+    if (job == nullptr) return "after_jobs names " + text + ", and no such job is known";
+    if (job->spec.kind != JobKind::batch) {
+      return "after_jobs names " + text + ", which is a service and does not end";
+    }
+    if (!is_terminal(job->state)) {
+      waits.push_back(job->spec.id);
+    } else if (std::string problem = problem_of_end(*dependency, job->state); !problem.empty()) {
+      return problem;
+    }
+  }
+  return {};
+}
+
+void RegistryApply::stop_waiting(const JobId& id) {
+  if (state_.find(id)->waits_for.empty()) return;
+  change_job(id, [&](JobRecord& row) {
+    for (const JobId& other : row.waits_for) {
+      const auto waiting = state_.awaited_jobs_.find(other);
+      if (waiting != state_.awaited_jobs_.end()) waiting->second.erase(id);
+    }
+    row.waits_for.clear();
+  });
+}
+
+// Lets the jobs go on that wait for one that has ended, or ends those that cannot begin.
+void RegistryApply::release_waiting(const JobId& id) {
+  std::vector<JobId> ended{id};
+  while (!ended.empty()) {
+    const JobId other = ended.back();
+    ended.pop_back();
+    const auto waiting = state_.awaited_jobs_.extract(other);
+    if (!waiting) continue;
+    const JobState state = state_.find(other)->state;
+    const WallTime at = state_.find(other)->ended_at;
+    for (const JobId& job : waiting.mapped()) {
+      std::string problem;
+      for (const std::string& text : state_.find(job)->spec.settings.after_jobs) {
+        const auto dependency = parse_job_dependency(text);
+        const bool is_meant = problem.empty() && dependency && dependency->job == other;
+        if (is_meant) problem = problem_of_end(*dependency, state);
+      }
+      change_job(job, [&](JobRecord& row) {
+        std::erase(row.waits_for, other);
+        row.message = problem;
+      });
+      if (!problem.empty()) {
+        end_job(job, JobState::failed, at);
+        ended.push_back(job);
+      }
+      tell(Kind::job_changed, job);
+    }
+  }
+}
+
+}  // namespace cluster

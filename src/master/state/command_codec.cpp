@@ -1,0 +1,141 @@
+#include "master/state/command_codec.hpp"
+
+#include <array>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "api/wire/common_codec.hpp"
+#include "api/wire/field_codec.hpp"
+#include "base/bytes/compression.hpp"
+#include "master/state/format.hpp"
+#include "schema/registry.capnp.h"
+
+namespace cluster {
+namespace {
+
+namespace stored = schema::registry;
+using wire::Decoding;
+
+// When it is decompressed.
+constexpr std::size_t unpacked_size_max = 16u << 20;
+
+const wire::FieldCodec& command_codec();
+
+ClusterCommand read_command(stored::Command::Reader in, Decoding& decoding) {
+  ClusterCommand command;
+  command_codec().read(decoding, in, &command);
+  if (const auto* begin = std::get_if<BeginTerm>(&command)) {
+    if (begin->term == 0 || !begin->leader) {
+      decoding.fail("a term begins without number or leader");
+    }
+  }
+  const auto check_key = [&](const TaskKey& key) {
+    if (!key.framework || !key.task) decoding.fail("a task is named without framework or id");
+  };
+  if (const auto* launch = std::get_if<LaunchTask>(&command)) check_key(launch->task.key);
+  if (const auto* kill = std::get_if<KillTask>(&command)) check_key(kill->key);
+  if (const auto* end = std::get_if<EndTask>(&command)) check_key(end->key);
+  if (const auto* known = std::get_if<AcknowledgeTask>(&command)) check_key(known->key);
+  return command;
+}
+
+// Most entries launch or end a task, so these commands have functions of their own.
+void write_launch(stored::TaskRecord::Builder out, const LaunchTask& command) {
+  wire::write(out, command.task);
+}
+LaunchTask read_launch(Decoding& decoding, stored::TaskRecord::Reader in) {
+  return {.task = wire::read(decoding, in)};
+}
+void write_end(stored::EndTask::Builder out, const EndTask& command) {
+  wire::write(out.initKey(), command.key);
+  wire::write(out.initStatus(), command.status);
+  if (!command.steps.empty()) {
+    wire::write(out.initSteps(wire::list_size(command.steps)), command.steps);
+  }
+}
+EndTask read_end(Decoding& decoding, stored::EndTask::Reader in) {
+  return {.key = wire::read(decoding, in.getKey()),
+          .status = wire::read(decoding, in.getStatus()),
+          .steps = wire::read(decoding, in.getSteps())};
+}
+
+void write_audited(stored::Audited::Builder out, const Audited& command) {
+  out.setWho(wire::to_text(command.who));
+  out.setWhat(wire::to_text(command.what));
+  out.setAt(wire::to_wire(command.at));
+  if (!command.from.empty()) out.setFrom(wire::to_text(command.from));
+  if (command.receipt) wire::write_fields(out.initReceipt(), *command.receipt);
+  if (command.expected) wire::write_fields(out.initExpected(), *command.expected);
+  if (command.terms) wire::write_fields(out.initTerms(), *command.terms);
+  command_codec().write(out.initCommand(), &command.command->command);
+}
+Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
+  AnyCommand inner;
+  switch (in.getCommand().which()) {
+    case stored::Command::AUDITED:
+    case stored::Command::BEGIN_TERM:
+    case stored::Command::RAISE_FORMAT:
+      decoding.fail("it holds a command that nobody asks for");
+      break;
+    default: inner.command = read_command(in.getCommand(), decoding);
+  }
+  Audited command{.who = wire::from_text(in.getWho()),
+                  .what = wire::from_text(in.getWhat()),
+                  .at = wire::read_wall_time(decoding, in.getAt()),
+                  .command = std::make_shared<const AnyCommand>(std::move(inner)),
+                  .from = wire::from_text(in.getFrom())};
+  if (in.hasReceipt())
+    command.receipt = wire::read_fields<ChangeReceipt>(decoding, in.getReceipt());
+  if (in.hasExpected())
+    command.expected = wire::read_fields<ExpectedRevision>(decoding, in.getExpected());
+  if (in.hasTerms()) command.terms = wire::read_fields<ReceiptTerms>(decoding, in.getTerms());
+  return command;
+}
+
+const wire::FieldCodec& command_codec() {
+  static const std::array forms{
+      wire::struct_form<LaunchTask, stored::TaskRecord, write_launch, read_launch>(),
+      wire::struct_form<EndTask, stored::EndTask, write_end, read_end>(),
+      wire::struct_form<Audited, stored::Audited, write_audited, read_audited>()};
+  // This is never destroyed, like the description.
+  static const wire::FieldCodec& codec = *new wire::FieldCodec(
+      shape_of<ClusterCommand>(), capnp::Schema::from<stored::Command>(), forms);
+  return codec;
+}
+
+}  // namespace
+
+Bytes encode(const ClusterCommand& command) {
+  return wire::encode_as<stored::Command>(
+      [&](stored::Command::Builder root) { command_codec().write(std::move(root), &command); });
+}
+
+Bytes encode_entry(const ClusterCommand& command, std::size_t size_max, std::uint32_t format) {
+  Bytes entry = encode(command);
+  if (entry.size() <= size_max || format < registry::format_of_compressed_entries) return entry;
+  if (entry.size() > unpacked_size_max) return entry;  // No master could read it.
+  Bytes smaller = compress(entry.view());
+  return smaller.empty() ? entry : smaller;
+}
+
+Result<ClusterCommand> decode_registry_command(ByteView bytes) {
+  // An encoded command never begins like this: it would have billions of segments.
+  Result<Bytes> whole = Bytes();
+  if (is_compressed(bytes)) {
+    whole = decompress(bytes, unpacked_size_max);
+    if (!whole) return std::move(whole).error();
+    bytes = whole->view();
+  }
+  auto command =
+      wire::decode_as<stored::Command>(bytes, Errc::corrupt, "registry command", read_command);
+  const auto* raise = command ? std::get_if<RaiseFormat>(&*command) : nullptr;
+  if (raise != nullptr) {
+    if (auto known = registry::check_format(raise->format, raise->by); !known) {
+      return std::move(known).error();
+    }
+  }
+  return command;
+}
+
+}  // namespace cluster

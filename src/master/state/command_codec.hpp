@@ -1,0 +1,21 @@
+// The encoding of the cluster's commands as log entries.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "api/model/commands.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+Bytes encode(const ClusterCommand&);
+// Returns the command as an entry of a log that takes `size_max` bytes. A larger one is compressed
+// if masters of this format can read that; a graph of thousands of stages needs it.
+Bytes encode_entry(const ClusterCommand&, std::size_t size_max, std::uint32_t format);
+// Decodes a command. Fails with `unsupported` if the command begins a format that this version
+// cannot read: nothing after it may be applied.
+Result<ClusterCommand> decode_registry_command(ByteView);
+
+}  // namespace cluster

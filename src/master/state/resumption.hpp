@@ -1,0 +1,15 @@
+// Says which lost tasks `ResumeTasks` can open again, and when the state was restored.
+#pragma once
+
+#include "master/state/cluster_state.hpp"
+
+namespace cluster::registry {
+
+// True if the task of a job was lost with an agent that may return, is still wanted, and has no
+// replacement. The leader keeps such a task out of the history, which has no specs.
+bool is_resumable(const ClusterState&, const TaskRecord&);
+
+// Returns the log position at which the masters last continued from a backup; 0: never.
+std::uint64_t restored_at(const ClusterState&);
+
+}  // namespace cluster::registry

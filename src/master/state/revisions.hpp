@@ -1,0 +1,31 @@
+// The revisions that operators can expect of the object that they change. `apply` uses them, so
+// they may change only together with the format of the state.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "api/model/receipt_record.hpp"
+
+namespace cluster {
+class ClusterState;
+}
+
+namespace cluster::registry {
+
+// These records store no revision, so theirs is a hash of what operators can set. It is never 0,
+// and JavaScript's numbers hold it.
+std::uint64_t revision_of(const RoleRecord&);
+std::uint64_t revision_of(const AgentRecord&);
+std::uint64_t revision_of(const GrantRecord&);
+
+// Returns a text that names both revisions; empty if the row has the expected one, or has made
+// only progress since.
+std::string conflict_of(const ClusterState&, const ExpectedRevision&);
+bool is_conflict(std::string_view refusal);  // True for such a text.
+
+// Returns the named row for a receipt.
+ChangedRow copy_row(const ClusterState&, const ExpectedRevision& subject);
+
+}  // namespace cluster::registry

@@ -1,0 +1,34 @@
+#include "node/gateway/admission.hpp"
+
+#include <utility>
+
+#include "api/model/task_token.hpp"
+#include "master/state/access_control.hpp"
+#include "node/gateway/authentication.hpp"
+
+namespace cluster::gateway {
+
+Result<Caller> admit(HttpRequest& request, const AdmissionRules& rules, const ClusterState& state,
+                     WallTime now, SecretBox* keys) {
+  const registry::AccessControl access(state);
+  Caller shown = caller_of(request);
+  auto caller = access.identify(shown, now, keys);
+  if (!caller && !access.is_enforced() && !is_task_token(shown.token)) {
+    remove_credentials(request);
+    shown.token.clear();
+    caller = std::move(shown);
+  }
+  const bool is_nobody = caller && caller->name.empty() && !caller->is_trusted;
+  if (rules.needs_proof && is_nobody && !access.is_enforced()) {
+    return Error{Errc::permission,
+                 "this cluster has no permissions yet: show a certificate, or create them with "
+                 "`cluster rights grant`"};
+  }
+  return caller;
+}
+
+std::string audit_name(const Caller& caller) {
+  return caller.name.empty() ? caller.from : caller.name;
+}
+
+}  // namespace cluster::gateway

@@ -1,0 +1,31 @@
+// Verifies who sends an HTTP request, by the cluster's tokens. Every protocol over HTTP comes
+// through here before it is served. Node thread only, because it reads the state.
+#pragma once
+
+#include <string>
+
+#include "api/model/access.hpp"
+#include "base/bytes/secret_box.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+#include "master/state/cluster_state.hpp"
+#include "node/gateway/http.hpp"
+
+namespace cluster::gateway {
+
+struct AdmissionRules {
+  // Clients without a certificate can connect over TLS. While there is no permission in the
+  // cluster, such a client may do nothing, because otherwise everybody could do everything.
+  bool needs_proof = false;
+};
+
+// Returns the sender. Fails with `permission` if its token is not valid, but only once permissions
+// are enforced: until then, credentials of other systems do no harm and are removed. The token of
+// a task is always verified, with `keys`.
+Result<Caller> admit(HttpRequest&, const AdmissionRules&, const ClusterState&, WallTime now,
+                     SecretBox* keys = nullptr);
+
+// The name that the audit trail records.
+std::string audit_name(const Caller&);
+
+}  // namespace cluster::gateway

@@ -1,0 +1,41 @@
+// Finds out who sends an HTTP request, and whether a foreign web page makes a browser send it.
+// Every endpoint of a master or agent uses this. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/access.hpp"
+#include "node/gateway/http.hpp"
+
+namespace cluster::gateway {
+
+// The cookie with the token of somebody who has logged in to the web UI.
+inline constexpr std::string_view session_cookie = "cluster-session";
+
+// Returns the sender as the request shows it: with the token of "Authorization: Bearer", of the
+// password in "Authorization: Basic" with any user, or of the cookie. Without a token it is the
+// owner of the client's certificate, or nobody. Nothing is verified yet.
+Caller caller_of(const HttpRequest&);
+
+// Removes what `caller_of` takes for a token.
+void remove_credentials(HttpRequest&);
+
+// Returns the value of a cookie; empty: there is none.
+std::string cookie_of(const HttpRequest&, std::string_view name);
+
+// The names under which users reach a server.
+struct OwnNames {
+  std::vector<std::string> hosts{};
+  std::string advertised{};  // "ui.example.com:443", where a proxy makes it available; or empty.
+  // The server listens in plain text for this machine only. Then a foreign web page could give its
+  // own host name the address 127.0.0.1 and so read everything (DNS rebinding), so only `hosts`,
+  // addresses and names without a dot are accepted.
+  bool is_local = false;
+};
+
+// Returns why the request may be the work of a foreign web page; empty if it is not.
+std::string problem_of_origin(const HttpRequest&, const OwnNames&);
+
+}  // namespace cluster::gateway

@@ -1,0 +1,80 @@
+#include "node/gateway/leader_watch.hpp"
+
+#include <utility>
+
+#include "cluster/text.hpp"
+#include "master/driver.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+
+namespace cluster::gateway {
+namespace {
+
+constexpr Duration look_interval = std::chrono::milliseconds(250);
+
+}  // namespace
+
+std::optional<HttpResponse> redirect(const LeaderNews& news, const std::string& target) {
+  if (news.is_self) return std::nullopt;
+  if (!news.leader) return refusal(503, "No leader elected");
+  HttpResponse elsewhere{.status = 307};
+  elsewhere.headers.emplace_back("Location", "//" + to_string(*news.leader) + target);
+  return elsewhere;
+}
+
+LeaderWatch::LeaderWatch(const MasterParts& parts, const Endpoint& own, bool has_open_host,
+                         Observer observer)
+    : parts_(parts),
+      own_(own),
+      has_open_host_(has_open_host),
+      observer_(std::move(observer)),
+      alarm_(parts.host.make_alarm([this] { look(); })) {
+  observer_(news_);
+  parts_.operators.set_http(to_string(own));
+  parts_.operators.on_http([this] { look(); });
+  parts_.master.on_leading(lifeline_.guard([this](bool) { look(); }));
+  parts_.registry.subscribe(lifeline_.guard([this](Position, const std::vector<ClusterEvent>&) {
+    if (news_.is_open_to_all != is_open_to_all()) look();
+  }));
+  parts_.operators.after_start(lifeline_.guard([this] {
+    is_starting_ = false;
+    look();
+  }));
+  look();
+}
+
+LeaderWatch::~LeaderWatch() {
+  parts_.operators.on_http(nullptr);
+  parts_.operators.set_http("");
+}
+
+bool LeaderWatch::is_open_to_all() const {
+  return !is_starting_ && parts_.registry.state().grants().empty();
+}
+
+// The log does not report a new leader, so it is asked.
+void LeaderWatch::look() {
+  const Leadership now = parts_.log.leadership();
+  LeaderNews news{
+      .is_self = parts_.master.is_leading(), .leader = {}, .is_open_to_all = is_open_to_all()};
+  for (const Peer& member : parts_.master.members()) {
+    if (member.id == parts_.log.self()) {
+      if (has_open_host_ && !is_loopback(member.endpoint))
+        parts_.operators.set_http(to_string(Endpoint{member.endpoint.host, own_.port}));
+      continue;
+    }
+    if (auto http = parse_endpoint(parts_.operators.http_of(member.id))) {
+      news.others.push_back(*std::move(http));
+    }
+  }
+  if (!news.is_self && !now.is_self && now.leader) {
+    if (auto http = parse_endpoint(parts_.operators.http_of(now.leader))) news.leader = *http;
+  }
+  if (news != news_) {
+    news_ = std::move(news);
+    observer_(news_);
+  }
+  alarm_->set(parts_.host.now() + look_interval);
+}
+
+}  // namespace cluster::gateway

@@ -1,0 +1,56 @@
+// Knows where masters serve HTTP, for redirects and for pages whose master has gone, and whether
+// permissions are enforced.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/gateway/gateway.hpp"
+#include "node/gateway/http.hpp"
+
+namespace cluster::gateway {
+
+struct LeaderNews {
+  bool is_self = false;  // This master leads and is ready.
+  // The HTTP address of another master that leads. None while this master is not connected to it,
+  // because clients of a dead leader would wait for it instead of asking the next master.
+  std::optional<Endpoint> leader;
+  bool is_open_to_all = false;     // It is known that there are no permissions.
+  std::vector<Endpoint> others{};  // The HTTP addresses of the other masters that are connected.
+
+  friend bool operator==(const LeaderNews&, const LeaderNews&) = default;
+};
+
+// Returns the response of a master that does not lead: to the same target at the leader, or 503.
+std::optional<HttpResponse> redirect(const LeaderNews&, const std::string& target);
+
+// Node thread only.
+class LeaderWatch {
+ public:
+  using Observer = std::function<void(const LeaderNews&)>;
+  // Calls `observer` with each change, first immediately. `own` is the address of this master.
+  LeaderWatch(const MasterParts&, const Endpoint& own, bool has_open_host, Observer observer);
+  LeaderWatch(const LeaderWatch&) = delete;
+  LeaderWatch& operator=(const LeaderWatch&) = delete;
+  ~LeaderWatch();
+
+  const LeaderNews& news() const { return news_; }
+
+ private:
+  void look();
+  bool is_open_to_all() const;
+
+  MasterParts parts_;
+  const Endpoint own_;
+  const bool has_open_host_;  // Others are told the host of this member, which they can reach.
+  const Observer observer_;
+  LeaderNews news_;
+  bool is_starting_ = true;
+  std::unique_ptr<runtime::Alarm> alarm_;
+  runtime::Lifeline lifeline_;
+};
+
+}  // namespace cluster::gateway

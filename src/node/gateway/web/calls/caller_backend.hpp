@@ -1,0 +1,45 @@
+// Carries the requests of a `Client` that acts for the caller of one HTTP request.
+//
+// This master handles them as that caller's. Agents get a token that stands for the caller
+// (master/delegations.hpp). No request goes to an address that the caller has named.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+#include "api/model/access.hpp"
+#include "client/connection.hpp"
+#include "node/gateway/gateway.hpp"
+
+namespace cluster::gateway {
+
+// Used on the node thread. The master must outlive it.
+class CallerBackend final : public calls::Backend {
+ public:
+  // `sender` still has its token, which is verified for each request. `is_plain`: its request has
+  // passed a network in plain text. `on_deposed` is called when a request needs another leader.
+  CallerBackend(MasterParts, Caller sender, bool is_plain, std::function<void(Error)> on_deposed);
+  ~CallerBackend() override;
+
+  Op<wire::AdminBody> send(admin::Envelope) override;
+  std::vector<Endpoint> masters() const override;
+
+ private:
+  Op<wire::AdminBody> send_here(admin::Envelope);
+  Op<wire::AdminBody> send_to_agent(admin::Envelope);
+  Op<wire::AdminBody> send_to_member(admin::Envelope);
+  Op<wire::AdminBody> fail(Error) const;
+  admin::Client& network();
+
+  MasterParts parts_;
+  const Caller sender_;
+  const bool is_plain_;
+  const std::function<void(Error)> on_deposed_;
+  std::map<AgentId, std::string> delegations_;  // Each token is valid only at its agent.
+  // Its connections are not shared, so that agents end its commands when it is destroyed.
+  std::optional<admin::Client> network_;
+};
+
+}  // namespace cluster::gateway

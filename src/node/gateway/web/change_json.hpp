@@ -1,0 +1,55 @@
+// Reads the bodies of web requests that change something; routes.hpp has their paths. Pure.
+//
+// Each of them is a request of an operator's tool, so it needs the same rights and appears in the
+// audit trail in the same way.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "api/wire/admin_body.hpp"
+#include "api/wire/service_messages.hpp"
+#include "cluster/result.hpp"
+#include "node/gateway/web/call.hpp"
+
+namespace cluster::gateway {
+
+// Reads a job file, as TOML or JSON, with values for its parameters.
+using ReadJobFile = std::function<Result<wire::DeployRequest>(
+    std::string_view text, const std::map<std::string, std::string>& parameters)>;
+
+// Returns the values of the query's `param.NAME` by name.
+std::map<std::string, std::string> job_parameters_of(const WebCall&);
+
+// The default `ReadJobFile`. It reads no local file, so uploads need their digests.
+Result<wire::DeployRequest> parse_posted_job(std::string_view text,
+                                             const std::map<std::string, std::string>& parameters);
+
+struct WebChange {
+  wire::AdminBody request{};
+  std::string done = "{}";   // The response to a request that is answered with `Done`.
+  bool only_checks = false;  // It is a dry run.
+  wire::ChangeGuard guard{};
+};
+
+// These read a job file, and fail with `unsupported` if the reader is empty.
+Result<WebChange> submitted_job(const WebCall&, const ReadJobFile&);
+Result<WebChange> deployed_job(const WebCall&, const ReadJobFile&);
+Result<WebChange> planned_change(const WebCall&, const ReadJobFile&);
+
+// These read JSON fields. The call must have the path of their route.
+Result<WebChange> scale_of_service(const WebCall&);
+Result<WebChange> rollback_of_service(const WebCall&);
+Result<WebChange> restart_of_service(const WebCall&);
+Result<WebChange> retry_of_job(const WebCall&);
+Result<WebChange> weight_of_role(const WebCall&);
+Result<WebChange> quota_of_role(const WebCall&);
+Result<WebChange> new_grant(const WebCall&);
+Result<WebChange> new_token(const WebCall&);
+
+// Accepts only an empty body or an empty object.
+Result<void> expect_no_fields(const WebCall&);
+
+}  // namespace cluster::gateway

@@ -1,0 +1,235 @@
+#include "node/gateway/web/lists/lists.hpp"
+
+#include <algorithm>
+#include <array>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "cluster/project_names.hpp"
+#include "master/operator/lists/lists.hpp"
+#include "node/gateway/web/lists/agent_list.hpp"
+#include "node/gateway/web/lists/row_json.hpp"
+#include "node/gateway/web/lists/selection.hpp"
+#include "node/gateway/web/lists/task_list.hpp"
+
+namespace cluster::gateway {
+namespace {
+
+using Parameters = std::map<std::string, std::string>;
+using operators::Cell;
+using operators::Listing;
+
+constexpr std::array<std::string_view, 11> list_names = {
+    "agents", "frameworks", "jobs",   "schedules", "tasks",       "services",
+    "roles",  "audit",      "grants", "tokens",    "reservations"};
+
+void open_page(JsonWriter& out, std::size_t total, std::size_t matched,
+               const operators::View& view) {
+  out.open_object();
+  out.field("total", total);
+  out.field("matched", matched);
+  out.field("position", view.state.applied.value());
+  out.key("rows");
+  out.open_array();
+}
+
+// Reads the cells of a list for its selection.
+class Cells {
+ public:
+  explicit Cells(const Listing& list) : list_(list) {
+    for (const auto& row : list.rows()) {
+      for (const Cell& cell : row) {
+        const auto* labels = std::get_if<Cell::Labels>(&cell.value);
+        if (labels == nullptr || labels->empty()) continue;
+        std::string& text = labels_[&cell];
+        for (const auto& [name, value] : *labels) text += name + ":" + value + " ";
+      }
+    }
+  }
+
+  FieldValue operator()(std::size_t row, std::size_t column) const {
+    const Cell& cell = list_.rows()[row][column];
+    if (const auto* text = std::get_if<std::string>(&cell.value)) {
+      return text->empty() ? FieldValue() : FieldValue(std::string_view(*text));
+    }
+    if (const auto* number = std::get_if<std::int64_t>(&cell.value)) {
+      return static_cast<double>(*number);
+    }
+    if (const auto* real = std::get_if<double>(&cell.value)) return *real;
+    if (const auto* truth = std::get_if<bool>(&cell.value)) {
+      return std::string_view(*truth ? "true" : "false");
+    }
+    const auto labels = labels_.find(&cell);
+    return labels == labels_.end() ? FieldValue() : FieldValue(std::string_view(labels->second));
+  }
+
+ private:
+  const Listing& list_;
+  std::unordered_map<const Cell*, std::string> labels_;
+};
+
+std::vector<std::string_view> columns_of(const Listing& list) {
+  std::vector<std::string_view> columns;
+  for (const operators::Column& column : list.columns()) columns.push_back(column.key);
+  return columns;
+}
+
+Result<std::string> page_of(const Listing& list, const Parameters& parameters,
+                            const operators::View& view) {
+  const std::vector<std::string_view> columns = columns_of(list);
+  const auto wanted = read_selection(parameters, columns);
+  if (!wanted) return wanted.error();
+  const std::size_t total = list.rows().size();
+  const ChosenRows chosen = choose_rows(*wanted, total, columns.size(), Cells(list));
+  std::string text;
+  JsonWriter out(text);
+  open_page(out, total, chosen.matched, view);
+  for (std::uint32_t row : chosen.page) {
+    out.open_object();
+    write_fields(out, list, row, wanted->fields);
+    out.close_object();
+  }
+  out.close_array();
+  out.close_object();
+  return text;
+}
+
+// Most pages are made without a row for each agent.
+Result<std::string> agents_page(const Parameters& parameters, const operators::View& view) {
+  static const Listing none = operators::list_of(wire::AgentRows(), WallTime());
+  static const std::vector<std::string_view> columns = columns_of(none);
+  const auto wanted = read_selection(parameters, columns);
+  if (!wanted) return wanted.error();
+  const AgentList agents(view, columns);
+  if (!agents.can_choose(*wanted)) {
+    wire::AgentRows rows;
+    for (std::size_t i = 0; i < agents.size(); ++i) rows.rows.push_back(agents.row(i));
+    return page_of(operators::list_of(rows, WallTime()), parameters, view);
+  }
+  const ChosenRows chosen = choose_rows(
+      *wanted, agents.size(),
+      [&](std::size_t row, std::size_t column) { return agents.read(row, column); },
+      [](std::size_t) { return true; });
+  wire::AgentRows rows;
+  const bool needs_rows = !agents.can_write(*wanted);
+  for (std::uint32_t row : chosen.page) {
+    if (needs_rows) rows.rows.push_back(agents.row(row));
+  }
+  const Listing list = operators::list_of(rows, WallTime());
+  std::string text;
+  JsonWriter out(text);
+  open_page(out, agents.size(), chosen.matched, view);
+  for (std::size_t i = 0; i < chosen.page.size(); ++i) {
+    out.open_object();
+    needs_rows ? write_fields(out, list, i, wanted->fields)
+               : agents.write(out, chosen.page[i], *wanted);
+    out.close_object();
+  }
+  out.close_array();
+  out.close_object();
+  return text;
+}
+
+Result<std::string> tasks_page(const Parameters& parameters, const operators::View& view,
+                               const registry::CallerRights& rights) {
+  const std::vector<std::string_view>& columns = TaskList::columns();
+  const auto wanted = read_selection(parameters, columns);
+  if (!wanted) return wanted.error();
+  const auto is_unreadable = [](std::size_t column) { return !TaskList::is_readable(column); };
+  const auto filter =
+      std::ranges::find_if(wanted->filters, is_unreadable, &Selection::Filter::column);
+  const bool has_order = wanted->order && is_unreadable(*wanted->order);
+  if (has_order || filter != wanted->filters.end()) {
+    return Error{Errc::invalid_argument,
+                 "tasks cannot be chosen or sorted by '" +
+                     std::string(columns[has_order ? *wanted->order : filter->column]) + "'"};
+  }
+
+  const std::size_t size_max =
+      wanted->takes_first_rows() ? wanted->offset + wanted->limit : static_cast<std::size_t>(-1);
+  const TaskList tasks(view, rights, size_max);
+  ChosenRows chosen = choose_rows(
+      *wanted, tasks.size(),
+      [&](std::size_t row, std::size_t column) { return tasks.read(row, column); },
+      TaskList::Search(tasks, wanted->search));
+  if (wanted->takes_every_row()) chosen.matched = tasks.total();
+  wire::TaskRows rows;
+  for (std::uint32_t row : chosen.page) rows.rows.push_back(tasks.row(row));
+  const Listing list = operators::list_of(rows, WallTime());
+  std::string text;
+  JsonWriter out(text);
+  open_page(out, tasks.total(), chosen.matched, view);
+  for (std::size_t i = 0; i < chosen.page.size(); ++i) {
+    out.open_object();
+    write_fields(out, list, i, wanted->fields);
+    out.close_object();
+  }
+  out.close_array();
+  out.close_object();
+  return text;
+}
+
+}  // namespace
+
+bool is_list(std::string_view name) {
+  return std::ranges::find(list_names, name) != list_names.end();
+}
+
+Result<std::string> list_page(std::string_view name, const Parameters& parameters,
+                              const operators::View& view, const registry::CallerRights& rights) {
+  if (parameters.contains("project") &&
+      (name == "tasks" || name == "jobs" || name == "schedules")) {
+    Parameters others = parameters;
+    const std::string project = others.extract("project").mapped();
+    return list_page(name, others, view, rights.within(project));
+  }
+  // The answers contain only what the caller may see.
+  const auto answer_page = [&](const auto& query, auto rows, auto... now) {
+    rows = operators::answer(query, view, rights).template get<decltype(rows)>();
+    return page_of(operators::list_of(rows, now...), parameters, view);
+  };
+  constexpr WallTime now;  // Only tables show ages.
+  if (name == "tasks") return tasks_page(parameters, view, rights);
+  if (name == "frameworks") return answer_page(wire::GetFrameworks{}, wire::FrameworkRows{}, now);
+  if (name == "jobs") return answer_page(wire::GetJobs{}, wire::JobRows{}, now);
+  if (name == "schedules") return answer_page(wire::GetSchedules{}, wire::ScheduleRows{}, now);
+  if (name == "roles") return answer_page(wire::GetRoles{}, wire::RoleRows{});
+  if (name == "reservations") return answer_page(wire::GetBookings{}, wire::BookingRows{});
+  if (name == "agents") return agents_page(parameters, view);
+  if (name == "services") {
+    const auto services =
+        operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>();
+    return services_page(services, parameters, view.state.applied);
+  }
+  if (name == "grants" || name == "tokens") {
+    const auto access = operators::answer(wire::GetAccess{}, view, rights).get<wire::AccessRows>();
+    const bool is_of_grants = name == "grants";
+    return page_of(
+        is_of_grants ? operators::grants_of(access, now) : operators::tokens_of(access, now),
+        parameters, view);
+  }
+  if (!rights.allows(Right::view, {})) {
+    return Error{Errc::permission,
+                 "the audit trail needs the right \"view\" for the whole cluster"};
+  }
+  const wire::GetAudit all{.limit = static_cast<std::uint32_t>(view.state.audit.size())};
+  return answer_page(all, wire::AuditRows{});
+}
+
+Result<std::string> services_page(const wire::ServiceRows& services, const Parameters& parameters,
+                                  Position applied) {
+  operators::View view;
+  view.state.applied = applied;
+  if (!parameters.contains("project"))
+    return page_of(operators::list_of(services, WallTime()), parameters, view);
+  Parameters others = parameters;
+  const std::string project = others.extract("project").mapped();
+  wire::ServiceRows chosen;
+  for (const wire::ServiceRow& row : services.rows) {
+    if (project.empty() || is_in_project(project, row.record.name)) chosen.rows.push_back(row);
+  }
+  return page_of(operators::list_of(chosen, WallTime()), others, view);
+}
+
+}  // namespace cluster::gateway

@@ -1,0 +1,70 @@
+#include "node/gateway/web/login/access_check.hpp"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/text/json_writer.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/host_policy.hpp"
+
+namespace cluster::gateway {
+namespace {
+
+constexpr std::string_view group_prefix = "group:";
+
+std::optional<Right> right_named(std::string_view name) {
+  for (std::size_t i = 0; i < right_count; ++i) {
+    if (to_string(static_cast<Right>(i)) == name) return static_cast<Right>(i);
+  }
+  return std::nullopt;
+}
+
+// "bob", or "group:web-team" for a member of this group who has no grants of their own.
+Caller caller_named(const std::string& principal) {
+  Caller caller{.name = principal};
+  if (principal.starts_with(group_prefix)) {
+    caller.groups = {operators::stored_name(principal.substr(group_prefix.size()))};
+  }
+  return caller;
+}
+
+}  // namespace
+
+Result<std::string> check_access(const WebCall& call, const ClusterState& state) {
+  const registry::AccessControl access(state);
+  const std::string principal = call.parameter("principal");
+  const bool is_about_caller = principal.empty() || principal == call.caller.name;
+  if (!is_about_caller) {
+    std::string refusal = access.refusal(call.caller, Right::permissions, {});
+    if (!refusal.empty()) return Error{Errc::permission, std::move(refusal)};
+  }
+  const auto right = right_named(call.parameter("right"));
+  if (!right) {
+    std::string known;
+    for (std::size_t i = 0; i < right_count; ++i) {
+      known.append(i == 0 ? "" : ", ").append(to_string(static_cast<Right>(i)));
+    }
+    return Error{Errc::invalid_argument,
+                 "there is no right '" + call.parameter("right") + "'; choose from " + known};
+  }
+  const Caller who = is_about_caller ? call.caller : caller_named(principal);
+  const AccessObject named{
+      .role = call.parameter("role"), .job = call.parameter("job"), .user = call.parameter("user")};
+  const bool is_free = *right == Right::host && !registry::enforces_host_privileges(state.tables());
+  const std::string why =
+      is_free ? "" : access.refusal(who, *right, registry::with_role(state, named));
+  std::string text;
+  JsonWriter out(text);
+  out.open_object();
+  out.field("principal", who.name);
+  out.field("is_allowed", why.empty());
+  out.field("is_enforced", access.is_enforced());
+  out.field("why", why);
+  out.close_object();
+  return text;
+}
+
+}  // namespace cluster::gateway

@@ -1,0 +1,265 @@
+#include "node/gateway/web/login/sessions.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/text/hex.hpp"
+#include "base/text/json_text.hpp"
+#include "base/text/json_writer.hpp"
+#include "base/text/url_encoding.hpp"
+#include "client/login_link.hpp"
+#include "master/operator/queries/group_names.hpp"
+#include "master/operator/service.hpp"
+#include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
+#include "node/gateway/authentication.hpp"
+
+namespace cluster::gateway {
+namespace {
+
+constexpr std::string_view login_cookie = "cluster-login";
+constexpr const char* session_description = "web UI";
+constexpr Duration login_time_max = std::chrono::minutes(10);
+constexpr std::size_t groups_max = 100;        // A token has at most these.
+constexpr std::string_view place = "{value}";  // In a cookie whose value is not known yet.
+
+std::string with_value(std::string cookie, const std::string& value) {
+  return cookie.replace(cookie.find(place), place.size(), value);
+}
+
+// Returns the groups that a token can name. If there are too many, those that have grants are kept.
+std::vector<std::string> fitting_groups(std::vector<std::string> groups,
+                                        const ClusterState::Grants& grants) {
+  for (std::string& group : groups) group = operators::stored_group(group);
+  std::erase_if(groups, [](const std::string& group) {
+    return group.empty() || group.size() > 200 ||
+           std::ranges::any_of(group, [](unsigned char c) { return c <= ' ' || c == 0x7f; });
+  });
+  const auto has_grant = [&](const std::string& group) {
+    const std::string principal = "group:" + group;
+    const auto at = grants.lower_bound(principal);
+    return at != grants.end() && at->second.principal == principal;
+  };
+  if (groups.size() > groups_max) std::ranges::stable_partition(groups, has_grant);
+  groups.resize(std::min(groups.size(), groups_max));
+  return groups;
+}
+
+}  // namespace
+
+Sessions::Sessions(const MasterParts& parts, const SessionSettings& settings,
+                   std::function<std::vector<std::string>()> other_masters)
+    : parts_(parts), settings_(settings), other_masters_(std::move(other_masters)) {}
+
+Result<Caller> Sessions::identify(HttpRequest& request) const {
+  return admit(request, settings_.admission, parts_.registry.state(), parts_.host.wall_now(),
+               parts_.master.token_keys());
+}
+
+void Sessions::handle(const WebCall& call) {
+  if (call.is({"login"})) return begin_oidc(call);
+  if (call.is({"login", "callback"})) return finish_oidc(call);
+  if (call.is({"login", "link"})) return redeem_link(call);
+  if (call.is_get()) return describe(call);
+  if (call.request.method == "POST") return log_in(call);
+  log_out(call);
+}
+
+void Sessions::describe(const WebCall& call) const {
+  const ClusterState& state = parts_.registry.state();
+  const registry::AccessControl access(state);
+  const registry::CallerRights rights =
+      call.is_admitted ? access.rights_of(call.caller) : registry::CallerRights();
+  wire::MasterStatus status;
+  // The master responds to this request before the call returns.
+  parts_.operators.handle({.body = wire::GetStatus{}, .who = {}, .cancel = {}},
+                          [&status](const wire::AdminBody& answer) {
+                            if (const auto* own = answer.get_if<wire::MasterStatus>()) {
+                              status = *own;
+                            }
+                          });
+  std::string text;
+  JsonWriter out(text);
+  const auto write_texts = [&](std::string_view name, const auto& texts) {
+    out.key(name);
+    out.open_array();
+    for (const auto& one : texts) out.value(one);
+    out.close_array();
+  };
+  out.open_object();
+  out.field("principal", call.caller.name);
+  std::vector<std::string> groups;
+  for (const std::string& group : call.caller.groups)
+    groups.push_back(operators::shown_name(group));
+  write_texts("groups", groups);
+  out.field("is_enforced", access.is_enforced());
+  std::vector<std::string_view> logins = {"token"};
+  if (settings_.oidc) logins.push_back("oidc");
+  write_texts("logins", logins);
+  std::vector<std::string_view> names;
+  for (std::size_t i = 0; i < right_count; ++i) {
+    const auto right = static_cast<Right>(i);
+    if (rights.allows_some(right)) names.push_back(to_string(right));
+  }
+  write_texts("rights", names);
+  out.field("cluster", settings_.cluster_name.empty() ? hex_of(state.cluster().value())
+                                                      : settings_.cluster_name);
+  out.field("version", status.version);
+  out.field("master", status.self.value());
+  out.field("sees_all", rights.allows(Right::view, {}));
+  write_texts("other_masters", other_masters_());
+  out.close_object();
+  call.respond(std::move(text));
+}
+
+std::string Sessions::cookie(std::string_view name, std::string_view value, Duration lifetime,
+                             std::string_view same_site) const {
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(lifetime).count();
+  std::string text(name);
+  text.append("=").append(value).append("; Path=/; HttpOnly; SameSite=").append(same_site);
+  text += "; Max-Age=" + std::to_string(std::max<std::int64_t>(seconds, 0));
+  return settings_.is_secure ? text + "; Secure" : text;
+}
+
+void Sessions::log_in(const WebCall& call) const {
+  const auto json = json_from<nlohmann::json>(call.request.body);
+  const auto found = json.is_object() ? json.find("token") : json.end();
+  if (found == json.end() || !found->is_string()) {
+    return call.refuse(Errc::invalid_argument, R"(write {"token": "cluster_..."})");
+  }
+  const std::string token = found->get<std::string>();
+  const ClusterState& state = parts_.registry.state();
+  const WallTime now = parts_.host.wall_now();
+  const auto caller = registry::AccessControl(state).identify({.token = token}, now);
+  const auto parts = registry::parse_token(token);
+  if (!caller || !parts) {
+    return call.refuse(caller ? Error{Errc::permission, "a token begins with cluster_"}
+                              : caller.error());
+  }
+  const TokenRecord* record = state.tokens().get(std::string(parts->id));
+  const Duration lifetime = record == nullptr ? settings_.lifetime : record->expires_at - now;
+  HttpResponse response = json_response("{}");
+  response.headers.emplace_back("Set-Cookie", cookie(session_cookie, token, lifetime, "Strict"));
+  call.reply->respond(std::move(response));
+}
+
+void Sessions::log_out(const WebCall& call) const {
+  const std::string token = cookie_of(call.request, session_cookie);
+  const auto parts = registry::parse_token(token);
+  const TokenRecord* record =
+      parts ? parts_.registry.state().tokens().get(std::string(parts->id)) : nullptr;
+  // Other tokens are also used elsewhere. The caller has proved that this one is its own.
+  const bool is_own = record != nullptr && record->description == session_description &&
+                      record->principal == call.caller.name;
+  if (is_own) {
+    parts_.operators.handle({.body = wire::RemoveTokenRequest{record->id},
+                             .who = audit_name(call.caller),
+                             .cancel = {},
+                             .caller = {.name = call.caller.name, .is_trusted = true}},
+                            [](const wire::AdminBody&) {});
+  }
+  HttpResponse response = json_response("{}");
+  response.headers.emplace_back("Set-Cookie", cookie(session_cookie, "", Duration(), "Strict"));
+  call.reply->respond(std::move(response));
+}
+
+void Sessions::redeem_link(const WebCall& call) {
+  const ClusterState& state = parts_.registry.state();
+  std::erase_if(redeemed_, [&](const std::string& id) { return !state.tokens().contains(id); });
+  const std::string code = call.parameter("code");
+  const auto parts = registry::parse_token(code);
+  const auto caller =
+      registry::AccessControl(state).identify({.token = code}, parts_.host.wall_now());
+  const TokenRecord* link = parts && caller ? state.tokens().get(std::string(parts->id)) : nullptr;
+  if (link == nullptr || link->description != calls::login_link_description ||
+      call.request.method == "HEAD" || !redeemed_.insert(link->id).second) {
+    return refuse_login(call,
+                        "this link has been used, or has expired; `cluster ui` makes a new one");
+  }
+  OidcIdentity identity;
+  identity.name = caller->name;
+  for (const std::string& group : caller->groups)
+    identity.groups.push_back(operators::shown_name(group));
+  // The log has the removal before the session, so no later leader accepts the link again.
+  parts_.operators.handle(
+      {.body = wire::RemoveTokenRequest{link->id},
+       .who = identity.name,
+       .cancel = {},
+       .caller = {.name = identity.name, .from = call.sender.from, .is_trusted = true}},
+      [](const wire::AdminBody&) {});
+  open_session(call, identity);
+}
+
+void Sessions::begin_oidc(const WebCall& call) const {
+  if (!settings_.oidc) {
+    return call.refuse(Errc::unsupported,
+                       "no login provider is set: start the masters with --oidc-issuer");
+  }
+  std::string callback = settings_.callback;
+  if (callback.empty()) {
+    callback = settings_.is_secure ? "https://" : "http://";
+    callback.append(call.request.header("host")).append(web_api_path).append("login/callback");
+  }
+  // A strict cookie would not be sent when the provider sends the browser back.
+  settings_.oidc->begin(
+      std::move(callback), [call, login = cookie(login_cookie, place, login_time_max, "Lax")](
+                               const Result<OidcStart>& begun) {
+        if (!begun) return refuse_login(call, begun.error().context);
+        call.reply->respond({.status = 303,
+                             .headers = {{"Location", begun->url},
+                                         {"Set-Cookie", with_value(login, begun->secret)},
+                                         {"Cache-Control", "no-store"}}});
+      });
+}
+
+void Sessions::finish_oidc(const WebCall& call) const {
+  if (!settings_.oidc) return call.refuse(Errc::unsupported, "no login provider is set");
+  std::string problem = call.parameter("error") + " " + call.parameter("error_description");
+  settings_.oidc->finish({.state = call.parameter("state"),
+                          .code = call.parameter("code"),
+                          .problem = std::move(problem),
+                          .secret = cookie_of(call.request, login_cookie)},
+                         [&host = parts_.host, call,
+                          open = lifeline_.guard([this, call](const OidcIdentity& identity) {
+                            open_session(call, identity);
+                          })](const Result<OidcIdentity>& identity) mutable {
+                           if (!identity) return refuse_login(call, identity.error().context);
+                           host.post([open, identity = *identity]() mutable { open(identity); });
+                         });
+}
+
+void Sessions::refuse_login(const WebCall& call, const std::string& why) {
+  call.reply->respond(
+      {.status = 303, .headers = {{"Location", "/ui/login?problem=" + url_encoded(why)}}});
+}
+
+void Sessions::open_session(const WebCall& call, const OidcIdentity& identity) const {
+  const wire::MakeTokenRequest request{
+      .principal = identity.name,
+      .groups = fitting_groups(identity.groups, parts_.registry.state().grants()),
+      .lifetime = settings_.lifetime,
+      .description = session_description};
+  parts_.operators.handle(
+      {.body = request,
+       .who = identity.name,
+       .cancel = {},
+       .caller = {.name = identity.name, .from = call.caller.from, .is_trusted = true}},
+      [call, session = cookie(session_cookie, place, settings_.lifetime, "Strict"),
+       login = cookie(login_cookie, "", Duration(), "Lax")](const wire::AdminBody& answer) {
+        const auto* made = answer.get_if<wire::TokenAnswer>();
+        const auto* failure = answer.get_if<wire::Failure>();
+        if (made == nullptr) {
+          return refuse_login(call, failure ? failure->error.context
+                                            : "this master does not lead; log in at the leader");
+        }
+        call.reply->respond({.status = 303,
+                             .headers = {{"Location", "/ui/"},
+                                         {"Set-Cookie", with_value(session, made->token)},
+                                         {"Set-Cookie", login},
+                                         {"Cache-Control", "no-store"}}});
+      });
+}
+
+}  // namespace cluster::gateway

@@ -1,0 +1,145 @@
+#include "node/gateway/web/routes.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "node/gateway/web/calls/arguments.hpp"
+#include "node/gateway/web/routes/route_table.hpp"
+
+namespace cluster::gateway {
+namespace {
+
+std::vector<WebRoute> make_routes() {
+  RouteTable table;
+  add_workload_routes(table);
+  add_project_routes(table);
+  add_resource_routes(table);
+  add_pool_routes(table);
+  add_access_routes(table);
+  add_cluster_routes(table);
+  return std::move(table).routes();
+}
+
+Result<void> check_parameters(const WebRoute& route, const WebCall& call) {
+  // Lists check theirs against their columns, and the UI's other queries ignore unknown ones.
+  if (call.is_get() && !route.uses_client()) return {};
+  http::KnownParameters known;
+  for (const RouteParameter& one : route.parameters) {
+    (one.type == "boolean" ? known.flags : known.strings).push_back(one.name);
+    if (const std::string name(one.name); one.is_required && call.parameter(name).empty()) {
+      return Error{Errc::invalid_argument, call.request.path + " needs the parameter " + name};
+    }
+  }
+  const auto inputs = call.is_get() ? inputs_of(route) : std::vector<RouteInput>();
+  for (const RouteInput& one : inputs) {
+    if (!one.segment) (one.is_flag ? known.flags : known.strings).emplace_back(one.name);
+  }
+  std::string problem = http::problem_of_parameters(call.request, known);
+  if (problem.empty()) return {};
+  return Error{Errc::invalid_argument, std::move(problem)};
+}
+
+// A guard that is ignored would turn a conditional change into an unconditional one.
+Result<void> check_guards(const WebRoute& route, const WebCall& call) {
+  if (call.is_get()) return {};
+  const auto guard = call.guard();
+  if (!guard) return guard.error();
+  const bool lacks_key = guard->is_users_key && !route.guards.key;
+  if (!lacks_key && (!guard->has_revision || route.guards.revision)) return {};
+  return Error{Errc::invalid_argument, call.request.path + " does not support the header " +
+                                           (lacks_key ? "Idempotency-Key" : "If-Match")};
+}
+
+bool matches_path(std::string_view pattern, std::span<const std::string> path) {
+  for (const std::string& segment : path) {
+    const std::string_view wanted = pattern.substr(0, pattern.find('/'));
+    if (wanted.empty() || (wanted.front() != '{' && wanted != segment)) return false;
+    pattern.remove_prefix(std::min(wanted.size() + 1, pattern.size()));
+  }
+  return pattern.empty();
+}
+
+std::string allowed_methods(const WebCall& call) {
+  std::string methods;
+  for (const WebRoute& route : web_routes()) {
+    if (!matches_path(route.path, call.path)) continue;
+    methods.append(methods.empty() ? "" : ", ")
+        .append(route.method == "GET" ? "GET, HEAD" : route.method);
+  }
+  return methods;
+}
+
+// Names the methods of this path, or else the other actions on the same object.
+std::string route_hint(const WebCall& call) {
+  if (const std::string methods = allowed_methods(call); !methods.empty())
+    return "; use " + methods;
+  if (call.path.size() < 3) return {};
+  const auto object = std::span(call.path).first(call.path.size() - 1);
+  std::string hint;
+  for (const WebRoute& route : web_routes()) {
+    const std::size_t slash = route.path.rfind('/');
+    if (route.method != "POST" || !matches_path(route.path.substr(0, slash), object)) continue;
+    hint.append(hint.empty() ? "; the actions are " : ", ").append(route.path.substr(slash + 1));
+  }
+  return hint;
+}
+
+Result<WebChange> change_of_route(const WebRoute& route, const WebCall& call,
+                                  const ReadJobFile& read_job) {
+  if (route.read_file != nullptr) return route.read_file(call, read_job);
+  if (route.read_fields != nullptr) return route.read_fields(call);
+  if (route.action == nullptr) return Error{Errc::not_found, call.request.path + " is no change"};
+  if (auto empty = expect_no_fields(call); !empty) return std::move(empty).error();
+  return WebChange{.request = route.action(call)};
+}
+
+}  // namespace
+
+std::vector<std::string> route_words(std::string_view text, char separator) {
+  std::vector<std::string> words;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find(separator), text.size());
+    if (end > 0) words.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return words;
+}
+
+std::span<const WebRoute> web_routes() {
+  static const std::vector<WebRoute> routes = make_routes();
+  return routes;
+}
+
+Result<const WebRoute*> find_route(const WebCall& call) {
+  const std::string method = call.is_get() ? "GET" : call.request.method;
+  for (const WebRoute& route : web_routes()) {
+    if (route.method != method || !matches_path(route.path, call.path)) continue;
+    if (auto checked = check_parameters(route, call); !checked) return std::move(checked).error();
+    if (auto checked = check_guards(route, call); !checked) return std::move(checked).error();
+    return &route;
+  }
+  return Error{Errc::not_found,
+               "there is no " + method + " " + call.request.path + route_hint(call)};
+}
+
+HttpResponse route_refusal(const WebCall& call, const Error& error) {
+  HttpResponse response = json_refusal(error, call.caller);
+  std::string methods = allowed_methods(call);
+  if (error.code != Errc::not_found || methods.empty()) return response;
+  response.status = 405;
+  response.headers.emplace_back("Allow", std::move(methods));
+  return response;
+}
+
+Result<WebChange> read_change(const WebCall& call, const ReadJobFile& read_job) {
+  const auto route = find_route(call);
+  if (!route) return route.error();
+  auto change = change_of_route(**route, call, read_job);
+  if (!change) return change;
+  change->only_checks = http::flag_of(call.request, "check");
+  change->guard = *call.guard();  // `find_route` has checked it.
+  return change;
+}
+
+}  // namespace cluster::gateway

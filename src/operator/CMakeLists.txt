@@ -1,2 +1,0 @@
-cluster_layer(operator COLD LINK cluster_pki cluster_planner cluster_jobfile cluster_services cluster_schedules cluster_jobs cluster_master cluster_registry cluster_replog cluster_runtime
-              cluster_wire NEEDS fmt)

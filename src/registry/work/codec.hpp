@@ -1,0 +1,25 @@
+// Encodes rows. The decoders accept arbitrary bytes and fail with `corrupt`, or with `unsupported`
+// for rows of a newer version.
+#pragma once
+
+#include <string>
+
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+#include "registry/work/model.hpp"
+
+namespace cluster::work {
+
+Bytes encode(const Member&);
+Bytes encode(const WorkSpec&);
+// Says what is wrong with the specification; empty if it is valid.
+std::string problem_of(const WorkSpec&);
+Bytes encode(const Table&);
+Bytes encode(const Report&);
+
+Result<Member> decode_member(ByteView);
+Result<WorkSpec> decode_spec(ByteView);
+Result<Table> decode_table(ByteView);
+Result<Report> decode_report(ByteView);
+
+}  // namespace cluster::work

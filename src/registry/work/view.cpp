@@ -1,0 +1,186 @@
+#include "registry/work/view.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/text/hex.hpp"
+#include "registry/work/codec.hpp"
+
+namespace cluster::work {
+namespace {
+
+constexpr ByteView member_part = "member/";
+constexpr ByteView spec_part = "spec/";
+constexpr ByteView table_part = "table/";
+constexpr ByteView report_part = "report/";
+constexpr std::size_t lease_size = 16;
+
+LeaseId lease_of(ByteView text) {
+  std::uint64_t value = 0;
+  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
+  const bool is_whole = failure == std::errc{} && end == text.data() + text.size();
+  return is_whole && text.size() == lease_size ? LeaseId(value) : LeaseId();
+}
+
+// Identifies the row that a key refers to.
+struct Place {
+  enum class Of { nothing, member, spec, table, report } of = Of::nothing;
+  LeaseId member;
+  std::string kind;
+};
+
+Place place_of(ByteView key) {
+  const ByteView prefix = key_prefix;
+  if (!key.starts_with(prefix)) return {};
+  key.remove_prefix(prefix.size());
+  auto take = [&key](ByteView part) {
+    const bool is_it = key.starts_with(part);
+    if (is_it) key.remove_prefix(part.size());
+    return is_it;
+  };
+  if (take(member_part)) {
+    const LeaseId member = lease_of(key);
+    return member ? Place{Place::Of::member, member, {}} : Place{};
+  }
+  if (take(spec_part)) return {Place::Of::spec, {}, std::string(key)};
+  if (take(table_part)) return {Place::Of::table, {}, std::string(key)};
+  if (!take(report_part) || key.size() <= lease_size || key[lease_size] != '/') return {};
+  const LeaseId member = lease_of(key.substr(0, lease_size));
+  if (!member) return {};
+  return {Place::Of::report, member, std::string(key.substr(lease_size + 1))};
+}
+
+}  // namespace
+
+std::string member_key(LeaseId member) {
+  return key_prefix + std::string(member_part) + hex_of(member.value());
+}
+std::string spec_key(const std::string& kind) { return key_prefix + std::string(spec_part) + kind; }
+std::string table_key(const std::string& kind) {
+  return key_prefix + std::string(table_part) + kind;
+}
+std::string report_key(LeaseId member, const std::string& kind) {
+  return key_prefix + std::string(report_part) + hex_of(member.value()) + "/" + kind;
+}
+
+const Report::Held* KindView::held_by(LeaseId member, std::uint32_t piece, Revision token) const {
+  auto report = reports.find(member);
+  if (report == reports.end()) return nullptr;
+  const auto& held = report->second.held;
+  auto found = std::lower_bound(
+      held.begin(), held.end(), piece,
+      [](const Report::Held& one, std::uint32_t wanted) { return one.piece < wanted; });
+  const bool is_there = found != held.end() && found->piece == piece && found->token == token;
+  return is_there ? &*found : nullptr;
+}
+
+void View::put(const KeyValue& row, const Logger& logger) {
+  const Place place = place_of(row.key);
+  auto take = [&](auto decoded, auto& into) {
+    if (decoded) {
+      into = *std::move(decoded);
+      return true;
+    }
+    logger.error("cannot read", "key", row.key, "why", decoded.error().message());
+    return false;
+  };
+  switch (place.of) {
+    case Place::Of::nothing: break;
+    case Place::Of::member: {
+      // A member whose row cannot be read still exists, and its pieces are not free.
+      MemberRow& member = members_[place.member];
+      member.since = row.created;
+      take(decode_member(row.value.view()), member.member);
+      break;
+    }
+    case Place::Of::spec: {
+      KindView& kind = kinds_[place.kind];
+      if (!take(decode_spec(row.value.view()), kind.spec)) kind.spec.reset();
+      break;
+    }
+    case Place::Of::table: {
+      KindView& kind = kinds_[place.kind];
+      kind.is_unreadable = !take(decode_table(row.value.view()), kind.table);
+      kind.table_modified = row.modified;
+      break;
+    }
+    case Place::Of::report: {
+      KindView& kind = kinds_[place.kind];
+      take(decode_report(row.value.view()), kind.reports[place.member]);
+      break;
+    }
+  }
+}
+
+void View::erase(const std::string& key) {
+  const Place place = place_of(key);
+  if (place.of == Place::Of::member) members_.erase(place.member);
+  auto kind = kinds_.find(place.kind);
+  if (kind == kinds_.end()) return;
+  if (place.of == Place::Of::spec) kind->second.spec.reset();
+  if (place.of == Place::Of::report) kind->second.reports.erase(place.member);
+  if (place.of == Place::Of::table) {
+    kind->second.table = {};
+    kind->second.table_modified = {};
+    kind->second.is_unreadable = false;
+  }
+}
+
+const KindView* View::kind(const std::string& name) const {
+  auto found = kinds_.find(name);
+  return found == kinds_.end() ? nullptr : &found->second;
+}
+
+const Member* View::member(LeaseId id) const {
+  auto found = members_.find(id);
+  return found == members_.end() ? nullptr : &found->second.member;
+}
+
+LeaseId View::coordinator() const {
+  auto first = std::min_element(members_.begin(), members_.end(), [](const auto& a, const auto& b) {
+    return a.second.since < b.second.since;
+  });
+  return first == members_.end() ? LeaseId() : first->first;
+}
+
+PieceOwner::State View::state(const KindView& kind, std::uint32_t piece) const {
+  if (piece >= kind.table.rows.size()) return PieceOwner::State::waiting;
+  const Row& row = kind.table.rows[piece];
+  if (!members_.contains(row.owner)) return PieceOwner::State::waiting;
+  const Report::Held* held = kind.held_by(row.owner, piece, row.token);
+  // A piece that is no longer held was given up.
+  if (row.leaving) return held ? PieceOwner::State::stopping : PieceOwner::State::waiting;
+  return held && held->is_ready ? PieceOwner::State::ready : PieceOwner::State::starting;
+}
+
+PieceOwner View::owner(const KindView& kind, std::uint32_t piece, LeaseId self) const {
+  PieceOwner owner{.piece = piece, .state = state(kind, piece), .member = {}, .address = {}};
+  if (owner.state == PieceOwner::State::waiting) return owner;
+  const Row& row = kind.table.rows[piece];
+  const Member& member = members_.at(row.owner).member;
+  owner.is_self = row.owner == self;
+  owner.member = member.name;
+  owner.address = member.address;
+  owner.token = row.token;
+  return owner;
+}
+
+WorkStatus View::status(const std::string& name) const {
+  WorkStatus status;
+  const KindView* kind = this->kind(name);
+  if (!kind || !kind->spec) return status;
+  status.is_known = true;
+  status.spec = *kind->spec;
+  status.waits = kind->table.waits;
+  for (std::uint32_t piece = 0; piece < kind->spec->count; ++piece) {
+    switch (state(*kind, piece)) {
+      case PieceOwner::State::waiting: ++status.waiting; break;
+      case PieceOwner::State::starting: ++status.starting; break;
+      case PieceOwner::State::ready: ++status.ready; break;
+      case PieceOwner::State::stopping: ++status.stopping; break;
+    }
+  }
+  return status;
+}
+
+}  // namespace cluster::work

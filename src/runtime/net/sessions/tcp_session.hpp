@@ -1,0 +1,144 @@
+// One session over TCP or a Unix socket, dialed or accepted. src/api/wire/frame.hpp describes its
+// format.
+//
+//   connecting -> greeting -> open -> flushing -> lingering -> over      our close()
+//        any of these ------> over                                      the peer's, or a fault
+//
+// An accepted session starts in `greeting`, which begins with the TLS handshake if TLS is used.
+// After our close(), queued data is still sent, and then we wait for the peer to close: closing a
+// socket that has unread bytes resets the connection, and the peer would lose data that it has not
+// read yet.
+//
+// Pending Asio handlers keep a session alive. It may outlive its transport that way, but is unused
+// then.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/wire/frame.hpp"
+#include "runtime/net/asio.hpp"
+#include "runtime/net/sessions/ack_watch.hpp"
+#include "runtime/net/sessions/send_queue.hpp"
+#include "runtime/net/sessions/session_context.hpp"
+#include "runtime/net/sessions/watched_socket.hpp"
+#include "runtime/net/socket.hpp"
+#include "runtime/net/tls/tls_stream.hpp"
+#include "runtime/transport.hpp"
+
+namespace cluster::net {
+
+class TcpSession : public std::enable_shared_from_this<TcpSession> {
+ public:
+  static std::shared_ptr<TcpSession> dial(SessionContext&, runtime::SessionId, const Endpoint&,
+                                          runtime::Lane, runtime::SessionHandler&, NodeId member);
+  // Returns nullptr if the system can't watch another socket, or there are no certificates.
+  static std::shared_ptr<TcpSession> accept(SessionContext&, runtime::SessionId,
+                                            runtime::ListenerId, Descriptor);
+
+  bool send(Bytes message);
+  std::size_t queued_bytes() const { return queue_.bytes() + (tls_ ? tls_->unsent().size() : 0); }
+  const runtime::PeerIdentity& peer() const;
+  std::string local_host() { return is_local() ? "" : local_endpoint(socket_.get()).host; }
+  void close();
+  void abandon();  // Ends the session immediately, without calling the handler.
+
+  // Writes queued data until the socket accepts no more. Calls no handler.
+  void flush();
+
+  // Returns true if no sent data waits for an acknowledgement. Ends the session if the peer's
+  // machine has been silent for too long.
+  bool is_acknowledged();
+
+  // Ends the session and returns true if the certificate of its peer has been revoked.
+  bool end_if_revoked();
+
+  bool is_of(runtime::ListenerId listener) const { return listener_ == listener; }
+  bool is_of(runtime::ListenerId listener, runtime::Lane lane) const {
+    return listener_ == listener && lane_ == lane;
+  }
+
+ private:
+  enum class State { connecting, greeting, open, failing, flushing, lingering, over };
+
+  TcpSession(SessionContext&, runtime::SessionId, Endpoint peer);
+
+  // Dialing.
+  void connect();
+  void connect_local();
+  void on_socket(Result<WatchedSocket>);
+  void on_connected();
+  void note_address(bool has_worked);
+  void greet();
+
+  // Reading.
+  void wait_readable();
+  void on_readable();
+  void on_bytes(ByteView);
+  void on_preamble(const wire::Preamble&);
+  void on_frames(ByteView);
+
+  // TLS, in tcp_session_tls.cpp.
+  Result<void> begin_tls();
+  void on_cipher(ByteView);
+  void on_secured();
+  void on_tls_failed(const Error& why);
+  void on_stranger();  // One end speaks TLS, the other plain text.
+  bool flush_tls();    // Like `flush_plain`.
+
+  // Writing.
+  bool flush_plain();  // Returns false if the socket accepts no more.
+  void on_sent(ssize_t size);
+  void on_blocked(int number);
+  void wait_writable();
+  void on_write_failed(int number);
+
+  // Ending.
+  void begin_flushing();
+  void fail(Error why);
+  void fail_later(Error why);
+  void part(Error why);  // Like `fail`, but still sends queued data.
+  void drop_garbage(const Error& why);
+  void finish();
+
+  void set_timer(Duration);
+  void on_timer();
+  bool is_dialed() const { return !listener_; }
+  bool is_local() const;  // True for a Unix socket, whose file permissions are its security.
+  // True for lanes with few sessions and many messages.
+  bool is_busy_lane() const {
+    return runtime::is_log_lane(lane_) || lane_ == runtime::Lane::log_client;
+  }
+
+  SessionContext& context_;
+  const runtime::SessionId id_;
+  runtime::ListenerId listener_;  // None if this session was dialed.
+  runtime::Lane lane_{};
+  runtime::SessionHandler* handler_ = nullptr;
+  NodeId member_;  // The member that was dialed; may be none.
+  Endpoint peer_;
+  std::unique_ptr<TlsStream> tls_;  // None for plain text, or before the connection exists.
+  State state_ = State::connecting;
+  std::shared_ptr<void> counted_;  // See `SessionContext::count_anonymous`.
+
+  WatchedSocket socket_;
+  asio::steady_timer timer_;
+  std::uint64_t timer_round_ = 0;
+  std::unique_ptr<Dialing> dialing_;  // Kept until the peer has sent its preamble.
+
+  std::string preamble_;  // The received part of the peer's preamble.
+  wire::FrameReader reader_;
+  SendQueue queue_;
+  AckWatch acks_;
+  bool is_watched_ = false;  // The context checks this session's acknowledgements.
+  bool is_connected_ = false;
+  bool is_opened_ = false;  // The first bytes of a TLS session have arrived.
+  bool is_flush_due_ = false;
+  bool is_blocked_ = false;  // The socket accepts no more, and the session waits until it does.
+  bool is_mute_ = false;     // Writing failed, but earlier data from the peer is still read.
+  std::size_t queued_at_timer_ = 0;
+};
+
+}  // namespace cluster::net

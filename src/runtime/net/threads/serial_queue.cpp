@@ -1,0 +1,85 @@
+#include "runtime/net/threads/serial_queue.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "runtime/net/threads/scope_exit.hpp"
+
+namespace cluster::net {
+namespace {
+
+// A queue that never runs empty lets other queues have its thread after this time.
+constexpr auto queue_time_slice = std::chrono::milliseconds(5);
+
+}  // namespace
+
+void SerialQueue::post(Callback callback) {
+  std::unique_lock lock(mutex_);
+  if (!executor_) return;
+  queue_.push_back(std::move(callback));
+  posted_ += 1;
+  schedule(lock);
+}
+
+void SerialQueue::finish() {
+  if (is_current()) return;
+  const auto self = shared_from_this();
+  std::unique_lock lock(mutex_);
+  for (const std::uint64_t end = posted_; done_ < end;) {
+    if (is_running()) {
+      changed_.wait(lock);
+    } else {
+      run_next(lock);
+    }
+  }
+  schedule(lock);
+}
+
+void SerialQueue::close() {
+  for (std::shared_ptr<Executor> released;; finish()) {
+    const std::lock_guard lock(mutex_);
+    if (done_ == posted_) return released.swap(executor_);
+  }
+}
+
+bool SerialQueue::is_current() const {
+  const std::lock_guard lock(mutex_);
+  return runner_ == std::this_thread::get_id();
+}
+
+void SerialQueue::schedule(std::unique_lock<std::mutex>& lock) {
+  if (is_scheduled_ || is_running() || queue_.empty()) return;
+  is_scheduled_ = true;
+  Callback slice = [self = shared_from_this()] { self->run_slice(); };
+  const auto executor = executor_;
+  lock.unlock();
+  executor->execute(std::move(slice));
+}
+
+void SerialQueue::run_slice() {
+  const auto end = std::chrono::steady_clock::now() + queue_time_slice;
+  std::unique_lock lock(mutex_);
+  is_scheduled_ = false;
+  if (is_running() || queue_.empty()) return;
+  do {
+    run_next(lock);
+  } while (!queue_.empty() && std::chrono::steady_clock::now() < end);
+  schedule(lock);
+}
+
+void SerialQueue::run_next(std::unique_lock<std::mutex>& lock) {
+  // The embedding program's loop may catch an exception and continue.
+  const AtScopeExit mark_done([&] {
+    lock.lock();
+    runner_ = {};
+    done_ += 1;
+    changed_.notify_all();
+  });
+  Callback callback = std::move(queue_.front());
+  queue_.pop_front();
+  runner_ = std::this_thread::get_id();
+  lock.unlock();
+  callback();
+}
+
+}  // namespace cluster::net

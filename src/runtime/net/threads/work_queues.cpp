@@ -1,0 +1,46 @@
+#include "runtime/net/threads/work_queues.hpp"
+
+#include <algorithm>
+
+namespace cluster::net {
+
+WorkQueues::WorkQueues(const RuntimeOptions& options)
+    : apply_(std::make_shared<WorkerPool>("cluster-apply", options.workers_max)),
+      background_(std::make_shared<WorkerPool>("cluster-work", options.workers_max)),
+      background_on_(options.background_on ? options.background_on : background_) {}
+
+std::shared_ptr<SerialQueue> WorkQueues::make(runtime::WorkKind kind) {
+  auto queue =
+      std::make_shared<SerialQueue>(kind == runtime::WorkKind::apply ? apply_ : background_on_);
+  const std::lock_guard lock(mutex_);
+  if (queues_.size() == queues_.capacity()) {
+    std::erase_if(queues_, [](const auto& known) { return known.expired(); });
+  }
+  queues_.push_back(queue);
+  return queue;
+}
+
+bool WorkQueues::is_current() const {
+  const auto queues = all();
+  return std::any_of(queues.begin(), queues.end(), [](auto& one) { return one->is_current(); });
+}
+
+void WorkQueues::stop() {
+  // A callback may post to another queue, so none is closed before all have run.
+  const auto queues = all();
+  for (const auto& queue : queues) queue->finish();
+  apply_->stop();
+  background_->stop();
+  for (const auto& queue : queues) queue->close();
+}
+
+std::vector<std::shared_ptr<SerialQueue>> WorkQueues::all() const {
+  std::vector<std::shared_ptr<SerialQueue>> queues;
+  const std::lock_guard lock(mutex_);
+  for (const auto& known : queues_) {
+    if (auto queue = known.lock()) queues.push_back(std::move(queue));
+  }
+  return queues;
+}
+
+}  // namespace cluster::net

@@ -1,0 +1,21 @@
+// Unix sockets, for processes on the same machine of the same user: the file's permissions decide
+// who may connect, and only the owner has them.
+//
+// The system accepts names of at most 107 bytes. Longer paths are reached through their directory.
+#pragma once
+
+#include <string>
+
+#include "cluster/result.hpp"
+#include "runtime/net/socket.hpp"
+
+namespace cluster::net {
+
+// Replaces a socket that an ended process has left. Fails with `address_in_use` if a process
+// listens there, `already_exists` if the file is not a socket, `invalid_argument` or `permission`.
+Result<Descriptor> open_unix_listener(const std::string& path);
+
+// Returns a connected socket, or `unreachable`; connecting takes no time.
+Result<Descriptor> connect_unix(const std::string& path);
+
+}  // namespace cluster::net
