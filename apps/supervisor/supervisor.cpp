@@ -307,7 +307,8 @@ bool Supervisor::is_busy() const {
 
 void Supervisor::on_signal(int number) {
   if (number == terminate_signal) return on_stop();
-  if (number == shutdown_signal && destroy_at_ == 0) {  // There may be no agent to do this.
+  // There may be no agent to stop the task.
+  if (number == shutdown_signal && !std::exchange(is_shutting_down_, true)) {
     stop_at_ = now_ms() + agent_lead_ms;
     destroy_at_ = stop_at_ + order_.stop_grace_ms;
   }
@@ -322,7 +323,7 @@ void Supervisor::on_signal(int number) {
 // programs take a second one as an order to exit at once.
 void Supervisor::on_stop() {
   stop_at_ = 0;
-  if (std::exchange(is_stopping_, true) && destroy_at_ != 0) return;
+  if (std::exchange(is_stopping_, true) && is_shutting_down_) return;
   set_suspended(run_, false);  // A clean shutdown needs all processes, not only the first.
   if (command().process() > 0) return command().ask_to_end();
   end({.kind = ExitRecord::Kind::signaled, .number = SIGTERM});

@@ -71,7 +71,8 @@ class Supervisor {
   std::int64_t kill_at_ = 0;     // When to kill what has not ended after `result_` was set.
   bool is_stopping_ = false;     // The agent or the system has asked to stop the task.
   std::int64_t stop_at_ = 0;     // When a shutdown asks the task to end; 0: not planned.
-  std::int64_t destroy_at_ = 0;  // The end of the grace period in a shutdown; 0: no shutdown.
+  std::int64_t destroy_at_ = 0;  // The end of the grace period in a shutdown; 0: none is pending.
+  bool is_shutting_down_ = false;
 };
 
 // Reads the values of a task's secrets from the agent's memory, and closes it. -1: there are none.
