@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "api/model/agent_network.hpp"
+
 namespace cluster::proxy {
 namespace {
 
@@ -39,11 +41,7 @@ bool is_address(const std::string& text) {
 }
 
 std::string ipv4_text(std::uint32_t address) {
-  std::string text;
-  for (int shift = 24; shift >= 0; shift -= 8) {
-    text += (text.empty() ? "" : ".") + std::to_string(address >> shift & 255);
-  }
-  return text;
+  return address == 0 ? "0.0.0.0" : task_address_text(address);
 }
 
 std::optional<AddressBlock> parse_block(std::string_view text) {
