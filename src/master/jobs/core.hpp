@@ -143,12 +143,17 @@ class JobCore {
                                    Round&);
   bool has_located_volumes(Time now, const StageKey&, const std::optional<AgentId>& home, Round&);
   void update_reservations(const Market&);
+  void launch(Time now, Place&&, Round&);
+  void give_back(const Place&, Round&);
+
+  // placement_network.cpp
+  Resources resources_with_ports(const StageKey&, const AgentRecord&, bool has_address, Round&);
   // True if the task needs an address there; agents without the task network map ports instead.
   bool needs_address(const StageSpec&, const AgentRecord&) const;
   void give_address(TaskSpec&, const SubnetAddress&, const StageKey&, std::uint32_t index);
+
+  // agent_choice.cpp
   void open_again(AgentRoom&, const StageKey&, Round&);
-  void launch(Time now, Place&&, Round&);
-  void give_back(const Place&, Round&);
   const AgentRecord* choose(Time now, const StageKey&, Round&, bool may_wait = true);
   const AgentRecord* choose_apart_from(const AgentId& avoided, Time now, const StageKey&, Round&);
   const AgentRecord* choose_anywhere(Time now, const StageKey&, const JobRecord&,
@@ -156,6 +161,10 @@ class JobCore {
                                      Round&);
   const AgentRecord* choose_only(const AgentId&, Time now, const StageKey&, Round&);
   const AgentRecord* choose_home(const StageKey&, const AgentId& home);
+
+  // preemption.cpp
+  // True if the stage has a class, a priority, or a role that may have a guarantee.
+  static bool may_preempt(const StageSpec&);
   void make_room(Time now, Round&);
 
   // backfill.cpp

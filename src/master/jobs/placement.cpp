@@ -4,73 +4,16 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/task/extra_ports.hpp"
-#include "base/task/task_ports.hpp"
 #include "master/jobs/colocations.hpp"
-#include "master/jobs/compared_agents.hpp"
-#include "master/jobs/core.hpp"
 #include "master/jobs/gangs.hpp"
-#include "master/jobs/group_rooms.hpp"
 #include "master/jobs/kept_files.hpp"
-#include "master/jobs/streak.hpp"
+#include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
 #include "master/jobs/volume_locations.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/quota_rules.hpp"
 
 namespace cluster::jobs {
-
-namespace {
-
-Resources all_published_ports(const ClusterState& state) {
-  Ranges ranges;
-  for (const auto& [id, job] : state.jobs()) {
-    if (job.state != JobState::active || !is_discoverable(job.spec)) continue;
-    for (const PublishedPort& port :
-         published_ports_of(job.spec.service, job.spec.stages.front().settings.network)) {
-      ranges.push_back({port.port, port.port + 1u});
-    }
-  }
-  Resources ports;
-  ports.set("ports", std::move(ranges));
-  return ports;
-}
-
-}  // namespace
-
-// One pass over the jobs.
-struct JobCore::Round {
-  const Market& market;
-  JobEffects& effects;
-  // A stage stays starved only if this round checks it, because no later round sees these changes.
-  std::set<StageKey> were_starved;
-  GroupRooms group_rooms;
-  bool may_preempt = false;  // False: no waiting job has a class, a priority or a role.
-  // The stages of which more may be placed. The first one comes last. Launches only make them
-  // fewer.
-  std::map<JobQueueKey, std::vector<std::size_t>> open{};
-  ComparedAgents agents{};
-  std::vector<const AgentRecord*> gang{};  // Has the places of a gang that is not complete yet.
-  Time next = time_never;                  // When another round may place what still waits.
-  std::size_t placed = 0;                  // Instances.
-  // Instances that have not had their volumes on the chosen agents, by service.
-  struct Newcomers {
-    std::vector<VolumeHome> homes{};
-    std::vector<JobLaunch> launches{};
-  };
-  std::map<std::string, Newcomers> newcomers{};
-  std::map<std::string, SetDocument> groups{};  // At most one change of each co-location document.
-  std::optional<Resources> published{};         // Computed when it is needed.
-  std::map<StageKey, Streak> streaks{};
-};
-
-// An instance for which resources are claimed.
-struct JobCore::Place {
-  StageKey stage;
-  InstanceRef instance;
-  std::uint32_t attempt = 0;
-  JobLaunch launch;
-};
 
 namespace {
 
@@ -81,29 +24,6 @@ struct RoleQueue {
   std::size_t next = 0;
   std::vector<JobQueueKey> again{};  // They go on in the next turn.
 };
-
-// Returns the open rooms to which other instances of an ordered service are about to return. One
-// that begins there could keep them from their volumes for ever. Adds the rooms of agents that
-// cannot attach this instance's external volumes.
-std::vector<AgentRoom*> rooms_of_absent(const JobRecord& job, const StageProgress& progress,
-                                        std::uint32_t index, const Homes& homes, auto& rooms) {
-  std::vector<AgentRoom*> found;
-  if (!job.spec.stages.front().settings.ordered) return found;
-  progress.instances.for_each_used([&](std::uint32_t other) {
-    const Instance::State state = progress.instances[other].state;
-    if (other == index || (state != Instance::State::resting && state != Instance::State::ready))
-      return;
-    const std::optional<AgentId> home = homes.home_of(job.spec, other);
-    AgentRoom* room = home ? rooms.find(*home) : nullptr;
-    if (room != nullptr && !room->is_closed) found.push_back(room);
-  });
-  for (auto& [agent, room] : rooms.all()) {
-    const std::vector<AgentFeature>* features = rooms.features_of(agent);
-    if (room.is_closed || features == nullptr) continue;
-    if (!homes.why_inaccessible(job.spec, index, *features).empty()) found.push_back(&room);
-  }
-  return found;
-}
 
 }  // namespace
 
@@ -183,8 +103,7 @@ void JobCore::serve(Time now, const std::vector<JobQueueKey>& jobs, Round& round
   std::vector<RoleQueue> queues;
   for (const JobQueueKey& order : jobs) {
     const std::vector<StageSpec>& stages = instances_.record(order).spec.stages;
-    for (const StageSpec& stage : stages)
-      round.may_preempt |= may_evict(stage) || !stage.settings.role.empty();
+    round.may_preempt |= std::ranges::any_of(stages, may_preempt);
     const std::string& role = role_of(stages.front());
     auto queue = std::ranges::find(queues, role, &RoleQueue::role);
     if (queue == queues.end()) queue = queues.insert(queue, {.role = role, .jobs = {}});
@@ -382,25 +301,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       round.next = std::min(round.next, now + std::chrono::seconds(1));
       return std::nullopt;
     }
-    const Resources& offered = rooms_.find(agent->id)->free;
-    const NetworkSettings& network = spec.settings.network;
-    const bool maps_ports =
-        network.mode == NetworkMode::cluster && (!address || is_local_network(agent->network));
-    // Published ports are open on every machine, so tasks get them only as a last resort.
-    std::optional<Resources> unpublished;
-    if (!network.ports.empty() || maps_ports) {
-      if (!round.published) round.published = all_published_ports(registry_);
-      unpublished = offered - *round.published;
-      if (!with_mapped_ports(spec.resources, network, *unpublished)) unpublished.reset();
-    }
-    const Resources& free = unpublished ? *unpublished : offered;
-    Resources need =
-        network.ports.empty() ? spec.resources : *with_mapped_ports(spec.resources, network, free);
-    if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
-    // Tasks behind one router need no mappings for each other, but published ports do.
-    if (maps_ports && record.spec.kind == JobKind::service)
-      need = with_spare_ports(spec.settings, spec.resources, free,
-                              address ? count_ports(agent->total) / 10 : 0);
+    Resources need = resources_with_ports(stage, *agent, address.has_value(), round);
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
     const bool is_refused =
@@ -466,25 +367,6 @@ bool JobCore::has_located_volumes(Time now, const StageKey& stage,
   return false;
 }
 
-bool JobCore::needs_address(const StageSpec& stage, const AgentRecord& agent) const {
-  if (stage.settings.network.mode != NetworkMode::cluster) return false;
-  const std::vector<AgentFeature>* features = rooms_.features_of(agent.id);
-  return agent.network.subnet != 0 || stage.settings.network.internal ||
-         (features != nullptr && unmet_need({need_of_task_address}, *features).empty());
-}
-
-void JobCore::give_address(TaskSpec& task, const SubnetAddress& address, const StageKey& stage,
-                           std::uint32_t index) {
-  task.labels[task_address_label] = address.text();
-  task.command.environment["CLUSTER_ADDRESS"] = task_address_text(address.address);
-  addresses_.reserve(address, [this, stage, index] {
-    const auto job = instances_.jobs().find(stage.first);
-    if (job == instances_.jobs().end() || job->second.stages.size() <= stage.second) return false;
-    const auto& all = job->second.stages[stage.second].instances;
-    return index < all.size() && all[index].state == Instance::State::launching;
-  });
-}
-
 void JobCore::launch(Time now, Place&& place, Round& round) {
   const AgentId& agent = place.launch.agent;
   instances_.launching(place.instance, place.launch.task.id, agent, place.attempt, now);
@@ -509,212 +391,6 @@ void JobCore::give_back(const Place& place, Round& round) {
   if (const auto address = address_of_task(task)) addresses_.release(*address);
   const JobSpec& job = instances_.record(place.stage.first).spec;
   round.agents.add_tasks(*registry_.find(agent), job, place.stage.second, -1);
-}
-
-// Returns the agent for the next instance of a stage, or null if there is none yet.
-const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round, bool may_wait) {
-  const JobRecord& record = instances_.record(stage.first);
-  const StageSpec& spec = record.spec.stages[stage.second];
-  if (!registry::launch_obstacle(registry_, record, spec).empty()) return nullptr;
-  if (const auto streak = round.streaks.find(stage); streak != round.streaks.end()) {
-    if (const AgentRecord* agent = streak->second.next(spec)) return agent;
-    round.streaks.erase(streak);
-  }
-  starved_.insert(round.were_starved.extract(stage));
-  // Nothing that has changed since can help.
-  if (starved_.contains(stage) && !rooms_.has_new(spec.resources)) return nullptr;
-  StageAgents* agents = round.agents.find(stage);
-  // Room that is kept for some tasks, and rules of other jobs, make a difference between stages.
-  if (agents == nullptr && !room_maker_.keeps_room() && holds_.empty() &&
-      instances_.names().apart_from(record.spec).empty()) {
-    agents = round.agents.find_alike(stage, record.spec);
-  }
-  if (agents == nullptr) {
-    if (rooms_.is_full_for(spec.resources)) return nullptr;
-    agents = &round.agents.add(stage, agents_of(stage, false));
-    for (const AgentRecord* agent : round.gang) {
-      agents->add_tasks(*agent, record.spec, stage.second, 1);
-    }
-  }
-  const auto best = agents->choose();
-  if (!best) {
-    if (!agents->rules().empty()) {
-      await_others(record.spec, agents->rules());
-      forbidden_[stage] = agents->why_forbidden();
-    } else if (spec.settings.executor.empty()) {
-      starved_.insert(stage);
-    }
-    return nullptr;
-  }
-  starved_.erase(stage);
-  // Rules, holds and kept room are checked for each task.
-  if (agents->can_be_shared() && holds_.empty() && !room_maker_.keeps_room()) {
-    const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
-    const std::uint32_t length = streak_length(record.spec, stage.second, progress,
-                                               rooms_.all().size(), round.market.allocator);
-    if (length > 1) round.streaks.emplace(stage, Streak(*best, length));
-  }
-  if (best->is_best || spec.settings.gang || !may_wait) return best->agent;
-  const Time until = instances_.hold(stage.first, stage.second, now) + tuning_.spread_wait;
-  if (now >= until) return best->agent;
-  round.next = std::min(round.next, until);
-  return nullptr;
-}
-
-// The same, but returns the avoided agent only if there is no other.
-const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
-                                              const StageKey& stage, Round& round) {
-  const AgentRecord* best = choose(now, stage, round);
-  if (best == nullptr || best->id != avoided) return best;
-  AgentRoom& room = *rooms_.find(avoided);
-  room.is_closed = true;
-  const AgentRecord* other = choose(now, stage, round, false);
-  open_again(room, stage, round);
-  return other == nullptr ? best : other;
-}
-
-// Returns this agent if it has room and all rules allow it, or else null.
-const AgentRecord* JobCore::choose_only(const AgentId& agent, Time now, const StageKey& stage,
-                                        Round& round) {
-  std::vector<AgentRoom*> others;
-  for (auto& [id, room] : rooms_.all()) {
-    if (id != agent && !std::exchange(room.is_closed, true)) others.push_back(&room);
-  }
-  round.streaks.erase(stage);
-  const AgentRecord* chosen = choose(now, stage, round, false);
-  round.streaks.erase(stage);
-  for (AgentRoom* room : others) open_again(*room, stage, round);
-  return chosen;
-}
-
-// Returns the agent for an instance that has no home, or null if there is none yet.
-const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, const JobRecord& job,
-                                            std::uint32_t index,
-                                            const std::vector<AgentRoom*>& excluded, Round& round) {
-  const StageSpec& spec = job.spec.stages[stage.second];
-  const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
-  const AgentId preferred = preferred_volume_agent(registry_, spec.settings);
-  const Instance& instance = progress.instances[index];
-  const AgentRecord* last = instance.with_files ? registry_.find(instance.with_files) : nullptr;
-  if (last != nullptr && excluded.empty() && last->state == AgentRecord::State::registered &&
-      last->service == AgentRecord::Service::active) {
-    if (const AgentRecord* same = choose_only(last->id, now, stage, round)) return same;
-    // After a restart of the cluster, that agent may connect later than others.
-    if (const Time until = instance.since + std::chrono::seconds(10); now < until) {
-      round.next = std::min(round.next, until);
-      return nullptr;
-    }
-  }
-  const auto choose_without = [&](std::vector<AgentRoom*> kept) {
-    std::ranges::copy(rooms_of_absent(job, progress, index, homes_, rooms_),
-                      std::back_inserter(kept));
-    kept.insert(kept.end(), excluded.begin(), excluded.end());
-    for (AgentRoom* room : kept) room->is_closed = true;
-    const AgentRecord* best = preferred ? choose_home(stage, preferred) : nullptr;
-    if (best == nullptr)
-      best = choose_apart_from(progress.instances[index].avoided, now, stage, round);
-    for (AgentRoom* room : kept) open_again(*room, stage, round);
-    return best;
-  };
-  if (std::string why = round.group_rooms.why_waiting(spec); !why.empty()) {
-    refused_[stage] = std::move(why);
-  } else {
-    const std::vector<AgentRoom*> for_groups = round.group_rooms.excluded_for(spec);
-    const AgentRecord* best = choose_without(for_groups);
-    if (best != nullptr || for_groups.empty()) return best;
-    if (!round.group_rooms.is_binding(spec)) return choose_without({});
-  }
-  // No event tells that a group has become smaller, or that the last pool was removed.
-  round.next = std::min(round.next, now + std::chrono::seconds(5));
-  return nullptr;
-}
-
-// Opens a room that was closed for one choice, and forgets what was computed without it.
-void JobCore::open_again(AgentRoom& room, const StageKey& stage, Round& round) {
-  rooms_.reopen(room);
-  round.agents.forget(stage);
-  starved_.erase(stage);
-  forbidden_.erase(stage);
-}
-
-// Returns the agent with an instance's volumes, or null if the instance cannot run there now. Rules
-// about other tasks say where an instance begins, and not whether it finds its data again.
-const AgentRecord* JobCore::choose_home(const StageKey& stage, const AgentId& home) {
-  const JobSpec& job = instances_.record(stage.first).spec;
-  const StageSpec& spec = job.stages[stage.second];
-  const AgentRecord* agent = registry_.find(home);
-  const AgentRoom* room = rooms_.find(home);
-  const bool is_open = agent != nullptr && agent->state == AgentRecord::State::registered &&
-                       agent->service == AgentRecord::Service::active && room != nullptr &&
-                       !room->is_closed && !room_maker_.is_kept_for_others(home, stage) &&
-                       holds_.allows(home, stage, wall_);
-  if (!is_open || !has_room_for(spec, room->free)) return nullptr;
-  if (!unmet_by(home, needs_of_stage(job, stage.second)).empty()) return nullptr;
-  if (!registry::launch_obstacle(registry_, instances_.record(stage.first), spec).empty())
-    return nullptr;
-  return PlacementRules::why_never(job, stage.second, *agent).empty() ? agent : nullptr;
-}
-
-// Ends less important tasks for the instances that have found no place.
-void JobCore::make_room(Time now, Round& round) {
-  for (const auto& [importance, jobs] : jobs_in_turn()) {
-    for (const JobQueueKey& order : jobs) {
-      const JobProgress& book = instances_.jobs().at(order);
-      const JobSpec& job = instances_.record(order).spec;
-      for (std::size_t i = 0; i < book.stages.size(); ++i) {
-        const StageKey stage{order, i};
-        const StageSpec& spec = job.stages[i];
-        const std::uint32_t waiting = JobInstances::launchable(book, book.stages[i]);
-        if (waiting == 0) continue;
-        if (!spec.settings.colocate.empty() && round.groups.contains(spec.settings.project))
-          continue;
-        const bool is_guaranteed =
-            !spec.settings.role.empty() &&
-            round.market.allocator.is_guaranteed(role_of(spec), spec.resources, "*");
-        if (!may_evict(spec) && (!is_guaranteed || refused_.contains(stage))) continue;
-        if (!room_maker_.is_due(now, stage, waiting)) continue;
-        if (refused_.contains(stage) &&
-            !room_maker_.may_replace_own(now, stage, job, round.market.allocator)) {
-          if (round.market.has_time()) continue;
-          round.next = now;
-          return;
-        }
-        if (!registry::launch_obstacle(registry_, instances_.record(order), spec).empty()) continue;
-        std::set<AgentId> homes;
-        if (!spec.settings.colocate.empty() && !homes_.home_of(job, 0, i)) {
-          if (!round.group_rooms.why_waiting(spec).empty()) continue;
-          homes = round.group_rooms.agents_for(spec);
-        }
-        if (const auto group = find_group_home(registry_, spec.settings))
-          homes.insert(group->agent);
-        if (const auto home = homes_.home_of(job, 0, i); home && volumes_of(job, 0).empty())
-          homes = {*home};
-        std::map<std::pair<std::uint32_t, AgentId>, Resources> released;
-        for (const std::uint32_t index : book.stages[i].ready) {
-          if (volumes_of(job, index).empty()) break;
-          const std::optional<AgentId> home = homes_.home_of(job, index);
-          if (!home) continue;
-          homes.insert(*home);
-          // What is reserved for the instance need not be taken from other tasks.
-          Resources own = reservations_.release(round.market.allocator, job.service, index, *home);
-          if (own.empty()) continue;
-          released[{index, *home}] = std::move(own);
-          rooms_.refresh(*home, round.market);
-        }
-        StageAgents agents = agents_of(stage, true, homes);
-        room_maker_.make(now, stage, job, waiting, agents, rooms_, round.market,
-                         round.effects.evictions);
-        for (const auto& [place, own] : released) {
-          reservations_.restore(round.market.allocator, job.service, place.first, place.second,
-                                own);
-          rooms_.refresh(place.second, round.market);
-        }
-        if (round.market.has_time()) continue;
-        round.next = now;
-        return;
-      }
-    }
-  }
 }
 
 }  // namespace cluster::jobs

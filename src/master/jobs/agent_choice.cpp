@@ -1,0 +1,186 @@
+// Chooses the agent for an instance. stage_agents.hpp ranks the candidates.
+#include <algorithm>
+#include <iterator>
+
+#include "base/task/task_ports.hpp"
+#include "master/jobs/colocations.hpp"
+#include "master/jobs/round.hpp"
+#include "master/jobs/task.hpp"
+#include "master/jobs/volume_locations.hpp"
+#include "master/state/disk_quota.hpp"
+#include "master/state/quota_rules.hpp"
+
+namespace cluster::jobs {
+
+namespace {
+
+// Returns the open rooms to which other instances of an ordered service are about to return. One
+// that begins there could keep them from their volumes for ever. Adds the rooms of agents that
+// cannot attach this instance's external volumes.
+std::vector<AgentRoom*> rooms_of_absent(const JobRecord& job, const StageProgress& progress,
+                                        std::uint32_t index, const Homes& homes, auto& rooms) {
+  std::vector<AgentRoom*> found;
+  if (!job.spec.stages.front().settings.ordered) return found;
+  progress.instances.for_each_used([&](std::uint32_t other) {
+    const Instance::State state = progress.instances[other].state;
+    if (other == index || (state != Instance::State::resting && state != Instance::State::ready))
+      return;
+    const std::optional<AgentId> home = homes.home_of(job.spec, other);
+    AgentRoom* room = home ? rooms.find(*home) : nullptr;
+    if (room != nullptr && !room->is_closed) found.push_back(room);
+  });
+  for (auto& [agent, room] : rooms.all()) {
+    const std::vector<AgentFeature>* features = rooms.features_of(agent);
+    if (room.is_closed || features == nullptr) continue;
+    if (!homes.why_inaccessible(job.spec, index, *features).empty()) found.push_back(&room);
+  }
+  return found;
+}
+
+}  // namespace
+
+// Returns the agent for the next instance of a stage, or null if there is none yet.
+const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round, bool may_wait) {
+  const JobRecord& record = instances_.record(stage.first);
+  const StageSpec& spec = record.spec.stages[stage.second];
+  if (!registry::launch_obstacle(registry_, record, spec).empty()) return nullptr;
+  if (const auto streak = round.streaks.find(stage); streak != round.streaks.end()) {
+    if (const AgentRecord* agent = streak->second.next(spec)) return agent;
+    round.streaks.erase(streak);
+  }
+  starved_.insert(round.were_starved.extract(stage));
+  // Nothing that has changed since can help.
+  if (starved_.contains(stage) && !rooms_.has_new(spec.resources)) return nullptr;
+  StageAgents* agents = round.agents.find(stage);
+  // Room that is kept for some tasks, and rules of other jobs, make a difference between stages.
+  if (agents == nullptr && !room_maker_.keeps_room() && holds_.empty() &&
+      instances_.names().apart_from(record.spec).empty()) {
+    agents = round.agents.find_alike(stage, record.spec);
+  }
+  if (agents == nullptr) {
+    if (rooms_.is_full_for(spec.resources)) return nullptr;
+    agents = &round.agents.add(stage, agents_of(stage, false));
+    for (const AgentRecord* agent : round.gang) {
+      agents->add_tasks(*agent, record.spec, stage.second, 1);
+    }
+  }
+  const auto best = agents->choose();
+  if (!best) {
+    if (!agents->rules().empty()) {
+      await_others(record.spec, agents->rules());
+      forbidden_[stage] = agents->why_forbidden();
+    } else if (spec.settings.executor.empty()) {
+      starved_.insert(stage);
+    }
+    return nullptr;
+  }
+  starved_.erase(stage);
+  // Rules, holds and kept room are checked for each task.
+  if (agents->can_be_shared() && holds_.empty() && !room_maker_.keeps_room()) {
+    const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+    const std::uint32_t length = streak_length(record.spec, stage.second, progress,
+                                               rooms_.all().size(), round.market.allocator);
+    if (length > 1) round.streaks.emplace(stage, Streak(*best, length));
+  }
+  if (best->is_best || spec.settings.gang || !may_wait) return best->agent;
+  const Time until = instances_.hold(stage.first, stage.second, now) + tuning_.spread_wait;
+  if (now >= until) return best->agent;
+  round.next = std::min(round.next, until);
+  return nullptr;
+}
+
+// The same, but returns the avoided agent only if there is no other.
+const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
+                                              const StageKey& stage, Round& round) {
+  const AgentRecord* best = choose(now, stage, round);
+  if (best == nullptr || best->id != avoided) return best;
+  AgentRoom& room = *rooms_.find(avoided);
+  room.is_closed = true;
+  const AgentRecord* other = choose(now, stage, round, false);
+  open_again(room, stage, round);
+  return other == nullptr ? best : other;
+}
+
+// Returns this agent if it has room and all rules allow it, or else null.
+const AgentRecord* JobCore::choose_only(const AgentId& agent, Time now, const StageKey& stage,
+                                        Round& round) {
+  std::vector<AgentRoom*> others;
+  for (auto& [id, room] : rooms_.all()) {
+    if (id != agent && !std::exchange(room.is_closed, true)) others.push_back(&room);
+  }
+  round.streaks.erase(stage);
+  const AgentRecord* chosen = choose(now, stage, round, false);
+  round.streaks.erase(stage);
+  for (AgentRoom* room : others) open_again(*room, stage, round);
+  return chosen;
+}
+
+// Returns the agent for an instance that has no home, or null if there is none yet.
+const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, const JobRecord& job,
+                                            std::uint32_t index,
+                                            const std::vector<AgentRoom*>& excluded, Round& round) {
+  const StageSpec& spec = job.spec.stages[stage.second];
+  const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+  const AgentId preferred = preferred_volume_agent(registry_, spec.settings);
+  const Instance& instance = progress.instances[index];
+  const AgentRecord* last = instance.with_files ? registry_.find(instance.with_files) : nullptr;
+  if (last != nullptr && excluded.empty() && last->state == AgentRecord::State::registered &&
+      last->service == AgentRecord::Service::active) {
+    if (const AgentRecord* same = choose_only(last->id, now, stage, round)) return same;
+    // After a restart of the cluster, that agent may connect later than others.
+    if (const Time until = instance.since + std::chrono::seconds(10); now < until) {
+      round.next = std::min(round.next, until);
+      return nullptr;
+    }
+  }
+  const auto choose_without = [&](std::vector<AgentRoom*> kept) {
+    std::ranges::copy(rooms_of_absent(job, progress, index, homes_, rooms_),
+                      std::back_inserter(kept));
+    kept.insert(kept.end(), excluded.begin(), excluded.end());
+    for (AgentRoom* room : kept) room->is_closed = true;
+    const AgentRecord* best = preferred ? choose_home(stage, preferred) : nullptr;
+    if (best == nullptr)
+      best = choose_apart_from(progress.instances[index].avoided, now, stage, round);
+    for (AgentRoom* room : kept) open_again(*room, stage, round);
+    return best;
+  };
+  if (std::string why = round.group_rooms.why_waiting(spec); !why.empty()) {
+    refused_[stage] = std::move(why);
+  } else {
+    const std::vector<AgentRoom*> for_groups = round.group_rooms.excluded_for(spec);
+    const AgentRecord* best = choose_without(for_groups);
+    if (best != nullptr || for_groups.empty()) return best;
+    if (!round.group_rooms.is_binding(spec)) return choose_without({});
+  }
+  // No event tells that a group has become smaller, or that the last pool was removed.
+  round.next = std::min(round.next, now + std::chrono::seconds(5));
+  return nullptr;
+}
+
+// Opens a room that was closed for one choice, and forgets what was computed without it.
+void JobCore::open_again(AgentRoom& room, const StageKey& stage, Round& round) {
+  rooms_.reopen(room);
+  round.agents.forget(stage);
+  starved_.erase(stage);
+  forbidden_.erase(stage);
+}
+
+// Returns the agent with an instance's volumes, or null if the instance cannot run there now. Rules
+// about other tasks say where an instance begins, and not whether it finds its data again.
+const AgentRecord* JobCore::choose_home(const StageKey& stage, const AgentId& home) {
+  const JobSpec& job = instances_.record(stage.first).spec;
+  const StageSpec& spec = job.stages[stage.second];
+  const AgentRecord* agent = registry_.find(home);
+  const AgentRoom* room = rooms_.find(home);
+  const bool is_open = agent != nullptr && agent->state == AgentRecord::State::registered &&
+                       agent->service == AgentRecord::Service::active && room != nullptr &&
+                       !room->is_closed && !room_maker_.is_kept_for_others(home, stage) &&
+                       holds_.allows(home, stage, wall_);
+  if (!is_open || !has_room_for(spec, room->free)) return nullptr;
+  if (!unmet_by(home, needs_of_stage(job, stage.second)).empty()) return nullptr;
+  if (!registry::launch_obstacle(registry_, instances_.record(stage.first), spec).empty())
+    return nullptr;
+  return PlacementRules::why_never(job, stage.second, *agent).empty() ? agent : nullptr;
+}
+
+}  // namespace cluster::jobs
