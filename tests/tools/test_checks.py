@@ -31,10 +31,13 @@ layer src/base        : include/cluster
 layer src/replog      : include/cluster src/base schema
 layer src/net         : include/cluster src/base
 layer tests           : include/cluster src/* tests
+"""
+HEADERS = """
 header asio.hpp asio/* : src/net/asio.hpp
 header lmdb.h          : src/*/lmdb_*.cpp
 header schema/*.capnp.h : src/*/codec.cpp
-header thread          : src/net/*
+header thread          :
+    src/net/*
 """
 
 
@@ -47,6 +50,7 @@ class Tree(unittest.TestCase):
         self.root = folder.name
         self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         self.put("tools/layers.txt", TABLE)
+        self.put("tools/headers.txt", HEADERS)
 
     def put(self, name, text):
         path = os.path.join(self.root, name)
@@ -195,6 +199,20 @@ class Layers(Tree):
         self.put("src/replog/protocol/codec.cpp", '#include "schema/log.capnp.h"\n')
         self.put("src/replog/driver.cpp", '#include "schema/log.capnp.h"\n')
         self.expect(layers.check(self.root), "src/replog/driver.cpp:1", "src/replog/protocol/core/core.cpp:1")
+
+    def test_a_subfolder_includes_only_those_before_it(self):
+        self.put("tools/layers.txt", TABLE + "order src/replog : protocol . */tools\n")
+        self.put("src/replog/protocol/core.hpp", '#include "replog/driver/driver.hpp"\n')
+        self.put("src/replog/driver/driver.hpp", '#include "replog/protocol/core.hpp"\n')
+        self.put("src/replog/protocol/tools/dump.hpp", '#include "replog/driver/driver.hpp"\n')
+        self.expect(layers.check(self.root), "protocol/core.hpp:1: the order of src/replog")
+
+    def test_a_deny_rule_narrows_a_layer(self):
+        self.put("tools/layers.txt", TABLE + "deny src/replog/{a,b} : src/base/files\n")
+        self.put("src/base/files/file.hpp", "\n")
+        for folder in ("a", "b", "bc"):
+            self.put(f"src/replog/{folder}/x.hpp", '#include "base/files/file.hpp"\n')
+        self.expect(layers.check(self.root), "a/x.hpp:1: a deny rule", "b/x.hpp:1: a deny rule")
 
     def test_a_core_has_no_threads(self):
         self.put("src/replog/protocol/core/core.cpp", "#include <thread>\n")

@@ -23,25 +23,59 @@ utility valarray variant vector version
 """.split())
 
 
+def expanded(word: str) -> list[str]:
+    """Expands one pair of braces as a shell does."""
+    braces = re.fullmatch(r"(.*)\{(.*)\}(.*)", word)
+    return [braces[1] + part + braces[3] for part in braces[2].split(",")] if braces else [word]
+
+
+def is_below(path: str, folders: list[str]) -> bool:
+    return bool(tree.matches(path + "/", [folder + "/*" for folder in folders]))
+
+
+def rank_of(path: str, parent: str, names: list[str]) -> int:
+    """Returns the position of the deepest subfolder that holds the path."""
+    ranks = {name: rank for rank, peers in enumerate(names) for name in peers.split("+")}
+    holders = [name for name in ranks if is_below(path, [f"{parent}/{name}"])]
+    return ranks[max(holders, key=lambda name: name.count("/"), default=".")]
+
+
 class Table:
     def __init__(self, text):
         self.layers = {}   # folder -> patterns of folders
         self.sealed = {}   # folder -> patterns of folders
+        self.orders = {}   # folder -> its subfolders, the lowest first
+        self.denied = []   # (patterns of folders, patterns of folders)
         self.headers = []  # (patterns of headers, patterns of files)
-        for number, line in enumerate(text.splitlines(), 1):
-            words = line.split("#")[0].split()
+        for line in re.sub(r"\n[ \t]+", " ", re.sub("#.*", "", text)).splitlines():
+            words = [one for word in line.split() for one in expanded(word)]
             if not words:
                 continue
-            if words[0] not in ("layer", "sealed", "header") or words.count(":") != 1:
-                raise SystemExit(f"tools/layers.txt:{number}: neither layer nor header: {line}")
+            if words[0] not in ("layer", "sealed", "order", "deny", "header") or words.count(":") != 1:
+                raise SystemExit(f"tools/layers.txt or tools/headers.txt: expected KIND NAMES : NAMES, found: {line}")
             colon = words.index(":")
             names, allowed = words[1:colon], [w for w in words[colon + 1:] if w != "-"]
             if words[0] == "layer":
-                self.layers[names[0]] = allowed
+                self.layers.update(dict.fromkeys(names, ["include/cluster", *allowed]))
             elif words[0] == "sealed":
                 self.sealed[names[0]] = allowed
+            elif words[0] == "order":
+                self.orders[names[0]] = allowed
+            elif words[0] == "deny":
+                self.denied.append((names, allowed))
             else:
                 self.headers.append((names, allowed))
+
+    def objection(self, path: str, target: str) -> str | None:
+        """Returns the rule that forbids an include which the layers allow."""
+        for parent, names in self.orders.items():
+            is_inside = path.startswith(parent + "/") and target.startswith(parent + "/")
+            if is_inside and rank_of(path, parent, names) < rank_of(target, parent, names):
+                return f"the order of {parent}"
+        for folders, denied in self.denied:
+            if is_below(target, denied) and is_below(path, folders):
+                return "a deny rule"
+        return None
 
     def layer_of(self, path):
         inside = [folder for folder in self.layers if path.startswith(folder + "/")]
@@ -89,15 +123,17 @@ def problems_of(root, table, path):
             to = table.layer_of(target)
             if to != layer and not (to and tree.matches(to, table.layers[layer])):
                 yield f"{place}: {layer} may not include {to or target} ({header})"
+            elif objection := table.objection(path, target):
+                yield f"{place}: {objection} in tools/layers.txt forbids {header}"
             elif to != layer and layer in table.sealed:
                 if hidden := hidden_header(root, table, target, table.sealed[layer]):
                     yield f"{place}: {layer} may not include {hidden}, which {header} includes"
         elif header not in STANDARD:
-            yield f"{place}: {header} is neither ours, nor standard, nor named in tools/layers.txt"
+            yield f"{place}: {header} is neither ours, nor standard, nor named in tools/headers.txt"
 
 
 def check(root):
-    table = Table(tree.read(root, "tools/layers.txt"))
+    table = Table(tree.read(root, "tools/layers.txt") + tree.read(root, "tools/headers.txt"))
     return [p for path in tree.cpp_files(root) for p in problems_of(root, table, path)]
 
 
