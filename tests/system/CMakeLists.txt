@@ -14,12 +14,16 @@ target_link_libraries(log_node PRIVATE cluster_replog cluster_net cluster_option
 cluster_precompiled(log_node cluster_precompiled_program)
 add_library(sync_fault MODULE sync_fault.cpp)
 target_link_libraries(sync_fault PRIVATE ${CMAKE_DL_LIBS})
-# The program as it was before the newest format of the cluster's state, for tests of upgrades.
-add_executable(cluster_previous $<TARGET_OBJECTS:cluster_program>
-               ${PROJECT_SOURCE_DIR}/src/master/state/format.cpp)
-target_compile_definitions(cluster_previous PRIVATE CLUSTER_STATE_FORMAT=4)
-target_link_libraries(cluster_previous PRIVATE cluster_app)
-cluster_precompiled(cluster_previous cluster_precompiled_program)
+# The program, limited to an earlier format of the cluster's state, for tests of upgrades.
+function(cluster_with_format name format)
+  add_executable(${name} $<TARGET_OBJECTS:cluster_program>
+                 ${PROJECT_SOURCE_DIR}/src/master/state/format.cpp)
+  target_compile_definitions(${name} PRIVATE CLUSTER_STATE_FORMAT=${format})
+  target_link_libraries(${name} PRIVATE cluster_app)
+  cluster_precompiled(${name} cluster_precompiled_program)
+endfunction()
+cluster_with_format(cluster_first 4)
+cluster_with_format(cluster_previous 10)  # The format of the last release.
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.py)
 if(NOT CLUSTER_ADAPTERS)
   list(FILTER files EXCLUDE REGEX "test_(applications|aurora|compose|ecs|chronos|import|marathon|marathon_clients|pods|site_drain).py$")
@@ -33,5 +37,5 @@ foreach(file IN LISTS files)
     LABELS system
     TIMEOUT 900
     COST 50
-    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_FIRST=$<TARGET_FILE:cluster_first>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()

@@ -11,10 +11,11 @@ import unittest
 
 from harness import PROGRAM, SLOWNESS, Submitter, free_ports, kill_all, processes_of, program, until
 
+FIRST = os.environ.get("CLUSTER_FIRST", "")
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {PREVIOUS: 4, PROGRAM: 11}
+FORMAT = {FIRST: 4, PREVIOUS: 10, PROGRAM: 11}
 
 
 class Masters:
@@ -83,14 +84,21 @@ class Masters:
 
 class UpgradeTest(unittest.TestCase):
     def test_three_masters_are_upgraded_one_by_one_under_load_and_nothing_is_lost(self):
+        self.upgrade_from(PREVIOUS)
+
+    def test_so_are_masters_of_the_first_release(self):
+        self.upgrade_from(FIRST)
+
+    def upgrade_from(self, old):
         masters = Masters()
         self.addCleanup(masters.remove)
         self.addCleanup(self.show, masters)
         for member in MEMBERS:
-            masters.start(member, PREVIOUS)
+            masters.start(member, old)
         masters.json("status", "--wait", f"{60 * SLOWNESS:.0f}s")
-        until(lambda: masters.format_of(1) == FORMAT[PREVIOUS], 120, "all have their format")
-        self.assertIn("can't hold this yet", masters.ask("build", "web", masters.base, patience=1).stderr)
+        until(lambda: masters.format_of(1) == FORMAT[old], 120, "all have their format")
+        if old == FIRST:
+            self.assertIn("can't hold this yet", masters.ask("build", "web", masters.base, patience=1).stderr)
         submitter = Submitter(masters.submit)
         submitter.start()
         self.addCleanup(submitter.join)
@@ -120,18 +128,19 @@ class UpgradeTest(unittest.TestCase):
             goes_on()
             # Two versions work together with the features that both have.
             compares(member)
-            self.assertEqual(masters.format_of(member), FORMAT[PREVIOUS])
-            # The command waits as long as it may for the masters to be able to store the job.
-            self.assertIn("can't hold this yet", submit_with_settings(patience=2).stderr)
-        self.assertIn("can't hold this yet", masters.ask("can-i", "ingress", patience=2).stderr)
+            self.assertEqual(masters.format_of(member), FORMAT[old])
+            if old == FIRST:  # The command waits as long as it may for the masters to be able to store the job.
+                self.assertIn("can't hold this yet", submit_with_settings(patience=2).stderr)
+        new_permission = "ingress" if old == FIRST else "host"
+        self.assertIn("can't hold this yet", masters.ask("can-i", new_permission, patience=2).stderr)
         masters.stop(MEMBERS[-1])
         goes_on()
         compares(MEMBERS[0])
-        self.assertEqual(masters.format_of(MEMBERS[0]), FORMAT[PREVIOUS])
+        self.assertEqual(masters.format_of(MEMBERS[0]), FORMAT[old])
         # The master may return to its old version, because the state's format has not changed.
-        masters.start(MEMBERS[-1], PREVIOUS)
+        masters.start(MEMBERS[-1], old)
         compares(MEMBERS[-1])
-        self.assertEqual(masters.format_of(MEMBERS[-1]), FORMAT[PREVIOUS])
+        self.assertEqual(masters.format_of(MEMBERS[-1]), FORMAT[old])
         self.assertIsNone(masters.processes[MEMBERS[-1]].poll())
         goes_on()
         masters.stop(MEMBERS[-1])
@@ -147,13 +156,13 @@ class UpgradeTest(unittest.TestCase):
         # From here on, the earlier version can no longer read the state.
         for member in (1, 3):
             masters.stop(member)
-            masters.start(member, PREVIOUS)
+            masters.start(member, old)
             code = masters.processes[member].wait(timeout=60 * SLOWNESS)
             with open(masters.log(member), encoding="utf-8", errors="replace") as file:
                 said = file.read()
             self.assertEqual(code, 1, said[-2000:])
             self.assertRegex(said, r"the cluster's state is of format 11, and this program reads up "
-                                   r"to format 4: start version \S+ or a later one here")
+                                   rf"to format {FORMAT[old]}: start version \S+ or a later one here")
             masters.start(member, PROGRAM)
             goes_on()
 
