@@ -101,7 +101,7 @@ class Tools(unittest.TestCase):
                 if code:
                     self.assertIn("replay: sim --seeds 3..4", done.stdout)
 
-    def test_a_failure_that_does_not_appear_again_is_named_as_flaky_and_counts_as_passed(self):
+    def test_a_failure_that_does_not_appear_again_counts_as_flaky(self):
         broken = self.run_tests({"steady": "exit 0", "broken": "exit 1"})
         self.assertEqual(1, broken.returncode, broken.stdout)
         self.assertTrue(broken.stdout.endswith("1 passed, 1 failed\n"), broken.stdout)
@@ -109,7 +109,14 @@ class Tools(unittest.TestCase):
 
         flaky = self.run_tests({"steady": "exit 0", "seldom (a+b)": "mkdir once || exit 0; exit 1"})
         self.assertEqual(0, flaky.returncode, flaky.stdout)
-        self.assertTrue(flaky.stdout.endswith("flaky: seldom (a+b)\n2 passed, 0 failed\n"), flaky.stdout)
+        self.assertEqual(["flaky: seldom (a+b) (add it to tests/flaky.txt)", "1 flaky, 0 listed in tests/flaky.txt",
+                          "1 passed, 0 failed"], flaky.stdout.splitlines()[-3:])
+
+    def test_the_list_of_flaky_tests_is_reported_and_excuses_no_failure(self):
+        done = self.run_tests({"seldom": "mkdir once || exit 0; exit 1", "broken": "exit 1"},
+                              cmake="mkdir -p tests; printf '# Why.\\nseldom\\nbroken\\n' >tests/flaky.txt")
+        self.assertEqual(["flaky: seldom", "1 flaky, 2 listed in tests/flaky.txt", "0 passed, 1 failed"],
+                         done.stdout.splitlines()[-3:])
 
     def test_a_failure_that_appears_again_after_a_pass_fails_the_run(self):
         often = self.run_tests({"often": "mkdir once && exit 1; mkdir twice && exit 0; exit 1"})

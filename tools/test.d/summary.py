@@ -7,10 +7,12 @@ One test of ctest may have many cases. Those that were skipped are found in its 
 from __future__ import annotations
 
 import os
+import pathlib
 import re
 import sys
 from xml.etree import ElementTree
 
+FLAKY_LIST = pathlib.Path("tests/flaky.txt")
 PLAIN = re.compile(r"^(?:[\w-]+: )?skipped: (.*\S)", re.M)
 PYTEST = re.compile(r"^SKIPPED \[(\d+)\] (.*)", re.M)
 UNITTEST_NAME = re.compile(r"^ *(\w+) \((?:__main__\.)?([\w.]+)\)", re.M)
@@ -54,13 +56,21 @@ def read(report: str) -> dict[str, tuple[str, list[str]]]:
     return {test.attrib["name"]: outcome(test) for test in ElementTree.parse(report).iter("testcase")}
 
 
+def listed_as_flaky() -> set[str]:
+    lines = FLAKY_LIST.read_text(encoding="utf-8").splitlines() if FLAKY_LIST.exists() else []
+    return {line.strip() for line in lines if line.strip() and not line.startswith("#")}
+
+
 def main(first_run: str, rerun: str) -> None:
     tests = read(first_run)
+    listed = listed_as_flaky()
     flaky = []
     for name, result in read(rerun).items():
         if result[0] == "passed":  # A skip in the rerun does not undo the failure.
-            tests[name] = result
-            flaky.append(f"flaky: {name}")
+            tests[name] = ("flaky", result[1])
+            flaky.append(f"flaky: {name}" + ("" if name in listed else f" (add it to {FLAKY_LIST})"))
+    if flaky or listed:
+        flaky.append(f"{len(flaky)} flaky, {len(listed)} listed in {FLAKY_LIST}")
     verdicts = [verdict for verdict, _ in tests.values()]
     skipped = [f"skipped: {name}: {case}" for name, (_, cases) in sorted(tests.items()) for case in cases]
     print(verdicts.count("passed"), verdicts.count("failed"), len(skipped))
