@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "agentlib/dns/resolver.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/proxy/dns_records.hpp"
 #include "base/check.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 #include "bench/run_directory.hpp"
 #include "runtime/net/datagram_socket.hpp"

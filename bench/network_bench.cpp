@@ -23,10 +23,10 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/proxy/local_services.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 #include "bench/run_directory.hpp"
 
 using namespace cluster;

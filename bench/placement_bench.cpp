@@ -19,8 +19,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/format.hpp"
 #include "master/jobs/core.hpp"
-#include "master/state/format.hpp"
 
 using namespace cluster;
 

@@ -10,10 +10,10 @@
 #include <ctime>
 #include <string>
 
+#include "api/model/format.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/core.hpp"
 #include "master/state/command_codec.hpp"
-#include "master/state/format.hpp"
 
 using namespace cluster;
 

@@ -11,7 +11,7 @@
 #include <functional>
 #include <string>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 #include "node/gateway/web/lists/lists.hpp"
 #include "node/gateway/web/lists/overview.hpp"
 

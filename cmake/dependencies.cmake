@@ -100,7 +100,7 @@ cluster_dependency(capnp DEBIAN "libcapnp-dev capnproto zlib1g-dev" FEDORA "capn
 if(cluster_has_capnp AND CapnProto_VERSION VERSION_LESS 0.10 AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_library(cluster_kj_for_clang INTERFACE)
   target_compile_options(cluster_kj_for_clang INTERFACE
-    "SHELL:-Xclang -include -Xclang \"${PROJECT_SOURCE_DIR}/src/api/wire/kj_for_clang.hpp\"")
+    "SHELL:-Xclang -include -Xclang \"${PROJECT_SOURCE_DIR}/src/runtime/framing/kj_for_clang.hpp\"")
   list(APPEND cluster_link_capnp $<BUILD_INTERFACE:cluster_kj_for_clang>)
 endif()
 

@@ -394,7 +394,7 @@ struct BeginTerm {
 }
 
 struct RaiseFormat {
-  format @0 :UInt32;              # The new format of the state: src/master/state/format.hpp
+  format @0 :UInt32;              # The new format of the state: src/api/model/format.hpp
   by @1 :Text;                    # The version that proposed it.
 }
 
@@ -587,7 +587,7 @@ struct Command {
     submitJob @9 :SubmitJob;
     stopJob @10 :StopJob;
     beginTerm @11 :BeginTerm;
-    compareDigests @12 :CompareDigests; # These two commands change nothing: src/master/replica/digest_note.hpp
+    compareDigests @12 :CompareDigests; # These two commands change nothing: src/registry/digests/digest_note.hpp
     reportDigest @13 :ReportDigest;
     raiseFormat @14 :RaiseFormat;
     setService @15 :SetService;

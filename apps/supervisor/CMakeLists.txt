@@ -1,8 +1,8 @@
 # One per task, so it is small: no library of ours, and no dynamic linking where that is possible.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 add_executable(cluster_supervisor ${sources}
-  ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_records.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_stream.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/files/file_records.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/files/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/output_times.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/stage_outputs.cpp
@@ -16,12 +16,12 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/users.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_reader.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_writer.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/files/whole_file.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/files/whole_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_records.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_rules.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/output_holds.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/network/address_range.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/files/address_range.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/network/router_handle.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/output_parts.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/process_mark.cpp

@@ -24,11 +24,11 @@
 #include <vector>
 
 #include "agentlib/access/exec_link.hpp"
-#include "agentlib/access/file_stream.hpp"
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/volumes/task_pause.hpp"
+#include "base/files/file_stream.hpp"
 #include "exec_identity.hpp"
 #include "exec_secrets.hpp"
 #include "network/network_check.hpp"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "agentlib/container/users.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 using namespace cluster::agentlib;
 

@@ -9,7 +9,7 @@
 #include <climits>
 #include <string>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 void protect_own_program(char** arguments) {
   constexpr const char* own = "/proc/self/exe";

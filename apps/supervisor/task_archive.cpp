@@ -22,7 +22,7 @@
 
 #include "agentlib/files/tar_reader.hpp"
 #include "agentlib/files/tar_writer.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 using namespace cluster::agentlib;
 

@@ -14,8 +14,8 @@
 #include <set>
 #include <vector>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/volumes/task_pause.hpp"
+#include "base/files/whole_file.hpp"
 
 using namespace cluster::agentlib;
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "terminal.hpp"
 
 using cluster::agentlib::LaunchOrder;

@@ -12,8 +12,8 @@
 #include "adapters/mesos/codec.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
 #include "adapters/operator_api/master/old_pages.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/spec_codec.hpp"
-#include "master/state/format.hpp"
 
 using namespace cluster;
 

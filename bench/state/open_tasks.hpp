@@ -8,9 +8,9 @@
 #include <fstream>
 #include <string>
 
+#include "api/model/format.hpp"
 #include "cluster/state_machine.hpp"
 #include "master/state/cluster_state.hpp"
-#include "master/state/format.hpp"
 
 namespace bench {
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/task_token.hpp"
@@ -16,7 +17,6 @@
 #include "client/connection.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "master/state/format.hpp"
 #include "runtime/net/text_file.hpp"
 #include "runtime/transport.hpp"
 

@@ -8,8 +8,8 @@
 #include <optional>
 #include <utility>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "cluster/rules.hpp"
 #include "cluster/text.hpp"
 

@@ -1,8 +1,8 @@
 #include "client/receipts.hpp"
 
+#include "api/model/format.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

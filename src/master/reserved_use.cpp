@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "master/state/holdings.hpp"
+#include "api/model/holdings.hpp"
 
 namespace cluster::master {
 namespace {

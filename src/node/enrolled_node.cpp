@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/pki/holder/enroll.hpp"
+#include "api/pki/holder/holder.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/pki/holder/enroll.hpp"
-#include "master/controllers/pki/holder/holder.hpp"
 #include "runtime/net/socket.hpp"
 
 namespace cluster::node {

@@ -3,9 +3,9 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/format.hpp"
 #include "master/replica/shared_snapshot.hpp"
 #include "master/state/command_codec.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::node {
 namespace {

@@ -1,13 +1,13 @@
-// Compares the masters' states with each other (master/replica/digest_watch.hpp) and upgrades their
-// format. Each master sends the formats that it can read with its digest. Once all members that
-// keep the state can read a newer format, the leader raises it: docs/registry.md, "Formats".
+// Compares the masters' states with each other (registry/digests/digest_watch.hpp) and upgrades
+// their format. Each master sends the formats that it can read with its digest. Once all members
+// that keep the state can read a newer format, the leader raises it: docs/registry.md, "Formats".
 #pragma once
 
 #include <string>
 
 #include "cluster/log.hpp"
-#include "master/replica/digest_watch.hpp"
 #include "master/replica/driver.hpp"
+#include "registry/digests/digest_watch.hpp"
 #include "registry/format_agreement.hpp"
 #include "runtime/host.hpp"
 

@@ -7,10 +7,10 @@
 #include <stop_token>
 #include <utility>
 
+#include "api/pki/token.hpp"
 #include "base/metrics/metrics.hpp"
 #include "base/text/hex.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
-#include "master/controllers/pki/token.hpp"
 #include "master/controllers/pools/core.hpp"
 #include "master/state/copy.hpp"
 #include "runtime/net/tls/signing.hpp"

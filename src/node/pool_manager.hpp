@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/workers.hpp"
+#include "base/files/workers.hpp"
 #include "cluster/machine_provider.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"

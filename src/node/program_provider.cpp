@@ -9,8 +9,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agentlib/files/subprocess.hpp"
 #include "api/model/pool.hpp"
+#include "base/files/subprocess.hpp"
 #include "cluster/machine_provider.hpp"
 #include "cluster/project_names.hpp"
 

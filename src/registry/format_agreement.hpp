@@ -11,8 +11,8 @@
 #include <optional>
 #include <vector>
 
-#include "master/replica/digest_note.hpp"
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
+#include "registry/digests/digest_note.hpp"
 
 namespace cluster::registry {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "master/replica/digest_watch.hpp"
+#include "registry/digests/digest_watch.hpp"
 #include "registry/service/key_listener.hpp"
 
 namespace cluster {

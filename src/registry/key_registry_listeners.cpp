@@ -1,6 +1,6 @@
 // The parts of a member's registry that others use: comparing digests and serving clients.
-#include "master/replica/digest_watch.hpp"
 #include "master/replica/shared_snapshot.hpp"
+#include "registry/digests/digest_watch.hpp"
 #include "registry/key_registry_core.hpp"
 #include "registry/service/key_listener.hpp"
 #include "replog/open.hpp"

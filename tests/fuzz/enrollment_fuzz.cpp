@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <string>
 
+#include "api/pki/holder/state.hpp"
+#include "api/pki/token.hpp"
 #include "base/check.hpp"
 #include "master/controllers/pki/authority/admission.hpp"
-#include "master/controllers/pki/holder/state.hpp"
-#include "master/controllers/pki/token.hpp"
 
 namespace cluster::pki {
 namespace {

@@ -11,10 +11,10 @@
 #include <filesystem>
 #include <string>
 
-#include "agentlib/access/file_records.hpp"
-#include "agentlib/access/file_stream.hpp"
 #include "api/model/uploads.hpp"
 #include "base/check.hpp"
+#include "base/files/file_records.hpp"
+#include "base/files/file_stream.hpp"
 
 namespace {
 

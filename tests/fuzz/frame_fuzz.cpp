@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "api/wire/frame.hpp"
 #include "base/check.hpp"
+#include "runtime/framing/frame.hpp"
 
 namespace {
 

@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/tar_reader.hpp"
 #include "agentlib/health/image_check.hpp"
-#include "agentlib/image/image_codec.hpp"
-#include "agentlib/image/image_name.hpp"
+#include "api/images/image_codec.hpp"
+#include "api/images/image_name.hpp"
 #include "api/model/image_volumes.hpp"
 #include "base/check.hpp"
+#include "base/files/confined_directory.hpp"
 
 namespace {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/group_names.hpp"
 #include "base/check.hpp"
-#include "master/operator/queries/group_names.hpp"
 #include "node/gateway/web/login/id_token.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "agentlib/volumes/sync/sync_sender.hpp"
+#include "api/rules/workloads.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/check.hpp"
-#include "master/operator/migration/workloads.hpp"
 
 using namespace cluster;
 using namespace cluster::agentlib;

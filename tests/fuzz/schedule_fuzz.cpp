@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "api/calendar/times.hpp"
 #include "base/check.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cluster;

@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "agentlib/network/address_range.hpp"
 #include "agentlib/proxy/network/filter_rules.hpp"
 #include "agentlib/proxy/network/link_plan.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/check.hpp"
+#include "base/files/address_range.hpp"
 #include "base/task/extra_ports.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

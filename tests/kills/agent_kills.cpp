@@ -18,9 +18,9 @@
 #include <thread>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "base/files/owned_file.hpp"
 #include "base/random.hpp"
 #include "tests/kills/remains.hpp"
 #include "tests/kills/worker.hpp"

@@ -4,8 +4,8 @@
 #include <sstream>
 #include <string>
 
+#include "api/model/format.hpp"
 #include "master/controllers/schedules/changes.hpp"
-#include "master/state/format.hpp"
 #include "sim/log_run.hpp"
 #include "sim/paths.hpp"
 #include "sim/schedules/calendar.hpp"

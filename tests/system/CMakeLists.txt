@@ -17,7 +17,7 @@ target_link_libraries(sync_fault PRIVATE ${CMAKE_DL_LIBS})
 # The program, limited to an earlier format of the cluster's state, for tests of upgrades.
 function(cluster_with_format name format)
   add_executable(${name} $<TARGET_OBJECTS:cluster_program>
-                 ${PROJECT_SOURCE_DIR}/src/master/state/format.cpp)
+                 ${PROJECT_SOURCE_DIR}/src/api/model/format.cpp)
   target_compile_definitions(${name} PRIVATE CLUSTER_STATE_FORMAT=${format})
   target_link_libraries(${name} PRIVATE cluster_app)
   cluster_precompiled(${name} cluster_precompiled_program)

@@ -91,7 +91,7 @@ class Upgrade:
         print(f"{step}: {len(self.processes)} tasks keep their processes, none of {requests} requests failed", flush=True)
 
     def await_newest_format(self) -> None:
-        source = (steps.ROOT / "src/master/state/format.cpp").read_text()
+        source = (steps.ROOT / "src/api/model/format.cpp").read_text()
         [newest] = re.findall(r"define CLUSTER_STATE_FORMAT (\d+)", source)
         until(lambda: re.search(rf"^cluster_registry_format\b.* {newest}$", self.new.run("metrics"), re.M), 150,
               f"the state has format {newest}")

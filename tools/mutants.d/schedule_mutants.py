@@ -22,7 +22,7 @@ ENGINE = [
      "= iso_time(time);", "= iso_time(time + std::chrono::hours(1));"),
     ("a schedule that is submitted again forgets what waits", "src/master/controllers/schedules/changes.cpp",
      "  if (known == nullptr || !has_same_times) {", "  if (true) {"),
-    ("an hour that clocks show twice has the runs of one", "src/master/controllers/schedules/times.cpp",
+    ("an hour that clocks show twice has the runs of one", "src/api/calendar/times.cpp",
      "if (times.hours.all()) return next_shown(", "if (times.hours.all()) return next_fixed("),
 ]
 

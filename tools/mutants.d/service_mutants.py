@@ -20,7 +20,7 @@ SIMULATED = [
     ("a batch is one instance too small", "src/master/controllers/services/rollout.cpp",
      "  return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number);",
      "  return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number) - 1;"),
-    ("rules scale a service above its maximum", "src/master/controllers/services/scaling_core.cpp",
+    ("rules scale a service above its maximum", "src/api/rules/scaling_core.cpp",
      "  result.instances = std::clamp(next, settings.instances_min, settings.instances_max);",
      "  result.instances = std::max(next, settings.instances_min);"),
 ]

@@ -121,7 +121,7 @@ OTHERS = [
      (), ("executor/core_test",)),
     ("the data of an end is lost before format 8", "src/master/parts/tasks.cpp",
      "      ends_with_data_[key] = status;\n", "", (), ("master/secrets_test",)),
-    ("a new leader waits with the first comparison", "src/master/replica/digest_watch.cpp",
+    ("a new leader waits with the first comparison", "src/registry/digests/digest_watch.cpp",
      "    alarm_->set(host_.now());\n", "", (), ("node/first_comparison_test",)),
     ("resources that change during a registration are not told", "src/agentlib/core.cpp",
      "  has_new_description_ = true;\n", "", (), ("agentlib/core_test",)),

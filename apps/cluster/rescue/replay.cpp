@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "master/replica/digest_note.hpp"
 #include "master/state/command_codec.hpp"
+#include "registry/digests/digest_note.hpp"
 #include "registry/key_entries.hpp"
 #include "replog/protocol/only_data.hpp"
 #include "replog/recovery/new_cluster.hpp"

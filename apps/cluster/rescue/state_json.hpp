@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "master/operator/json/object_json.hpp"
+#include "api/lists/json/object_json.hpp"
 #include "master/replica/shared_snapshot.hpp"
 
 namespace cluster::app {

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 using cluster::agentlib::MountPlan;
 

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 using cluster::agentlib::ContainerPlan;
 

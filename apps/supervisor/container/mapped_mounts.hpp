@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "agentlib/container/plan.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 class MappedMounts {
  public:

@@ -20,7 +20,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
 
-#include "agentlib/network/address_range.hpp"
+#include "base/files/address_range.hpp"
 #include "network/netlink.hpp"
 #include "network/network_tools.hpp"
 

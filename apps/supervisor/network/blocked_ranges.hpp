@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 // Returns the socket that has created the table, or none and sets errno. Keep it while the task
 // starts, because closing it early waits for an RCU grace period. So does the program nft.

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agentlib/container/plan.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 #include "network/task_resolver.hpp"
 #include "network/user_network.hpp"
 

@@ -15,8 +15,8 @@
 #include <cerrno>
 
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "container/new_namespaces.hpp"
 
 using namespace cluster::agentlib;

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 std::string run_ip_batch(const std::string& program, const std::string& commands);
 

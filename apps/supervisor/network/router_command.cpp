@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "agentlib/files/passed_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "network/network_tools.hpp"
 
 using namespace cluster::agentlib;

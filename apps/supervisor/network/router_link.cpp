@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <cstdint>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 #include "network/netlink.hpp"
 #include "network/network_tools.hpp"
 #include "network/user_network.hpp"

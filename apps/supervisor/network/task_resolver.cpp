@@ -22,7 +22,7 @@
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/task_dns.hpp"
 #include "agentlib/dns/resolver.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "container/new_namespaces.hpp"
 
 using namespace cluster::agentlib;

@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "agentlib/container/network_plugins.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "network/network_tools.hpp"
 #include "network/router_link.hpp"
 

@@ -16,8 +16,8 @@
 
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/volumes/tar_listing.hpp"
+#include "base/files/owned_file.hpp"
 #include "volumes/volume_files.hpp"
 
 using namespace cluster::agentlib;

@@ -17,10 +17,10 @@
 #include <optional>
 
 #include "agentlib/access/exec_link.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
 #include "agentlib/volumes/task_pause.hpp"
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
+#include "base/files/whole_file.hpp"
 #include "volumes/volume_files.hpp"
 #include "volumes/volume_owners.hpp"
 

@@ -7,11 +7,11 @@
 #include "adapters/chronos/java_zones.hpp"
 #include "adapters/chronos/job_fields.hpp"
 #include "adapters/marathon/conversion/conversion_parts.hpp"
+#include "api/calendar/times.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::chronos {
 namespace {

@@ -4,10 +4,10 @@
 #include <charconv>
 #include <utility>
 
+#include "api/calendar/times.hpp"
+#include "api/lists/text.hpp"
 #include "base/text/lower_case.hpp"
 #include "master/controllers/schedules/changes.hpp"
-#include "master/controllers/schedules/times.hpp"
-#include "master/operator/lists/text.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::chronos {

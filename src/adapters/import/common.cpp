@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
-#include "agentlib/image/image_name.hpp"
+#include "api/images/image_name.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/lower_case.hpp"
 

@@ -5,8 +5,8 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/import.hpp"
 #include "adapters/import/valid_job.hpp"
+#include "api/calendar/times.hpp"
 #include "cluster/import.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster {
 namespace {

@@ -6,13 +6,13 @@
 #include <optional>
 #include <utility>
 
+#include "api/calendar/times.hpp"
 #include "api/model/service_volumes.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/json_text.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::importing {
 namespace {

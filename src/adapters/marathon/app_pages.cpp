@@ -7,10 +7,10 @@
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/mesos/task_message.hpp"
+#include "api/lists/text.hpp"
 #include "base/task/app_task_id.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
-#include "master/operator/lists/text.hpp"
 #include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {

@@ -8,7 +8,7 @@
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/unused_offers.hpp"
-#include "master/operator/lists/text.hpp"
+#include "api/lists/text.hpp"
 
 namespace cluster::marathon {
 namespace {

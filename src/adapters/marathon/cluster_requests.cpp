@@ -4,8 +4,8 @@
 
 #include "adapters/marathon/api.hpp"
 #include "adapters/marathon/document_changes.hpp"
+#include "api/lists/text.hpp"
 #include "master/driver.hpp"
-#include "master/operator/lists/text.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 

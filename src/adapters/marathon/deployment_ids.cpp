@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "adapters/marathon/reading.hpp"
-#include "master/operator/lists/text.hpp"
+#include "api/lists/text.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"
-#include "master/state/format.hpp"
 #include "node/gateway/admission.hpp"
 
 namespace cluster::marathon {

@@ -4,9 +4,9 @@
 
 #include "adapters/marathon/answer.hpp"
 #include "adapters/marathon/patience.hpp"
+#include "api/model/format.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"
-#include "master/state/format.hpp"
 #include "node/gateway/on_server.hpp"
 
 namespace cluster::marathon {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "api/lists/text.hpp"
 #include "base/task/task_ports.hpp"
-#include "master/operator/lists/text.hpp"
 #include "master/planner/stage_check.hpp"
 #include "node/gateway/agent_address.hpp"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/mesos/ids.hpp"
-#include "master/state/holdings.hpp"
+#include "api/model/holdings.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -16,11 +16,11 @@
 #include <memory>
 #include <utility>
 
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "base/files/confined_directory.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
 #include "api/model/task_key.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 

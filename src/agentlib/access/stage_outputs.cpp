@@ -12,9 +12,9 @@
 #include <set>
 
 #include "agentlib/container/plan.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/process/record_fields.hpp"
 #include "api/model/lost_outputs.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

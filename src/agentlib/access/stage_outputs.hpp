@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/access/file_stream.hpp"
+#include "base/files/file_stream.hpp"
 
 namespace cluster::agentlib {
 

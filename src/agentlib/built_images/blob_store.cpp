@@ -11,11 +11,11 @@
 #include <set>
 #include <utility>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/image/image_codec.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "api/images/image_codec.hpp"
 #include "api/model/image_pins.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

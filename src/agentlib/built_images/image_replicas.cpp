@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "agentlib/preparation/awaited_response.hpp"
+#include "api/admin/awaited_response.hpp"
 
 namespace cluster::agentlib {
 namespace {

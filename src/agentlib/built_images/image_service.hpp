@@ -7,8 +7,8 @@
 #include <memory>
 #include <thread>
 
-#include "agentlib/files/workers.hpp"
 #include "api/wire/admin_body.hpp"
+#include "base/files/workers.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::agentlib {

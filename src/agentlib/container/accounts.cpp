@@ -3,7 +3,7 @@
 
 #include "agentlib/container/users.hpp"
 #include "agentlib/files/layered_files.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <string_view>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/capability_names.hpp"
 #include "base/text/lower_case.hpp"
 

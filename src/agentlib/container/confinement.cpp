@@ -8,7 +8,7 @@
 #include <map>
 
 #include "agentlib/container/capabilities.hpp"
-#include "agentlib/network/address_range.hpp"
+#include "base/files/address_range.hpp"
 
 namespace cluster::agentlib {
 namespace {

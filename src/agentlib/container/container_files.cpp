@@ -14,8 +14,8 @@
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/container/task_devices.hpp"
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/machine.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,11 +9,11 @@
 #include "agentlib/container/hosts_file.hpp"
 #include "agentlib/container/plan.hpp"
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "api/model/stage_results.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/confined_directory.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/signal_name.hpp"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "agentlib/container/users.hpp"
-#include "agentlib/image/image.hpp"
+#include "api/images/image.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
 

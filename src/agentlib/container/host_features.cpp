@@ -13,8 +13,8 @@
 #include "agentlib/container/network.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/translate.hpp"
-#include "agentlib/files/whiteout.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "base/files/whiteout.hpp"
 
 namespace cluster::agentlib {
 

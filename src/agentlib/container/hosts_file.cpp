@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

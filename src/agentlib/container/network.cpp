@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "agentlib/container/network_plugins.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/task_ports.hpp"
 
 namespace cluster::agentlib {

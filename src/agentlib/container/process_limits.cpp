@@ -7,8 +7,8 @@
 #include <map>
 
 #include "agentlib/container/capabilities.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 #include "runtime/net/unix_socket.hpp"
 
 namespace cluster::agentlib {

@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

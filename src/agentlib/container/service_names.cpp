@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "agentlib/container/hosts_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 

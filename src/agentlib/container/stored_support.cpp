@@ -2,8 +2,8 @@
 
 #include <sstream>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

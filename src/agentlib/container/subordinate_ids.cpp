@@ -14,9 +14,9 @@
 #include "agentlib/container/borrowed_thread.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

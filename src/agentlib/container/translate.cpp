@@ -22,8 +22,8 @@
 #include "agentlib/container/task_devices.hpp"
 #include "agentlib/container/users.hpp"
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/image/image_codec.hpp"
 #include "agentlib/network/task_link.hpp"
+#include "api/images/image_codec.hpp"
 #include "base/task/process_model.hpp"
 
 namespace cluster::agentlib {

@@ -8,7 +8,7 @@
 
 #include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/extensions/launcher_layer.hpp"
-#include "agentlib/files/workers.hpp"
+#include "base/files/workers.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::agentlib {

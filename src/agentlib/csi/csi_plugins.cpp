@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "agentlib/csi/backoff.hpp"
-#include "agentlib/files/worker.hpp"
 #include "api/model/volume_identity.hpp"
+#include "base/files/worker.hpp"
 #include "base/task/external_volumes.hpp"
 
 namespace cluster::agentlib {

@@ -12,11 +12,11 @@
 #include "agentlib/csi/grpc_call.hpp"
 #include "agentlib/csi/volume_rules.hpp"
 #include "agentlib/csi/volume_steps.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 

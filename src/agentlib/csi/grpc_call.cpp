@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

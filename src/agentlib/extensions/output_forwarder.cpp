@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <sstream>
 
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/files/whole_file.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

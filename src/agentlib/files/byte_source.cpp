@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

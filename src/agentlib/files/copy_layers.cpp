@@ -11,8 +11,8 @@
 
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/files/file_capabilities.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whiteout.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whiteout.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/confined_directory.hpp"
+#include "base/files/confined_directory.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::agentlib {

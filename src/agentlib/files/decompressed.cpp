@@ -7,7 +7,7 @@
 #include <cstring>
 #include <vector>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "agentlib/files/byte_source.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/subprocess.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/subprocess.hpp"
 
 namespace cluster::agentlib {
 

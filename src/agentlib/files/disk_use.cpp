@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "agentlib/container/users.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::agentlib {

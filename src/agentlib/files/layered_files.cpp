@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <climits>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whiteout.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whiteout.hpp"
 
 namespace cluster::agentlib {
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/result.hpp"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

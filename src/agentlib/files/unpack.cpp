@@ -14,10 +14,10 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/rootless_ids.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/files/file_capabilities.hpp"
-#include "agentlib/files/whiteout.hpp"
+#include "base/files/confined_directory.hpp"
+#include "base/files/whiteout.hpp"
 
 namespace cluster::agentlib {
 

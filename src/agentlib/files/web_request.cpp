@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/network/address_range.hpp"
+#include "base/files/address_range.hpp"
+#include "base/files/subprocess.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {

@@ -2,7 +2,7 @@
 
 #include <arpa/inet.h>
 
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -9,12 +9,12 @@
 #include <system_error>
 #include <utility>
 
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/guard/guard_rules.hpp"
 #include "agentlib/limits/cgroup_place.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "api/model/job.hpp"
+#include "base/files/subprocess.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/project_names.hpp"

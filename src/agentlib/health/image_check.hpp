@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "agentlib/image/image.hpp"
+#include "api/images/image.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::agentlib {

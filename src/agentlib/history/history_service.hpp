@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "agentlib/access_gate.hpp"
-#include "agentlib/files/workers.hpp"
 #include "agentlib/history/usage_recorder.hpp"
 #include "api/wire/agent_history_messages.hpp"
+#include "base/files/workers.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::agentlib {

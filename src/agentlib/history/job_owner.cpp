@@ -2,10 +2,10 @@
 
 #include <filesystem>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "api/model/job_task_ids.hpp"
+#include "base/files/whole_file.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::agentlib {

@@ -9,7 +9,7 @@
 #include <map>
 #include <utility>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

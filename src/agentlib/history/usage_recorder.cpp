@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 namespace {

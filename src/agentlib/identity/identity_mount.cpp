@@ -6,7 +6,7 @@
 #include <cerrno>
 
 #include "agentlib/container/translate.hpp"
-#include "agentlib/files/confined_directory.hpp"
+#include "base/files/confined_directory.hpp"
 #include "base/task/task_identity.hpp"
 
 namespace cluster::agentlib {

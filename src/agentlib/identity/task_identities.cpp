@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <utility>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/identity/identity_mount.hpp"
 #include "api/model/job.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/task_identity.hpp"
 #include "cluster/text.hpp"
 

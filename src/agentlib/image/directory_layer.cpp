@@ -9,9 +9,9 @@
 
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/files/layered_files.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

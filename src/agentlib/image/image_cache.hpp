@@ -14,14 +14,14 @@
 
 #include "agentlib/container/plan.hpp"
 #include "agentlib/files/shared_jobs.hpp"
-#include "agentlib/image/image.hpp"
-#include "agentlib/image/image_name.hpp"
 #include "agentlib/image/image_records.hpp"
 #include "agentlib/image/layer_store.hpp"
 #include "agentlib/image/registry_login.hpp"
 #include "agentlib/image/registry_version.hpp"
 #include "agentlib/image/registry_watch.hpp"
 #include "agentlib/image/skopeo.hpp"
+#include "api/images/image.hpp"
+#include "api/images/image_name.hpp"
 #include "cluster/logger.hpp"
 
 namespace cluster::agentlib {

@@ -10,14 +10,14 @@
 #include <filesystem>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whiteout.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/image/directory_layer.hpp"
-#include "agentlib/image/image_codec.hpp"
 #include "agentlib/image/kept_layers.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "api/images/image_codec.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/whiteout.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

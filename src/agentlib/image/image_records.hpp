@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/image/image.hpp"
-#include "agentlib/image/image_name.hpp"
 #include "agentlib/image/layer_store.hpp"
+#include "api/images/image.hpp"
+#include "api/images/image_name.hpp"
 
 namespace cluster::agentlib {
 

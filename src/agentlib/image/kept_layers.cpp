@@ -11,7 +11,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/copy_layers.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

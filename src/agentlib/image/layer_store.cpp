@@ -10,11 +10,11 @@
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/image/kept_layers.hpp"
-#include "agentlib/process/record_fields.hpp"
 #include "base/check.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "agentlib/image/image_codec.hpp"
+#include "api/images/image_codec.hpp"
 
 namespace cluster::agentlib {
 

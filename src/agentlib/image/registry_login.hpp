@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/image/image_name.hpp"
+#include "api/images/image_name.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "agentlib/files/web_request.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/image/image_codec.hpp"
+#include "api/images/image_codec.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/text/url_encoding.hpp"
 
 namespace cluster::agentlib {

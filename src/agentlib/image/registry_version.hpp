@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/image/image_name.hpp"
+#include "api/images/image_name.hpp"
 
 namespace cluster::agentlib {
 

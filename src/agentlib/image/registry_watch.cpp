@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {

@@ -10,8 +10,8 @@
 #include <cstring>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "agentlib/files/byte_source.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/image/image_codec.hpp"
-#include "agentlib/image/image_name.hpp"
+#include "api/images/image_codec.hpp"
+#include "api/images/image_name.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/subprocess.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::agentlib {

@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -3,9 +3,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/limits/device_filter.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

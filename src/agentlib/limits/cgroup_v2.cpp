@@ -7,9 +7,9 @@
 #include <cstring>
 #include <sstream>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/limits/device_filter.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -11,8 +11,8 @@
 #include <cstdint>
 #include <cstring>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/limits/cgroup.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <vector>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/cgroup_place.hpp"
+#include "base/files/whole_file.hpp"
 #include "cluster/agent.hpp"
 
 namespace cluster {

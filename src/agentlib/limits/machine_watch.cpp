@@ -8,7 +8,7 @@
 #include <charconv>
 #include <cstring>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

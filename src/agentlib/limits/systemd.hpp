@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/limits/cgroup_place.hpp"
+#include "base/files/subprocess.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::agentlib {

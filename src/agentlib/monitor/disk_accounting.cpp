@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 namespace {

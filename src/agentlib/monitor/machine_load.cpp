@@ -5,9 +5,9 @@
 #include <sstream>
 #include <string>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/monitor/usage_text.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "agentlib/csi/external_volumes.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/monitor/unused_resources.hpp"
 #include "agentlib/monitor/usage_metrics.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

@@ -10,12 +10,12 @@
 #include <thread>
 #include <vector>
 
-#include "agentlib/files/workers.hpp"
 #include "agentlib/monitor/eviction.hpp"
 #include "agentlib/monitor/usage_reader.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "base/files/workers.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/host.hpp"

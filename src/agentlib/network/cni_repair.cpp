@@ -10,10 +10,10 @@
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/container/packet_rules.hpp"
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "api/model/agent_network.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

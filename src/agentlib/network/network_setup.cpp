@@ -14,11 +14,11 @@
 #include <sstream>
 
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/network/router_handle.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

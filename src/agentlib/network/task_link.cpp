@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "agentlib/container/network_plugins.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/network/router_handle.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
 

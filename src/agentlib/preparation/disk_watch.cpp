@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "agentlib/files/disk_use.hpp"
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

@@ -10,16 +10,16 @@
 #include <string_view>
 
 #include "agentlib/container/confinement.hpp"
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/decompressed.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/host_file.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/unpack.hpp"
 #include "agentlib/files/web_request.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/preparation/single_file.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/confined_directory.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "agentlib/container/users.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/shared_jobs.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/confinement.hpp"
 #include "cluster/resources.hpp"

@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "agentlib/files/host_file.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::agentlib {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "agentlib/container/rootless_ids.hpp"
-#include "agentlib/image/image.hpp"
+#include "api/images/image.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
 

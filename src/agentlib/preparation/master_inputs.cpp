@@ -7,15 +7,15 @@
 #include <cstring>
 #include <utility>
 
-#include "agentlib/access/file_records.hpp"
-#include "agentlib/access/file_stream.hpp"
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/disk_use.hpp"
-#include "agentlib/preparation/awaited_response.hpp"
+#include "api/admin/awaited_response.hpp"
 #include "api/model/stage_results.hpp"
 #include "api/model/uploads.hpp"
 #include "api/wire/file_messages.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/confined_directory.hpp"
+#include "base/files/file_records.hpp"
+#include "base/files/file_stream.hpp"
 #include "base/text/json_writer.hpp"
 
 namespace cluster::agentlib {

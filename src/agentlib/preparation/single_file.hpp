@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "agentlib/files/confined_directory.hpp"
+#include "base/files/confined_directory.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::agentlib {

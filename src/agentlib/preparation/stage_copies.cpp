@@ -9,19 +9,19 @@
 #include <thread>
 #include <utility>
 
-#include "agentlib/access/file_stream.hpp"
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/confined_directory.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/model.hpp"
-#include "agentlib/preparation/awaited_response.hpp"
 #include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "api/admin/awaited_response.hpp"
 #include "api/admin/client.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/wire/exec_messages.hpp"
+#include "base/files/confined_directory.hpp"
+#include "base/files/file_stream.hpp"
+#include "base/files/whole_file.hpp"
+#include "base/files/worker.hpp"
 #include "base/random.hpp"
 
 namespace cluster::agentlib {

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <set>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -10,10 +10,10 @@
 #include <set>
 
 #include "agentlib/container/ids.hpp"
-#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "base/files/confined_directory.hpp"
 #include "base/task/container_selection.hpp"
 
 namespace cluster::agentlib {

@@ -3,12 +3,12 @@
 #include <filesystem>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/preparation/task_files.hpp"
 #include "api/model/image_volumes.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/restart_policy.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

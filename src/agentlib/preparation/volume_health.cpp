@@ -9,8 +9,8 @@
 #include <cstring>
 #include <filesystem>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "base/files/owned_file.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 

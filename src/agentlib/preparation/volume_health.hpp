@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::agentlib {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "agentlib/container/plan.hpp"
-#include "agentlib/image/image.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "api/images/image.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
 

@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <sstream>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -1,11 +1,11 @@
 // Answers the leading master's questions about the digests of images, each on a thread of its own.
 #include <utility>
 
-#include "agentlib/files/worker.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "api/model/job.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

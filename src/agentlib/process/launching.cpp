@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "agentlib/access/stage_outputs.hpp"
-#include "agentlib/files/confined_directory.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/history/job_owner.hpp"
 #include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/preparation/task_access.hpp"
@@ -21,6 +19,8 @@
 #include "api/model/restart_policy.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
+#include "base/files/confined_directory.hpp"
+#include "base/files/worker.hpp"
 #include "base/task/registry_secret.hpp"
 
 namespace cluster::agentlib {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
 

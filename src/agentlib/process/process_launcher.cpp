@@ -11,8 +11,6 @@
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/container/translate.hpp"
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/health/task_policy.hpp"
 #include "agentlib/network/task_link.hpp"
@@ -24,6 +22,8 @@
 #include "agentlib/templates/template_files.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::agentlib {
 

@@ -7,7 +7,7 @@
 
 #include <cerrno>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
 

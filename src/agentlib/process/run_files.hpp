@@ -28,8 +28,8 @@
 #include <vector>
 
 #include "agentlib/container/plan.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/process_mark.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -10,12 +10,12 @@
 
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/output_file.hpp"
 #include "agentlib/process/output_limiter.hpp"
 #include "agentlib/process/output_parts.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 

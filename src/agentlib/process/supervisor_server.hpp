@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "base/files/owned_file.hpp"
 #include "runtime/private_descriptor.hpp"
 
 namespace cluster::agentlib {

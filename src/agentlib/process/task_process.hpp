@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

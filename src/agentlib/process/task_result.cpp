@@ -8,7 +8,7 @@
 
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {

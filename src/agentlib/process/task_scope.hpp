@@ -10,8 +10,8 @@
 #include <memory>
 #include <string>
 
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/limits/systemd.hpp"
+#include "base/files/subprocess.hpp"
 #include "cluster/result.hpp"
 #include "runtime/private_descriptor.hpp"
 

@@ -20,10 +20,10 @@
 #include <string_view>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/proxy/ipv4.hpp"
 #include "agentlib/proxy/network/filter_rules.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::proxy {
 namespace {

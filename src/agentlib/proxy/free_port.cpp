@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::proxy {
 

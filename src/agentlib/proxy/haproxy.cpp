@@ -11,8 +11,8 @@
 #include <cstring>
 #include <thread>
 
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 #include "runtime/net/unix_socket.hpp"
 
 namespace cluster::proxy {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::proxy {
 namespace {

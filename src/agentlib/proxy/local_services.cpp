@@ -10,7 +10,6 @@
 
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/proxy/conntrack.hpp"
 #include "agentlib/proxy/dns_records.hpp"
@@ -19,6 +18,7 @@
 #include "agentlib/proxy/redirects.hpp"
 #include "agentlib/proxy/service_block.hpp"
 #include "agentlib/proxy/task_interfaces.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 
 namespace cluster::proxy {

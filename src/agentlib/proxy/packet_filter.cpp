@@ -16,9 +16,9 @@
 #include <optional>
 #include <string_view>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::proxy {
 namespace {

@@ -4,7 +4,7 @@
 #include <initializer_list>
 
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/subprocess.hpp"
+#include "base/files/subprocess.hpp"
 
 namespace cluster::proxy {
 namespace {

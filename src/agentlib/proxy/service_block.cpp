@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/proxy/address_book.hpp"
 #include "agentlib/proxy/free_port.hpp"
 #include "agentlib/proxy/kernel_plan.hpp"
 #include "agentlib/proxy/packet_filter.hpp"
 #include "agentlib/proxy/redirects.hpp"
+#include "base/files/subprocess.hpp"
 
 namespace cluster::proxy {
 namespace {

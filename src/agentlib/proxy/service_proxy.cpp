@@ -6,7 +6,7 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/files/subprocess.hpp"
+#include "base/files/subprocess.hpp"
 
 namespace cluster::proxy {
 namespace {

@@ -8,8 +8,8 @@
 #include "agentlib/container/network.hpp"
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/proxy/ipv4.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::proxy {

@@ -4,8 +4,8 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/proxy/kernel_plan.hpp"
+#include "base/files/subprocess.hpp"
 
 namespace cluster::proxy {
 namespace {

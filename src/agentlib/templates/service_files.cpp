@@ -9,7 +9,7 @@
 #include <tuple>
 #include <utility>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {

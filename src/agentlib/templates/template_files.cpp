@@ -11,11 +11,11 @@
 #include <thread>
 #include <utility>
 
-#include "agentlib/files/confined_directory.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/process/record_fields.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/templates/service_files.hpp"
+#include "base/files/confined_directory.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/record_fields.hpp"
 #include "base/task/task_template.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"

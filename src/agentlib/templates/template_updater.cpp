@@ -15,11 +15,11 @@
 #include <thread>
 #include <utility>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/task_template.hpp"
 

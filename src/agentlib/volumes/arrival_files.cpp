@@ -10,11 +10,11 @@
 #include <filesystem>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/identity_files.hpp"
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/preparation/volume_health.hpp"
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/hex.hpp"

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
 

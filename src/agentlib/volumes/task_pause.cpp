@@ -13,8 +13,8 @@
 #include <cstring>
 #include <map>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

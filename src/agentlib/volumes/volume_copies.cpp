@@ -15,7 +15,7 @@
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
 

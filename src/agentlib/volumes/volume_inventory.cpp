@@ -10,10 +10,10 @@
 
 #include "agentlib/csi/backoff.hpp"
 #include "agentlib/csi/external_volumes.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
+#include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {

@@ -4,10 +4,10 @@
 #include <string_view>
 #include <utility>
 
+#include "api/calendar/deadline.hpp"
 #include "api/model/failure_hook.hpp"
 #include "base/task/array_numbers.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/schedules/deadline.hpp"
 
 namespace cluster::jobfile {
 namespace {

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "api/calendar/times.hpp"
 #include "api/jobfile/batch_settings.hpp"
 #include "api/jobfile/volume_targets.hpp"
 #include "api/model/service.hpp"
@@ -14,7 +15,6 @@
 #include "base/task/task_ports.hpp"
 #include "base/task/usual_resources.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::jobfile {
 namespace {

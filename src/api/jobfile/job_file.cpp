@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "api/calendar/times.hpp"
 #include "api/jobfile/batch_settings.hpp"
 #include "api/jobfile/job_defaults.hpp"
 #include "api/jobfile/job_id.hpp"
@@ -24,7 +25,6 @@
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::jobfile {
 namespace {

@@ -25,7 +25,7 @@ inline constexpr std::size_t stages_max = 10'000;
 // Returns one line that says what is wrong with a spec and how to correct it; empty if it is valid.
 std::string problem_of(const JobSpec&);
 // The rules that every replica checks when it applies a submitted job. They determine the state, so
-// they may change only together with its format (src/master/state/format.hpp). `problem_of` may
+// they may change only together with its format (src/api/model/format.hpp). `problem_of` may
 // refuse more.
 std::string problem_of_applied(const JobSpec&, std::uint32_t format);
 // Returns the format of the state that a job needs, because earlier ones would ignore part of it.

@@ -1,6 +1,6 @@
 // How the masters store uploads (`TaskSettings::uploads`). Pure.
 //
-// An upload is a file stream (agentlib/access/file_stream.hpp) that is split into chunks. A further
+// An upload is a file stream (base/files/file_stream.hpp) that is split into chunks. A further
 // chunk, the manifest, lists their checksums; its own checksum is `Upload::digest`. Each chunk is a
 // document of the state, named after a role and its checksum.
 #pragma once

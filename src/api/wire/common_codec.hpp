@@ -10,11 +10,11 @@
 #include "api/model/job.hpp"
 #include "api/model/records.hpp"
 #include "api/wire/agent_problem.hpp"
-#include "api/wire/capnp_io.hpp"
 #include "api/wire/task_span.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
+#include "runtime/framing/capnp_io.hpp"
 #include "schema/registry.capnp.h"
 #include "schema/spec.capnp.h"
 

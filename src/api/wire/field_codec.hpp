@@ -31,9 +31,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/wire/capnp_io.hpp"
 #include "api/wire/shared_shapes.hpp"
 #include "base/shape.hpp"
+#include "runtime/framing/capnp_io.hpp"
 
 namespace cluster::wire {
 

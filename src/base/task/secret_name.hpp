@@ -1,6 +1,6 @@
 // The rule for the names of secrets. Tools, masters and agents all apply it. It also decides the
 // effect of log entries, so it may change only together with the state's format
-// (src/master/state/format.hpp).
+// (src/api/model/format.hpp).
 #pragma once
 
 #include <cstddef>

@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/model/group_names.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/operator/queries/group_names.hpp"
-#include "master/state/format.hpp"
 #include "master/state/revisions.hpp"
 
 namespace cluster::calls {

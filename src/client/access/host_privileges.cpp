@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

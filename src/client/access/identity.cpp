@@ -5,12 +5,12 @@
 #include <limits>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/model/group_names.hpp"
 #include "client/access/host_privileges.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
-#include "master/operator/queries/group_names.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

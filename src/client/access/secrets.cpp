@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/identity_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/task_messages.hpp"
@@ -11,7 +12,6 @@
 #include "client/agents/plain_calls.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

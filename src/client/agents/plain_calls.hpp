@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "api/lists/access_lists.hpp"
+#include "api/lists/resource_lists.hpp"
 #include "client/call.hpp"
-#include "master/operator/lists/access_lists.hpp"
-#include "master/operator/lists/resource_lists.hpp"
 
 namespace cluster::calls {
 

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/calendar/deadline.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "cluster/rules.hpp"
-#include "master/controllers/schedules/deadline.hpp"
 #include "master/state/revisions.hpp"
 
 namespace cluster::calls {

@@ -1,6 +1,9 @@
 // The calls of `Client` about the cluster's own CA.
 #include <algorithm>
 
+#include "api/model/format.hpp"
+#include "api/pki/records.hpp"
+#include "api/pki/token.hpp"
 #include "api/wire/identity_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "base/text/hex.hpp"
@@ -8,9 +11,6 @@
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/controllers/pki/records.hpp"
-#include "master/controllers/pki/token.hpp"
-#include "master/state/format.hpp"
 #include "runtime/net/tls/signing.hpp"
 
 namespace cluster::calls {

@@ -3,14 +3,14 @@
 #include <string>
 #include <utility>
 
-#include "agentlib/built_images/image_transfer.hpp"
+#include "api/images/image_transfer.hpp"
 #include "api/model/built_images.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/image_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/transfers/buildah.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "cluster/project_names.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/lists/job_lists.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/task_messages.hpp"
 #include "client/jobs/job_outcome.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/lists/job_lists.hpp"
 
 namespace cluster::calls {
 namespace {

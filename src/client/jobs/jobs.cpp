@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/lists/job_lists.hpp"
 #include "api/model/job_network.hpp"
 #include "api/wire/task_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/operator/lists/job_lists.hpp"
 
 namespace cluster::calls {
 namespace {

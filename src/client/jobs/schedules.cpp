@@ -6,6 +6,9 @@
 #include <chrono>
 #include <utility>
 
+#include "api/calendar/time_zone.hpp"
+#include "api/calendar/times.hpp"
+#include "api/lists/job_lists.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
@@ -15,9 +18,6 @@
 #include "client/start.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/requests/schedule_queries.hpp"
-#include "master/controllers/schedules/time_zone.hpp"
-#include "master/controllers/schedules/times.hpp"
-#include "master/operator/lists/job_lists.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,13 +1,13 @@
 // The calls that return stored jobs, services and schedules as specs that can be used again.
 #include <utility>
 
+#include "api/calendar/times.hpp"
 #include "api/model/project_scope.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/schedules.hpp"
 #include "client/services/services.hpp"
 #include "client/start.hpp"
 #include "client/tasks/task_finder.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/calendar/deadline.hpp"
 #include "api/jobfile/job_defaults.hpp"
 #include "api/jobfile/job_id.hpp"
 #include "api/model/project_scope.hpp"
@@ -16,7 +17,6 @@
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/transfers/uploads.hpp"
-#include "master/controllers/schedules/deadline.hpp"
 
 namespace cluster::calls {
 namespace {

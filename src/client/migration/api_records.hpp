@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/workloads.hpp"
 #include "client/migration/coordinator.hpp"
-#include "master/operator/migration/workloads.hpp"
 
 namespace cluster::calls {
 

@@ -10,6 +10,7 @@
 #include "api/model/built_images.hpp"
 #include "api/model/job.hpp"
 #include "api/model/uploads.hpp"
+#include "api/rules/workloads.hpp"
 #include "api/wire/file_messages.hpp"
 #include "api/wire/input_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -18,7 +19,6 @@
 #include "client/images/build.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/volumes/volume_work.hpp"
-#include "master/operator/migration/workloads.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "api/admin/client.hpp"
+#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 

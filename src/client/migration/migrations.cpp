@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/member_messages.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
@@ -12,7 +13,6 @@
 #include "client/work_source.hpp"
 #include "cluster/contexts.hpp"
 #include "cluster/migration.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

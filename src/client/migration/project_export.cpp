@@ -5,16 +5,16 @@
 #include <utility>
 
 #include "api/model/built_images.hpp"
+#include "api/model/format.hpp"
 #include "api/model/job.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/uploads.hpp"
+#include "api/rules/workloads.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/migration/cluster_site.hpp"
 #include "client/transfers/export_files.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/migration/workloads.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

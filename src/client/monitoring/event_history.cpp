@@ -4,12 +4,12 @@
 #include <memory>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/event_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
 #include "cluster/project_names.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

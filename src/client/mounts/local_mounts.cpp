@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agentlib/image/image_name.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
+#include "api/images/image_name.hpp"
 #include "api/model/colocation.hpp"
 #include "api/wire/file_messages.hpp"
 #include "api/wire/project_messages.hpp"

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/jobfile/job_defaults.hpp"
+#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/member_messages.hpp"
@@ -15,7 +16,6 @@
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::calls {
 namespace {

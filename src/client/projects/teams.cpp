@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/group_names.hpp"
 #include "api/model/project.hpp"
+#include "api/pki/token.hpp"
 #include "api/wire/access_messages.hpp"
 #include "client/volumes/on_thread.hpp"
-#include "master/controllers/pki/token.hpp"
-#include "master/operator/queries/group_names.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -5,11 +5,11 @@
 #include <chrono>
 #include <utility>
 
+#include "api/lists/job_lists.hpp"
+#include "api/lists/service_lists.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/start.hpp"
-#include "master/operator/lists/job_lists.hpp"
-#include "master/operator/lists/service_lists.hpp"
 
 namespace cluster::calls {
 namespace {

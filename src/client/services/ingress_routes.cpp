@@ -6,13 +6,13 @@
 #include <tuple>
 #include <utility>
 
+#include "api/lists/reach.hpp"
 #include "api/model/route_owners.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/text/lower_case.hpp"
 #include "client/start.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/queries/reach.hpp"
 
 namespace cluster::calls {
 namespace {

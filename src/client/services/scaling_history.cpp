@@ -11,10 +11,10 @@
 #include <string>
 #include <utility>
 
+#include "api/rules/scaling_core.hpp"
 #include "base/text/json_text.hpp"
 #include "client/services/table_text.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/services/scaling_core.hpp"
 
 namespace cluster::calls {
 namespace {

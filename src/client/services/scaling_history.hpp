@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "api/model/service.hpp"
+#include "api/rules/scaling_replay.hpp"
 #include "cluster/result.hpp"
-#include "master/controllers/services/scaling_replay.hpp"
 
 namespace cluster::calls {
 

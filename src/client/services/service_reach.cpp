@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "api/lists/reach.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -16,7 +17,6 @@
 #include "client/services/ingress_routes.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/project_names.hpp"
-#include "master/operator/queries/reach.hpp"
 
 namespace cluster::calls {
 namespace {

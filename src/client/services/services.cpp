@@ -3,9 +3,9 @@
 #include <chrono>
 #include <utility>
 
+#include "api/lists/service_lists.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
-#include "master/operator/lists/service_lists.hpp"
 
 namespace cluster::calls {
 

@@ -1,12 +1,12 @@
 // The calls of `Client` that copy files into and out of tasks. A thread packs or unpacks the files
-// (agentlib/access/file_stream.hpp), and a pipe connects it to the command in the task.
+// (base/files/file_stream.hpp), and a pipe connects it to the command in the task.
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
 
-#include "agentlib/access/file_stream.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/file_stream.hpp"
+#include "base/files/owned_file.hpp"
 #include "client/start.hpp"
 #include "client/tasks/exec_channel.hpp"
 #include "client/tasks/task_finder.hpp"

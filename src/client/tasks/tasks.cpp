@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/lists/task_lists.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "base/task/app_task_id.hpp"
 #include "client/jobs/job_finder.hpp"
@@ -11,7 +12,6 @@
 #include "client/start.hpp"
 #include "client/tasks/agent_poll.hpp"
 #include "client/tasks/task_finder.hpp"
-#include "master/operator/lists/task_lists.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "agentlib/built_images/blob_store.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/image/image_codec.hpp"
+#include "api/images/image_codec.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::transfers {
 namespace {

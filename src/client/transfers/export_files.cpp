@@ -6,9 +6,9 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "agentlib/access/file_stream.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/file_stream.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::transfers {
 namespace {

@@ -4,9 +4,9 @@
 #include <unistd.h>
 #include <cerrno>
 #include <string>
-#include "agentlib/access/file_records.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "api/model/uploads.hpp"
+#include "base/files/file_records.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::transfers {
 

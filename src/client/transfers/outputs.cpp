@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/preparation/stage_copies.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::transfers {
 namespace {

@@ -10,10 +10,10 @@
 #include <map>
 #include <utility>
 
-#include "agentlib/access/file_stream.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "api/model/uploads.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/file_stream.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::transfers {
 namespace {

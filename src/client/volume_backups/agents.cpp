@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agentlib/files/worker.hpp"
 #include "api/wire/exec_messages.hpp"
+#include "base/files/worker.hpp"
 #include "base/random.hpp"
 #include "client/volume_backups/exec_operation.hpp"
 

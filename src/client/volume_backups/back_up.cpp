@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
 #include "base/bytes/sha256.hpp"
 #include "client/volume_backups/backups.hpp"
 

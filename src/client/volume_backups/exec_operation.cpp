@@ -4,7 +4,7 @@
 #include <future>
 #include <utility>
 
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "base/random.hpp"

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
 #include "base/bytes/compression.hpp"
 #include "base/bytes/sha256.hpp"
 #include "client/volume_backups/backups.hpp"

@@ -14,8 +14,8 @@
 #include <map>
 #include <utility>
 
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::backups {
 namespace {

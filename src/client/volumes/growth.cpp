@@ -1,4 +1,5 @@
 // `Client::grow_volume`: deploys a version of a service in which a volume is larger.
+#include "api/rules/volume_growth.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/services/deployment_progress.hpp"
@@ -6,7 +7,6 @@
 #include "client/services/services.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
-#include "master/controllers/services/volume_growth.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/state/event_rules.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::master {
 namespace {

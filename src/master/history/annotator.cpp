@@ -5,11 +5,11 @@
 #include <utility>
 #include <variant>
 
+#include "api/model/format.hpp"
 #include "api/model/service.hpp"
 #include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
 #include "master/history/service_events.hpp"
-#include "master/state/format.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::master {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/state/event_rules.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::master {
 

@@ -10,7 +10,7 @@
 #include <memory>
 #include <vector>
 
-#include "master/jobs/job_names.hpp"
+#include "api/rules/job_names.hpp"
 #include "master/jobs/stage_agents.hpp"
 
 namespace cluster::jobs {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 
 namespace cluster::jobs {
 

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/text.hpp"
 #include "master/jobs/stage_agents.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::jobs {
 namespace {

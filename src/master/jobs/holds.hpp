@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/job_names.hpp"
 #include "cluster/allocator.hpp"
 #include "master/jobs/bookings/bookings.hpp"
-#include "master/jobs/job_names.hpp"
 
 namespace cluster::jobs {
 

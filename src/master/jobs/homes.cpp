@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/rules/placement_rules.hpp"
 #include "master/jobs/colocations.hpp"
-#include "master/jobs/placement_rules.hpp"
-#include "master/state/format.hpp"
 #include "master/state/volume_sets.hpp"
 
 namespace cluster::jobs {

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/rules/job_names.hpp"
 #include "master/jobs/instance_list.hpp"
-#include "master/jobs/job_names.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::jobs {

@@ -2,6 +2,7 @@
 #include <cstdio>
 #include <set>
 
+#include "api/model/holdings.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/text.hpp"
 #include "master/jobs/colocations.hpp"
@@ -9,7 +10,6 @@
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/task.hpp"
 #include "master/state/disk_quota.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::jobs {
 

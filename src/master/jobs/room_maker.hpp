@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/job_names.hpp"
 #include "master/jobs/eviction_search.hpp"
-#include "master/jobs/job_names.hpp"
 #include "master/jobs/rooms.hpp"
 
 namespace cluster::jobs {

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/placement_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/allocator.hpp"
-#include "master/jobs/placement_rules.hpp"
 
 namespace cluster::jobs {
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "api/model/format.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/model/stage_results.hpp"
 #include "base/check.hpp"
@@ -11,7 +12,6 @@
 #include "base/task/task_needs.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/project_names.hpp"
-#include "master/state/format.hpp"
 #include "master/state/task_inputs.hpp"
 
 namespace cluster::jobs {

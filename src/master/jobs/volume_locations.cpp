@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "api/rules/placement_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "master/jobs/colocations.hpp"
-#include "master/jobs/placement_rules.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_reports.hpp"
 

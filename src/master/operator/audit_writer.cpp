@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/operator/access.hpp"
 #include "master/state/command_codec.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "api/pki/holder/holder.hpp"
 #include "api/wire/identity_messages.hpp"
-#include "master/controllers/pki/holder/holder.hpp"
 #include "runtime/net/tls/signing.hpp"
 
 namespace cluster::operators {

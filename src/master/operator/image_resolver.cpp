@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/core.hpp"
 #include "master/parts/secrets.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/wire/file_messages.hpp"
-#include "master/replica/digest_watch.hpp"
+#include "registry/digests/digest_watch.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::operators {

@@ -4,11 +4,11 @@
 #include <cstdint>
 #include <string>
 
+#include "api/rules/workloads.hpp"
 #include "api/wire/admin_messages.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/controllers/services/capacity_check.hpp"
 #include "master/controllers/services/changes.hpp"
-#include "master/operator/migration/workloads.hpp"
 #include "master/state/access_control.hpp"
 
 namespace cluster::operators {

@@ -6,9 +6,10 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/model/format.hpp"
+#include "api/pki/signer.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
-#include "master/controllers/pki/signer.hpp"
 #include "master/operator/access.hpp"
 #include "master/operator/authority_checks.hpp"
 #include "master/operator/port_admission.hpp"
@@ -16,7 +17,6 @@
 #include "master/operator/queries/visible_counts.hpp"
 #include "master/operator/requests/requests.hpp"
 #include "master/state/access_control.hpp"
-#include "master/state/format.hpp"
 #include "registry/service/key_service.hpp"
 
 namespace cluster::operators {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "master/parts/tasks.hpp"
-#include "master/state/format.hpp"
 #include "master/state/lifecycle.hpp"
 #include "master/state/resumption.hpp"
 #include "master/state/task_volumes.hpp"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/model/format.hpp"
 #include "api/model/host_privileges.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -11,7 +12,6 @@
 #include "master/parts/sessions.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/format.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/task_callers.hpp"
 #include "master/state/task_volumes.hpp"

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "master/allocator_input.hpp"
 #include "master/parts/absent_tasks.hpp"
@@ -20,7 +21,6 @@
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
 #include "master/state/access_control.hpp"
-#include "master/state/format.hpp"
 #include "master/state/registration.hpp"
 
 namespace cluster::master {

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "base/task/task_needs.hpp"
 #include "master/parts/absences.hpp"
 #include "master/parts/access.hpp"
@@ -18,7 +19,6 @@
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
 #include "master/saturating.hpp"
-#include "master/state/format.hpp"
 #include "master/state/resumption.hpp"
 
 namespace cluster::master {

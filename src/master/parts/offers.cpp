@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/model/holdings.hpp"
 #include "api/model/host_privileges.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/spec_rules.hpp"
@@ -19,8 +21,6 @@
 #include "master/parts/validation.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "master/saturating.hpp"
-#include "master/state/format.hpp"
-#include "master/state/holdings.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/task_volumes.hpp"
 

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/restart_policy.hpp"
 #include "base/check.hpp"
 #include "master/history/annotator.hpp"
@@ -17,7 +18,6 @@
 #include "master/parts/reserves.hpp"
 #include "master/parts/secrets.hpp"
 #include "master/parts/task_tokens.hpp"
-#include "master/state/format.hpp"
 #include "master/state/task_callers.hpp"
 
 namespace cluster::master {

@@ -1,11 +1,11 @@
 #include "master/parts/validation.hpp"
 
+#include "api/model/holdings.hpp"
 #include "api/model/job.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_json.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::master {
 

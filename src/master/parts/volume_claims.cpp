@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/model/holdings.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
-#include "master/state/format.hpp"
-#include "master/state/holdings.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::master {

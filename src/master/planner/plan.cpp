@@ -10,11 +10,11 @@
 
 #include "api/model/evacuation.hpp"
 #include "api/model/importance.hpp"
+#include "api/rules/placement_rules.hpp"
 #include "master/controllers/services/capacity_check.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/instances.hpp"
 #include "master/jobs/homes.hpp"
-#include "master/jobs/placement_rules.hpp"
 #include "master/planner/simulation.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/quota_rules.hpp"

@@ -6,10 +6,10 @@
 #include <optional>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "master/replica/shared_snapshot.hpp"
 #include "master/state/command_codec.hpp"
-#include "master/state/format.hpp"
 #include "registry/key_entries.hpp"
 #include "registry/key_registry_core.hpp"
 

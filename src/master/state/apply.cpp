@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/model/holdings.hpp"
 #include "api/model/importance.hpp"
 #include "base/check.hpp"
-#include "master/state/format.hpp"
-#include "master/state/holdings.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/revisions.hpp"
 #include "master/state/task_network.hpp"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/state/apply.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster {
 

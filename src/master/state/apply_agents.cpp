@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/holdings.hpp"
 #include "base/check.hpp"
 #include "master/state/apply.hpp"
-#include "master/state/holdings.hpp"
 #include "master/state/registration.hpp"
 
 namespace cluster {

@@ -2,8 +2,8 @@
 #include <set>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/state/apply.hpp"
-#include "master/state/format.hpp"
 #include "master/state/project_gate.hpp"
 
 namespace cluster {

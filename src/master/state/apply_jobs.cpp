@@ -11,12 +11,12 @@
 #include <map>
 #include <string_view>
 
+#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/check.hpp"
 #include "base/task/retry_rules.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/state/apply.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster {
 

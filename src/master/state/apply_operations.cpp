@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "api/model/agent_resources.hpp"
+#include "api/model/holdings.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/state/apply.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster {
 

@@ -4,10 +4,10 @@
 // and their stages are open again. If those lack inputs too, the same happens one stage earlier.
 #include <optional>
 
+#include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "master/state/apply.hpp"
-#include "master/state/format.hpp"
 #include "master/state/task_inputs.hpp"
 
 namespace cluster {

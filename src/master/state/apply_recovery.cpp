@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/event_rules.hpp"
-#include "master/state/format.hpp"
 #include "master/state/resumption.hpp"
 
 namespace cluster {

@@ -48,7 +48,7 @@ struct RegistryLimits {
   std::size_t receipt_bytes_max = 128U << 20;  // receipt_index.hpp chooses the rows to remove.
 };
 
-// The format with which every state begins; master/state/format.hpp describes them all.
+// The format with which every state begins; api/model/format.hpp describes them all.
 inline constexpr std::uint32_t state_format_first = 4;
 
 // Names for the forms of `ClusterTables`.

@@ -5,10 +5,10 @@
 #include <utility>
 #include <variant>
 
+#include "api/model/format.hpp"
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
 #include "base/bytes/compression.hpp"
-#include "master/state/format.hpp"
 #include "schema/registry.capnp.h"
 
 namespace cluster {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 #include "master/state/task_network.hpp"
 
 namespace cluster::registry {

@@ -3,10 +3,10 @@
 #include <optional>
 #include <type_traits>
 
+#include "api/model/format.hpp"
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
 #include "master/state/difference.hpp"
-#include "master/state/format.hpp"
 #include "master/state/state_part.hpp"
 #include "schema/registry.capnp.h"
 

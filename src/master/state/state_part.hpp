@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "api/model/format.hpp"
 #include "api/wire/known_values.hpp"
-#include "master/state/format.hpp"
 #include "master/state/tables.hpp"
 
 namespace cluster::registry {

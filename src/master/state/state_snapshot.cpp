@@ -13,13 +13,13 @@
 #include <unordered_map>
 #include <utility>
 
+#include "api/model/holdings.hpp"
 #include "api/model/importance.hpp"
 #include "base/bytes/compression.hpp"
 #include "base/bytes/crc32c.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/copy.hpp"
 #include "master/state/digest.hpp"
-#include "master/state/holdings.hpp"
 #include "master/state/state_part.hpp"
 #include "registry/common/prefetcher.hpp"
 

@@ -1,6 +1,6 @@
 #include "master/state/task_network.hpp"
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 
 namespace cluster::registry {
 

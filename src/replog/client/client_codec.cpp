@@ -1,6 +1,6 @@
 // Encodes and decodes the messages between a log's clients and its members as Cap'n Proto.
-#include "api/wire/capnp_io.hpp"
 #include "replog/client/client_messages.hpp"
+#include "runtime/framing/capnp_io.hpp"
 #include "schema/log_client.capnp.h"
 
 namespace cluster::replog {

@@ -1,7 +1,7 @@
 // Encodes the messages and the note with Cap'n Proto.
-#include "api/wire/capnp_io.hpp"
 #include "replog/forming/messages.hpp"
 #include "replog/protocol/types.hpp"
+#include "runtime/framing/capnp_io.hpp"
 #include "schema/forming.capnp.h"
 
 namespace cluster::forming {

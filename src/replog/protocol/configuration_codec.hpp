@@ -1,8 +1,8 @@
 // Encodes and decodes the members inside of messages.
 #pragma once
 
-#include "api/wire/capnp_io.hpp"
 #include "replog/protocol/configuration.hpp"
+#include "runtime/framing/capnp_io.hpp"
 #include "schema/log.capnp.h"
 
 namespace cluster::replog {

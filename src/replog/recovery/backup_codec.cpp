@@ -1,6 +1,6 @@
 // Encodes and decodes the parts of a backup.
-#include "api/wire/capnp_io.hpp"
 #include "replog/recovery/backup.hpp"
+#include "runtime/framing/capnp_io.hpp"
 #include "schema/backup.capnp.h"
 
 namespace cluster::replog {

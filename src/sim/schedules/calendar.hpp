@@ -1,5 +1,5 @@
 // The times of some schedules, computed in the plainest way from docs/batch.md. The engine has a
-// faster way (master/controllers/schedules/times.hpp), which this checks.
+// faster way (api/calendar/times.hpp), which this checks.
 #pragma once
 
 #include <string>

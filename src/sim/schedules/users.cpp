@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 #include "sim/schedules/calendar.hpp"
 
 namespace cluster::sim {

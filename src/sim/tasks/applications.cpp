@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "api/model/format.hpp"
 #include "api/model/image_volumes.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::sim {
 namespace {

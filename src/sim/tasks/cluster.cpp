@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "master/invariants.hpp"
-#include "master/state/format.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::sim {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 #include "sim/tasks/faults.hpp"
 
 namespace cluster::sim {

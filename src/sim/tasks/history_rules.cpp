@@ -1,7 +1,7 @@
 #include "sim/tasks/history_rules.hpp"
 
+#include "api/model/format.hpp"
 #include "master/state/event_rules.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::sim {
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 
 namespace cluster::sim {
 namespace {

@@ -4,8 +4,8 @@
 #include <initializer_list>
 #include <optional>
 
+#include "api/model/format.hpp"
 #include "base/task/task_needs.hpp"
-#include "master/state/format.hpp"
 #include "sim/process_logs.hpp"
 #include "sim/tasks/faults.hpp"
 #include "sim/tasks/frameworks.hpp"

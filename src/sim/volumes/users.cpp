@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/task_needs.hpp"
 #include "master/controllers/services/move_requests.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::sim {
 namespace {

@@ -9,10 +9,10 @@
 #include <map>
 
 #include "agentlib/access/task_commands.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/health/task_prober.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "base/files/subprocess.hpp"
 #include "cluster/agent.hpp"
 #include "cluster/runtime.hpp"
 #include "runtime/host.hpp"

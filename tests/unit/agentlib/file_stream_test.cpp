@@ -1,5 +1,5 @@
 // Tests copies of files through a stream, also from a sender that tries to write elsewhere.
-#include "agentlib/access/file_stream.hpp"
+#include "base/files/file_stream.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -7,7 +7,7 @@
 
 #include <thread>
 
-#include "agentlib/access/file_records.hpp"
+#include "base/files/file_records.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;

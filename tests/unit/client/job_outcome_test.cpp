@@ -1,6 +1,6 @@
 #include "client/jobs/job_outcome.hpp"
 
-#include "master/operator/lists/job_lists.hpp"
+#include "api/lists/job_lists.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::calls {

@@ -6,11 +6,11 @@
 #include "adapters/chronos/changes.hpp"
 #include "adapters/chronos/job_conversion.hpp"
 #include "adapters/chronos/reading.hpp"
+#include "api/calendar/times.hpp"
+#include "api/model/format.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/followers.hpp"
-#include "master/controllers/schedules/times.hpp"
 #include "master/state/access_control.hpp"
-#include "master/state/format.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::chronos {

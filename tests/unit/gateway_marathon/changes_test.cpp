@@ -3,8 +3,8 @@
 
 #include "adapters/marathon/events.hpp"
 #include "adapters/marathon/pages.hpp"
+#include "api/model/format.hpp"
 #include "master/controllers/services/changes.hpp"
-#include "master/state/format.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::marathon {

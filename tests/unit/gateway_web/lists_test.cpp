@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 #include "node/gateway/web/lists/overview.hpp"
 #include "tests/catch.hpp"
 

@@ -4,9 +4,9 @@
 #include <sys/wait.h>
 
 #include "agentlib/container/ids.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/image/image_cache.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "base/files/record_fields.hpp"
+#include "base/files/subprocess.hpp"
 #include "tests/unit/images/web_server.hpp"
 
 using namespace image_test;

@@ -1,6 +1,6 @@
 // Tests the names of images and the texts that describe them.
-#include "agentlib/image/image_name.hpp"
-#include "agentlib/image/image_codec.hpp"
+#include "api/images/image_name.hpp"
+#include "api/images/image_codec.hpp"
 #include "tests/unit/images/archives.hpp"
 
 using namespace image_test;

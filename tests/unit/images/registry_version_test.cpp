@@ -1,7 +1,7 @@
 // Tests the question which version a tag has, with registries on loopback.
 #include "agentlib/image/registry_version.hpp"
 
-#include "agentlib/image/image_codec.hpp"
+#include "api/images/image_codec.hpp"
 #include "tests/unit/images/web_server.hpp"
 
 using namespace image_test;

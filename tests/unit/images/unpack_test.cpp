@@ -10,8 +10,8 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/unpack.hpp"
+#include "base/files/owned_file.hpp"
 #include "tests/unit/images/archives.hpp"
 
 using namespace image_test;

@@ -1,9 +1,9 @@
 // Tests what job files say about batches: conditions, arrays, limits, deadlines and failures.
+#include "api/calendar/times.hpp"
 #include "api/jobfile/job_defaults.hpp"
 #include "api/jobfile/job_file.hpp"
 #include "api/jobfile/job_toml.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/schedules/times.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

@@ -1,6 +1,6 @@
 // Tests how the leader adds up the data that agents report for roles.
+#include "api/model/format.hpp"
 #include "master/state/disk_quota.hpp"
-#include "master/state/format.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "api/model/api_setting.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/migration/coordinator.hpp"
 #include "master/operator/migration/arrival_plan.hpp"
 #include "master/operator/migration/transition.hpp"
-#include "master/state/format.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/keys/keys_state.hpp"
 #include "tests/unit/services/world.hpp"

@@ -5,9 +5,9 @@
 #include <map>
 #include <optional>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/volumes/sync/sync_receiver.hpp"
 #include "agentlib/volumes/sync/sync_sender.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 #include "tests/catch.hpp"
 

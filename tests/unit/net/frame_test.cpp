@@ -1,5 +1,5 @@
 // Tests the meaning of a stream of frames for any bytes and any division into pieces.
-#include "api/wire/frame.hpp"
+#include "runtime/framing/frame.hpp"
 
 #include <cstdint>
 #include <string>

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/wire/frame.hpp"
+#include "runtime/framing/frame.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/net/pattern.hpp"
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "api/wire/frame.hpp"
 #include "base/random.hpp"
+#include "runtime/framing/frame.hpp"
 #include "runtime/net/tls/tls_stream.hpp"
 #include "tests/unit/net/pattern.hpp"
 #include "tests/unit/net/tls_support.hpp"

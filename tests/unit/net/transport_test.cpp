@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "api/wire/frame.hpp"
+#include "runtime/framing/frame.hpp"
 #include "tests/unit/net/pattern.hpp"
 #include "tests/unit/net/support.hpp"
 

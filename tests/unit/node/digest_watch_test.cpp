@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "api/admin/client.hpp"
+#include "api/model/format.hpp"
 #include "cluster/runtime.hpp"
-#include "master/state/format.hpp"
 #include "node/master_node.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/sockets.hpp"

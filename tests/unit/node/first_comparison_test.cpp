@@ -1,6 +1,6 @@
 // When masters compare their states for the first time, which is how they agree on a format.
 #include "cluster/testing.hpp"
-#include "master/replica/digest_watch.hpp"
+#include "registry/digests/digest_watch.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

@@ -1,6 +1,6 @@
 // Tests masters that may have missed a change of the permissions.
+#include "api/model/format.hpp"
 #include "master/state/command_codec.hpp"
-#include "master/state/format.hpp"
 #include "tests/unit/node/three_masters.hpp"
 
 using namespace cluster;

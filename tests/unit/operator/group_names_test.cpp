@@ -1,4 +1,4 @@
-#include "master/operator/queries/group_names.hpp"
+#include "api/model/group_names.hpp"
 
 #include <set>
 #include <vector>

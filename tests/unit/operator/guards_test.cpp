@@ -1,7 +1,7 @@
 // Tests idempotency keys and expected revisions at the leader.
+#include "api/model/format.hpp"
 #include "api/wire/admin_messages.hpp"
 #include "base/random.hpp"
-#include "master/state/format.hpp"
 #include "master/state/revisions.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 

@@ -1,6 +1,6 @@
 // Tests how operators take agents out of service and set the weights and quotas of roles, and who
 // is recorded.
-#include "master/operator/lists/amounts.hpp"
+#include "api/lists/amounts.hpp"
 #include "tests/unit/operator/request_table.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 

@@ -1,5 +1,5 @@
 // Tests what `cluster why` says about the ways to a service.
-#include "master/operator/queries/reach.hpp"
+#include "api/lists/reach.hpp"
 
 #include "tests/catch.hpp"
 

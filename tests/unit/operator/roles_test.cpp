@@ -1,6 +1,6 @@
 // Tests what roles use, and the texts of amounts.
+#include "api/lists/amounts.hpp"
 #include "api/wire/resource_messages.hpp"
-#include "master/operator/lists/amounts.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"

@@ -1,5 +1,5 @@
 // Tests the requests about schedules.
-#include "master/operator/lists/lists.hpp"
+#include "api/lists/lists.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 
 namespace cluster::operators::test {

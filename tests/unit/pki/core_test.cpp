@@ -1,13 +1,13 @@
 // The CA's decisions on a real state, with interrupted and interleaved requests.
 #include <set>
 
+#include "api/pki/holder/state.hpp"
+#include "api/pki/token.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
 #include "master/controllers/pki/authority/admission.hpp"
 #include "master/controllers/pki/authority/controller.hpp"
 #include "master/controllers/pki/authority/rate_limit.hpp"
-#include "master/controllers/pki/holder/state.hpp"
-#include "master/controllers/pki/token.hpp"
 #include "runtime/net/tls/certificates.hpp"
 #include "runtime/net/tls/signing.hpp"
 #include "tests/catch.hpp"

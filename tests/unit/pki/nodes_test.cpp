@@ -3,11 +3,11 @@
 #include <list>
 #include <thread>
 
+#include "api/pki/holder/folder.hpp"
+#include "api/pki/token.hpp"
 #include "cluster/certificates.hpp"
 #include "cluster/contexts.hpp"
 #include "cluster/credentials.hpp"
-#include "master/controllers/pki/holder/folder.hpp"
-#include "master/controllers/pki/token.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 #include "tests/unit/client/embedded_cluster.hpp"

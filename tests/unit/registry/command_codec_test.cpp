@@ -1,7 +1,7 @@
 #include "master/state/command_codec.hpp"
 
+#include "api/model/format.hpp"
 #include "base/bytes/compression.hpp"
-#include "master/state/format.hpp"
 #include "tests/catch.hpp"
 #include "tests/random_values.hpp"
 

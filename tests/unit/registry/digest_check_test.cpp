@@ -1,10 +1,10 @@
 // Tests the search for the member whose state differs, and for the difference.
-#include "master/replica/digest_check.hpp"
+#include "registry/digests/digest_check.hpp"
 
+#include "api/model/format.hpp"
 #include "master/state/command_codec.hpp"
 #include "master/state/difference.hpp"
 #include "master/state/digest.hpp"
-#include "master/state/format.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"
 

@@ -6,8 +6,8 @@
 #include <mutex>
 #include <thread>
 
+#include "api/model/format.hpp"
 #include "master/state/command_codec.hpp"
-#include "master/state/format.hpp"
 #include "registry/key_entries.hpp"
 #include "registry/key_registry_core.hpp"
 #include "runtime/transport.hpp"

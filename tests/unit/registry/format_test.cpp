@@ -1,5 +1,5 @@
 // Tests masters of several versions: the format of the state, and who cannot read it.
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 
 #include "master/state/cluster_state.hpp"
 #include "master/state/command_codec.hpp"

@@ -8,10 +8,10 @@
 #include <tuple>
 #include <vector>
 
+#include "api/model/holdings.hpp"
 #include "base/check.hpp"
 #include "master/state/cluster_state.hpp"
 #include "master/state/digest.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::test {
 

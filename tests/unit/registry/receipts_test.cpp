@@ -1,8 +1,8 @@
 // Tests how long the state keeps receipts, what they hold, and which revisions are no conflict.
+#include "api/model/format.hpp"
 #include "base/random.hpp"
 #include "master/state/command_codec.hpp"
 #include "master/state/digest.hpp"
-#include "master/state/format.hpp"
 #include "master/state/revisions.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"

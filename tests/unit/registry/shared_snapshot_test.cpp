@@ -1,8 +1,8 @@
 // Tests the snapshot of two states that share a log: it is restored completely or refused.
 #include "master/replica/shared_snapshot.hpp"
 
-#include "master/replica/digest_note.hpp"
 #include "master/state/command_codec.hpp"
+#include "registry/digests/digest_note.hpp"
 #include "registry/key_entries.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"

@@ -1,8 +1,8 @@
-#include "master/controllers/schedules/deadline.hpp"
+#include "api/calendar/deadline.hpp"
 
 #include <chrono>
 
-#include "master/controllers/schedules/times.hpp"
+#include "api/calendar/times.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::schedules {

@@ -1,5 +1,5 @@
 // When schedules are due: in time zones, around changes of clocks, and in all forms of a schedule.
-#include "master/controllers/schedules/times.hpp"
+#include "api/calendar/times.hpp"
 
 #include "tests/catch.hpp"
 

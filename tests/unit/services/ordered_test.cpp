@@ -3,12 +3,12 @@
 #include <string>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "master/controllers/services/core.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/jobs/task.hpp"
 #include "master/jobs/volume_reservations.hpp"
 #include "master/parts/volume_claims.hpp"
-#include "master/state/format.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {

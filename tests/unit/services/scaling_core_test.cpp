@@ -1,4 +1,4 @@
-#include "master/controllers/services/scaling_core.hpp"
+#include "api/rules/scaling_core.hpp"
 
 #include <cmath>
 #include <limits>

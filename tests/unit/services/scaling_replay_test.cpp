@@ -1,4 +1,4 @@
-#include "master/controllers/services/scaling_replay.hpp"
+#include "api/rules/scaling_replay.hpp"
 
 #include "tests/catch.hpp"
 

@@ -12,11 +12,11 @@
 
 #include "adapters/docker/engine/container.hpp"
 #include "agentlib/built_images/blob_store.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/tar_writer.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::docker {
 namespace {

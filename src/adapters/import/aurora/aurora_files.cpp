@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "agentlib/files/subprocess.hpp"
+#include "base/files/subprocess.hpp"
 #include "cluster/import.hpp"
 
 namespace cluster {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "adapters/operator_api/app_tasks.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "master/operator/queries/queries.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::gateway {
 

@@ -10,8 +10,8 @@
 #include <cstring>
 #include <utility>
 
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/files/worker.hpp"
+#include "base/files/whole_file.hpp"
+#include "base/files/worker.hpp"
 #include "base/random.hpp"
 
 namespace cluster::proxy {

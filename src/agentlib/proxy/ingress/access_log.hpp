@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/result.hpp"
 

@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <utility>
 
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/proxy/ingress/lego.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/whole_file.hpp"
+#include "base/files/worker.hpp"
 #include "runtime/net/tls/account_key.hpp"
 
 namespace cluster::proxy {

@@ -10,12 +10,12 @@
 #include <filesystem>
 #include <utility>
 
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/proxy/free_port.hpp"
 #include "agentlib/proxy/ingress/backend_rules.hpp"
 #include "agentlib/proxy/ingress/lego.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
+#include "base/files/worker.hpp"
 #include "base/random.hpp"
 
 namespace cluster::proxy {

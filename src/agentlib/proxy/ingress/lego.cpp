@@ -4,8 +4,8 @@
 #include <cstring>
 #include <filesystem>
 
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::proxy {
 namespace {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "runtime/net/tls/certificates.hpp"
 
 namespace cluster::proxy {

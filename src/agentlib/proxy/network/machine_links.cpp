@@ -14,12 +14,12 @@
 #include <utility>
 
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/subprocess.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/network/network_setup.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "agentlib/proxy/ipv4.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::proxy {
 namespace {

@@ -8,8 +8,6 @@
 #include <cstring>
 #include <utility>
 
-#include "agentlib/files/whole_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/network/cni_repair.hpp"
 #include "agentlib/network/network_setup.hpp"
@@ -17,6 +15,8 @@
 #include "agentlib/proxy/network/forward_policy.hpp"
 #include "agentlib/proxy/network/machine_links.hpp"
 #include "agentlib/proxy/packet_filter.hpp"
+#include "base/files/whole_file.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::proxy {
 namespace {

@@ -14,12 +14,12 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/proxy/free_port.hpp"
 #include "agentlib/proxy/ipv4.hpp"
 #include "agentlib/proxy/packet_filter.hpp"
 #include "agentlib/proxy/published/port_rules.hpp"
 #include "agentlib/proxy/service_block.hpp"
+#include "base/files/subprocess.hpp"
 #include "base/random.hpp"
 #include "base/task/task_ports.hpp"
 

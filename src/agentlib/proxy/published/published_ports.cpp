@@ -15,8 +15,8 @@
 #include <utility>
 
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/proxy/service_block.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 

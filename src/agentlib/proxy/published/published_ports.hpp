@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/proxy/flow.hpp"
 #include "agentlib/proxy/published/port_forwarder.hpp"
 #include "agentlib/proxy/routes.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/logger.hpp"
 
 namespace cluster::proxy {

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/files/worker.hpp"
+#include "base/files/worker.hpp"
 
 namespace cluster::proxy {
 namespace {

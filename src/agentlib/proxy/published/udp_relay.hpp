@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/proxy/routes.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/result.hpp"
 #include "runtime/net/datagram_socket.hpp"
 

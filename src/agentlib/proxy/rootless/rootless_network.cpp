@@ -5,10 +5,10 @@
 #include <cstddef>
 #include <utility>
 
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/network/network_setup.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "agentlib/proxy/packet_filter.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::proxy {
 namespace {

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "agentlib/files/passed_file.hpp"
-#include "agentlib/files/subprocess.hpp"
 #include "agentlib/limits/machine.hpp"
+#include "base/files/subprocess.hpp"
 #include "base/random.hpp"
 
 namespace cluster::proxy {

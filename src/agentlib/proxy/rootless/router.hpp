@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/network/router_handle.hpp"
+#include "base/files/owned_file.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::proxy {

@@ -9,7 +9,7 @@
 
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/access/exec_process.hpp"
-#include "agentlib/files/owned_file.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

@@ -14,13 +14,13 @@
 
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/task_pause.hpp"
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
+#include "base/files/owned_file.hpp"
 #include "base/random.hpp"
 
 namespace cluster::agentlib {

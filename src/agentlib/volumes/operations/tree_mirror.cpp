@@ -11,10 +11,10 @@
 #include <set>
 
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
 #include "agentlib/volumes/operations/tree_files.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -5,9 +5,9 @@
 #include <set>
 #include <thread>
 
-#include "agentlib/files/worker.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {

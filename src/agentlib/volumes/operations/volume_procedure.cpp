@@ -16,7 +16,7 @@
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/task_pause.hpp"
-#include "agentlib/volumes/volume_names.hpp"
+#include "api/model/volume_names.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/check.hpp"
 

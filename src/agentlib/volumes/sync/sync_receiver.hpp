@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "agentlib/files/owned_file.hpp"
 #include "agentlib/volumes/sync/sync_stream.hpp"
+#include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 

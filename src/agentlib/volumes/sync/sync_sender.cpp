@@ -9,9 +9,9 @@
 #include <climits>
 #include <thread>
 
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/worker.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/worker.hpp"
 #include "runtime/net/tls/block_hash.hpp"
 
 namespace cluster::agentlib {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "api/calendar/times.hpp"
 #include "api/model/host_privileges.hpp"
 #include "base/check.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::notices {
 namespace {

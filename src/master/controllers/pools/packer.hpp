@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/rules/placement_rules.hpp"
 #include "master/controllers/pools/workload.hpp"
-#include "master/jobs/placement_rules.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::pools {

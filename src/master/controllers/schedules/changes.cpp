@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/calendar/deadline.hpp"
+#include "api/calendar/times.hpp"
 #include "api/model/failure_hook.hpp"
 #include "api/model/importance.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/base64.hpp"
-#include "master/controllers/schedules/deadline.hpp"
 #include "master/controllers/schedules/followers.hpp"
-#include "master/controllers/schedules/times.hpp"
 #include "master/state/quota_rules.hpp"
 
 namespace cluster::schedules {

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/calendar/times.hpp"
 #include "api/model/schedule.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
-#include "master/controllers/schedules/times.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
 

@@ -9,8 +9,8 @@
 #include <set>
 #include <utility>
 
+#include "api/calendar/times.hpp"
 #include "base/check.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::schedules {
 namespace {

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
+#include "api/model/holdings.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/instance_places.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::services {
 namespace {

@@ -7,14 +7,14 @@
 
 #include "api/model/restart_policy.hpp"
 #include "api/model/service_volumes.hpp"
+#include "api/rules/placement_rules.hpp"
+#include "api/rules/volume_growth.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
 #include "cluster/project_names.hpp"
 #include "master/controllers/services/image_mounts.hpp"
 #include "master/controllers/services/route_claims.hpp"
 #include "master/controllers/services/version_images.hpp"
-#include "master/controllers/services/volume_growth.hpp"
-#include "master/jobs/placement_rules.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::services {

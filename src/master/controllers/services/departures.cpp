@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "master/jobs/placement_rules.hpp"
+#include "api/rules/placement_rules.hpp"
 
 namespace cluster::services {
 namespace {

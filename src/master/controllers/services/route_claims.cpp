@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/project_scope.hpp"
 #include "base/bytes/crc32c.hpp"
@@ -12,7 +13,6 @@
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "master/controllers/services/capacity_check.hpp"
-#include "master/state/format.hpp"
 #include "master/state/job_lookup.hpp"
 
 namespace cluster::services {

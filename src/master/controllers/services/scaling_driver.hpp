@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/scaling_core.hpp"
 #include "cluster/metrics.hpp"
 #include "master/controllers/services/changes.hpp"
-#include "master/controllers/services/scaling_core.hpp"
 #include "master/controllers/services/scaling_sources.hpp"
 #include "master/driver.hpp"
 #include "runtime/host.hpp"

@@ -15,8 +15,8 @@
 
 #include "api/admin/client.hpp"
 #include "api/model/service.hpp"
+#include "api/rules/scaling_core.hpp"
 #include "master/controllers/services/http.hpp"
-#include "master/controllers/services/scaling_core.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::services {

@@ -1,6 +1,6 @@
 #include "master/controllers/services/version_images.hpp"
 
-#include "master/state/format.hpp"
+#include "api/model/format.hpp"
 
 namespace cluster::services {
 

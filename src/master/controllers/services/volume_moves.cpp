@@ -16,11 +16,11 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/format.hpp"
 #include "master/controllers/services/evacuation/survey.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/jobs/volume_reservations.hpp"
-#include "master/state/format.hpp"
 #include "master/state/volume_sets.hpp"
 
 namespace cluster::services {

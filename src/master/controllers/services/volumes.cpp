@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/controllers/services/volume_reconciliation.hpp"
-#include "master/state/format.hpp"
 #include "master/state/resumption.hpp"
 #include "master/state/task_volumes.hpp"
 

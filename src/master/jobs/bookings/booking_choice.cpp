@@ -8,9 +8,9 @@
 
 #include "api/model/importance.hpp"
 #include "api/model/service_volumes.hpp"
+#include "api/rules/placement_rules.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/text.hpp"
-#include "master/jobs/placement_rules.hpp"
 #include "master/jobs/time_limits.hpp"
 
 namespace cluster::jobs {

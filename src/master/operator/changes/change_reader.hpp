@@ -15,11 +15,11 @@
 #include <variant>
 #include <vector>
 
+#include "api/lists/lists.hpp"
 #include "api/wire/admin_body.hpp"
 #include "master/core.hpp"
 #include "master/operator/changes/change_cursor.hpp"
 #include "master/operator/changes/change_log.hpp"
-#include "master/operator/lists/lists.hpp"
 #include "master/operator/queries/role_queries.hpp"
 #include "master/state/access_control.hpp"
 

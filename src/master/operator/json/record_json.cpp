@@ -3,15 +3,15 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/lists/json/json_parts.hpp"
+#include "api/lists/lists.hpp"
+#include "api/lists/text.hpp"
+#include "api/model/holdings.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/json_text.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/json/json_parts.hpp"
-#include "master/operator/lists/lists.hpp"
-#include "master/operator/lists/text.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster {
 

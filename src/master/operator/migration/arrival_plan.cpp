@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "api/model/host_privileges.hpp"
+#include "api/rules/placement_rules.hpp"
+#include "api/rules/workloads.hpp"
 #include "base/task/task_needs.hpp"
-#include "master/jobs/placement_rules.hpp"
 #include "master/operator/migration/installation.hpp"
-#include "master/operator/migration/workloads.hpp"
 #include "master/planner/simulation.hpp"
 #include "master/state/host_policy.hpp"
 

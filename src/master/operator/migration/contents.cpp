@@ -8,13 +8,13 @@
 #include "api/model/colocation.hpp"
 #include "api/model/restart_policy.hpp"
 #include "api/model/volume_set.hpp"
+#include "api/rules/workloads.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/text/base64.hpp"
 #include "master/controllers/schedules/followers.hpp"
 #include "master/controllers/services/changes.hpp"
-#include "master/operator/migration/workloads.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {

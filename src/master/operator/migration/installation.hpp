@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/workloads.hpp"
 #include "base/bytes/secret_box.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/operator/migration/contents.hpp"
-#include "master/operator/migration/workloads.hpp"
 
 namespace cluster::operators {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "api/rules/workloads.hpp"
 #include "api/wire/member_messages.hpp"
-#include "master/operator/migration/workloads.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::operators {

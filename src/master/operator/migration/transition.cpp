@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/rules/workloads.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
-#include "master/operator/migration/workloads.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_inputs.hpp"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "master/operator/lists/text.hpp"
+#include "api/lists/text.hpp"
+#include "api/model/holdings.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::operators {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "api/lists/listing.hpp"
 #include "api/wire/service_messages.hpp"
-#include "master/operator/lists/listing.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
 #include "registry/common/row_hash.hpp"

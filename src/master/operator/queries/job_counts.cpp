@@ -1,8 +1,8 @@
 // Counts the tasks of jobs, and says how far their stages are.
 #include <algorithm>
 
+#include "api/lists/lists.hpp"
 #include "api/model/restart_policy.hpp"
-#include "master/operator/lists/lists.hpp"
 
 namespace cluster::operators {
 namespace {

@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "api/model/holdings.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::operators {
 namespace {

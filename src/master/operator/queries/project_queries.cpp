@@ -8,11 +8,11 @@
 #include <string_view>
 #include <utility>
 
+#include "api/lists/lists.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/project_scope.hpp"
 #include "base/metrics/metrics.hpp"
 #include "cluster/project_names.hpp"
-#include "master/operator/lists/lists.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/projects.hpp"

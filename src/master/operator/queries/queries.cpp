@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "api/lists/standing.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/controllers/pki/requests/authority_query.hpp"
@@ -20,7 +21,6 @@
 #include "master/operator/queries/offer_holders.hpp"
 #include "master/operator/queries/project_queries.hpp"
 #include "master/operator/queries/role_queries.hpp"
-#include "master/operator/queries/standing.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/operator/request.hpp"

@@ -8,14 +8,14 @@
 #include <string_view>
 #include <utility>
 
+#include "api/lists/amounts.hpp"
 #include "api/model/agent_resources.hpp"
+#include "api/model/holdings.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/task/spec_rules.hpp"
-#include "master/operator/lists/amounts.hpp"
 #include "master/operator/queries/holdings.hpp"
 #include "master/operator/queries/queries.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::operators {
 

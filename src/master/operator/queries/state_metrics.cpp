@@ -6,10 +6,10 @@
 #include <map>
 #include <string>
 
+#include "api/lists/lists.hpp"
+#include "api/model/holdings.hpp"
 #include "base/metrics/metrics.hpp"
-#include "master/operator/lists/lists.hpp"
 #include "master/operator/queries/project_queries.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::operators {
 namespace {

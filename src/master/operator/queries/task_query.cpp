@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/lists/json/object_json.hpp"
+#include "api/lists/standing.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/text/json_text.hpp"
-#include "master/operator/json/object_json.hpp"
-#include "master/operator/queries/standing.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/operator/request.hpp"
 #include "master/parts/activity.hpp"

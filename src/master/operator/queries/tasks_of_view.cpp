@@ -1,6 +1,6 @@
 #include "master/operator/queries/tasks_of_view.hpp"
 
-#include "master/operator/queries/standing.hpp"
+#include "api/lists/standing.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::operators {

@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "api/model/aws_access_key.hpp"
+#include "api/model/format.hpp"
+#include "api/model/group_names.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/hex.hpp"
-#include "master/operator/queries/group_names.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/format.hpp"
 #include "master/state/host_policy.hpp"
 
 namespace cluster::operators {

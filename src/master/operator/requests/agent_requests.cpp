@@ -2,13 +2,13 @@
 // reservations and volumes.
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/model/holdings.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/bytes/crc32c.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/state/format.hpp"
-#include "master/state/holdings.hpp"
 
 namespace cluster::operators {
 namespace {

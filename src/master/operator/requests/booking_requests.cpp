@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/lists/amounts.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/bookings/booking_choice.hpp"
-#include "master/operator/lists/amounts.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/pool.hpp"
 #include "api/model/project.hpp"
 #include "api/wire/access_messages.hpp"
@@ -16,7 +17,6 @@
 #include "base/bytes/sha256.hpp"
 #include "master/operator/access.hpp"
 #include "master/state/access_control.hpp"
-#include "master/state/format.hpp"
 #include "master/state/revisions.hpp"
 
 namespace cluster::operators {

@@ -5,6 +5,7 @@
 
 #include "api/model/built_images.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/model/uploads.hpp"
@@ -17,7 +18,6 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/disk_quota.hpp"
-#include "master/state/format.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_inputs.hpp"
 

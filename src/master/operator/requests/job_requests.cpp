@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/model/failure_hook.hpp"
+#include "api/model/format.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/job_settings.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -11,7 +12,6 @@
 #include "master/controllers/services/route_claims.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/format.hpp"
 #include "master/state/task_inputs.hpp"
 
 namespace cluster::operators {

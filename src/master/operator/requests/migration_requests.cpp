@@ -6,14 +6,14 @@
 #include <string>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/uploads.hpp"
+#include "api/rules/workloads.hpp"
 #include "api/wire/file_messages.hpp"
 #include "base/text/base64.hpp"
 #include "master/operator/migration/permissions.hpp"
 #include "master/operator/migration/transition.hpp"
-#include "master/operator/migration/workloads.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/state/format.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_inputs.hpp"
 

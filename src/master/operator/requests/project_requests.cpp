@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/model/colocation.hpp"
+#include "api/model/format.hpp"
 #include "api/model/migration.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/project_messages.hpp"
@@ -14,7 +15,6 @@
 #include "cluster/text.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/state/format.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {

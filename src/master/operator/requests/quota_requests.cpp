@@ -2,15 +2,15 @@
 // more to those within them than they have themselves.
 #include <utility>
 
+#include "api/lists/amounts.hpp"
+#include "api/model/format.hpp"
 #include "api/model/importance.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
-#include "master/operator/lists/amounts.hpp"
 #include "master/operator/queries/role_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/disk_quota.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

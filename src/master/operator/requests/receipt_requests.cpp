@@ -1,7 +1,7 @@
 // The request with which a call of several steps records its objects or its result.
+#include "api/model/format.hpp"
 #include "api/wire/receipt_messages.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

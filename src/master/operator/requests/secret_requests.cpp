@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/task/registry_secret.hpp"
 #include "base/task/secret_name.hpp"
@@ -10,7 +11,6 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

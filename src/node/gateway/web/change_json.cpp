@@ -7,6 +7,8 @@
 
 #include "api/jobfile/job_file.hpp"
 #include "api/jobfile/job_id.hpp"
+#include "api/lists/amounts.hpp"
+#include "api/model/group_names.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -14,8 +16,6 @@
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_writer.hpp"
-#include "master/operator/lists/amounts.hpp"
-#include "master/operator/queries/group_names.hpp"
 #include "node/gateway/web/routes/bodies.hpp"
 #include "runtime/http/parameters.hpp"
 

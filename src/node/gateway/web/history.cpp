@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "api/lists/text.hpp"
 #include "base/text/json_writer.hpp"
-#include "master/operator/lists/text.hpp"
 #include "node/gateway/web/lists/row_json.hpp"
 
 namespace cluster::gateway {

@@ -4,11 +4,11 @@
 #include <charconv>
 #include <utility>
 
+#include "api/lists/text.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "base/text/json_writer.hpp"
 #include "master/agent_token.hpp"
 #include "master/driver.hpp"
-#include "master/operator/lists/text.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/web/lists/objects.hpp"

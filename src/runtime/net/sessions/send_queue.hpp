@@ -10,8 +10,8 @@
 #include <span>
 #include <string>
 
-#include "api/wire/frame.hpp"
 #include "cluster/types.hpp"
+#include "runtime/framing/frame.hpp"
 
 namespace cluster::net {
 

@@ -12,10 +12,10 @@
 #include <string_view>
 #include <vector>
 
-#include "api/wire/frame.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/tls.hpp"
+#include "runtime/framing/frame.hpp"
 #include "runtime/net/asio.hpp"
 #include "runtime/net/name_lookups.hpp"
 #include "runtime/net/sessions/dialing.hpp"

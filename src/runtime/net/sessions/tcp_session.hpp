@@ -1,5 +1,5 @@
-// One session over TCP or a Unix socket, dialed or accepted. src/api/wire/frame.hpp describes its
-// format.
+// One session over TCP or a Unix socket, dialed or accepted. src/runtime/framing/frame.hpp
+// describes its format.
 //
 //   connecting -> greeting -> open -> flushing -> lingering -> over      our close()
 //        any of these ------> over                                      the peer's, or a fault
@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "api/wire/frame.hpp"
+#include "runtime/framing/frame.hpp"
 #include "runtime/net/asio.hpp"
 #include "runtime/net/sessions/ack_watch.hpp"
 #include "runtime/net/sessions/send_queue.hpp"

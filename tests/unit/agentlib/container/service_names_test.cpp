@@ -9,8 +9,8 @@
 #include <filesystem>
 
 #include "agentlib/container/hosts_file.hpp"
-#include "agentlib/files/owned_file.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;

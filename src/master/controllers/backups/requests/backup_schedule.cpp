@@ -4,10 +4,10 @@
 #include <array>
 #include <set>
 
+#include "api/calendar/times.hpp"
 #include "base/field_json.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
-#include "master/controllers/schedules/times.hpp"
 
 namespace cluster::operators {
 namespace {

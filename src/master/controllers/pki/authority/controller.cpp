@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "api/model/format.hpp"
 #include "base/check.hpp"
-#include "master/state/format.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/revoked_users.hpp"
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "api/pki/signer.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
-#include "master/controllers/pki/signer.hpp"
 
 namespace cluster::pki {
 

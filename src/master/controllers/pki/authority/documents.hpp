@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "master/controllers/pki/records.hpp"
+#include "api/pki/records.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::pki {

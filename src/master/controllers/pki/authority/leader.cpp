@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "master/controllers/pki/holder/holder.hpp"
+#include "api/pki/holder/holder.hpp"
 #include "master/state/command_codec.hpp"
 #include "replog/open.hpp"
 #include "runtime/net/text_file.hpp"

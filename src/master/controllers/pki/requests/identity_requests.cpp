@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/project.hpp"
+#include "api/pki/signer.hpp"
+#include "api/pki/token.hpp"
 #include "base/text/hex.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
 #include "master/controllers/pki/requests/authority_query.hpp"
-#include "master/controllers/pki/signer.hpp"
-#include "master/controllers/pki/token.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

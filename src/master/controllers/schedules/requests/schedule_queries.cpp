@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "master/controllers/schedules/times.hpp"
+#include "api/calendar/times.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::operators {

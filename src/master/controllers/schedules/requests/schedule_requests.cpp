@@ -2,14 +2,14 @@
 // (src/master/controllers/schedules) follows.
 #include <utility>
 
+#include "api/calendar/times.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/followers.hpp"
-#include "master/controllers/schedules/times.hpp"
 #include "master/controllers/services/requests/service_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/format.hpp"
 
 namespace cluster::operators {
 namespace {

@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "master/controllers/schedules/times.hpp"
+#include "api/calendar/times.hpp"
+#include "api/model/format.hpp"
 #include "master/controllers/services/capacity_check.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
-#include "master/state/format.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/task_inputs.hpp"
 #include "master/state/task_volumes.hpp"

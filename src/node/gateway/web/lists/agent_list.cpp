@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "master/state/holdings.hpp"
+#include "api/model/holdings.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/lists/lists.hpp"
 #include "cluster/project_names.hpp"
-#include "master/operator/lists/lists.hpp"
 #include "node/gateway/web/lists/agent_list.hpp"
 #include "node/gateway/web/lists/row_json.hpp"
 #include "node/gateway/web/lists/selection.hpp"

@@ -4,11 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/lists/json/object_json.hpp"
+#include "api/lists/text.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "base/text/json_text.hpp"
-#include "master/operator/json/object_json.hpp"
-#include "master/operator/lists/text.hpp"
 #include "master/state/revisions.hpp"
 
 namespace cluster::gateway {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/lists/lists.hpp"
 #include "base/certificate_expiry.hpp"
-#include "master/operator/lists/lists.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
 #include "node/gateway/web/lists/row_json.hpp"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/lists/listing.hpp"
 #include "base/text/json_writer.hpp"
-#include "master/operator/lists/listing.hpp"
 
 namespace cluster::gateway {
 

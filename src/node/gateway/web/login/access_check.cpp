@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/model/group_names.hpp"
 #include "base/text/json_writer.hpp"
-#include "master/operator/queries/group_names.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"

@@ -5,12 +5,12 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/model/group_names.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/json_writer.hpp"
 #include "base/text/url_encoding.hpp"
 #include "client/login_link.hpp"
-#include "master/operator/queries/group_names.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"

@@ -1,0 +1,73 @@
+// The certificates of an enrolled directory, and the thread that keeps them up to date. It has a
+// runtime of its own, so it works with any number of others. Any thread may call it.
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <stop_token>
+#include <thread>
+
+#include "api/pki/holder/channel.hpp"
+#include "api/pki/holder/folder.hpp"
+#include "cluster/runtime.hpp"
+
+namespace cluster::pki {
+
+class Holder final : public CertificateSource {
+ public:
+  static Result<std::shared_ptr<Holder>> open(const Folder&);
+  // Returns null if the host's certificates are not managed. Node thread only.
+  static std::shared_ptr<Holder> of(runtime::Host& host) {
+    return std::dynamic_pointer_cast<Holder>(host.transport().certificate_source());
+  }
+  Holder(const Holder&) = delete;
+  Holder& operator=(const Holder&) = delete;
+  ~Holder() override;
+
+  Result<std::shared_ptr<const Certificates>> certificates() override {
+    return certificates_->certificates();
+  }
+  bool revokes_connections() const override { return true; }
+
+  const Folder& folder() const { return folder_; }
+  std::shared_ptr<const HolderState> state() const;
+  std::string problem() const;  // Why the last update failed; empty if it succeeded.
+
+  // These block; see `Credentials`.
+  Result<void> refresh(Duration timeout);
+  Result<void> revoke(Duration timeout);
+  void reload();  // Takes over what a later enrollment has stored.
+
+  void add_master(const Endpoint&);
+  void set_agent(const std::string& agent);
+  // Gives a founder the trust and a certificate of the cluster's state.
+  void finish_founding(const Response&);
+
+ private:
+  Holder(Folder, std::string key, HolderState);
+
+  void run();
+  Result<void> update(Channel&, Duration timeout, Duration wait, const std::stop_token&);
+  Result<void> exchange(Channel&, const Request&, Time deadline, const std::stop_token&);
+  void renew_alone();
+  void change(const std::function<void(HolderState&)>& edit);
+  Result<void> save();
+  void wake();
+
+  const Folder folder_;
+  const std::string key_;
+  const std::shared_ptr<SharedCertificates> certificates_ = std::make_shared<SharedCertificates>();
+  Runtime runtime_;
+  std::mutex file_mutex_;
+  mutable std::mutex mutex_;  // Guards the next four, and is never held during IO.
+  std::shared_ptr<const HolderState> state_;
+  std::string problem_;
+  std::stop_source interruption_;
+  bool is_stopping_ = false;
+  std::condition_variable_any pause_;
+  std::thread thread_;
+};
+
+}  // namespace cluster::pki

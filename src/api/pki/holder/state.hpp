@@ -1,0 +1,51 @@
+// Defines the stored state of a certificate's holder, and its decisions. It does no IO.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "api/pki/records.hpp"
+
+namespace cluster::pki {
+
+// The file identity.json.
+struct HolderState {
+  IdentityInfo identity{};
+  std::string certificate{};
+  Trust trust{};
+  std::uint32_t confirmed_step = 0;  // The leader knows that it has stored this one.
+  std::string token{};               // The id of the last token.
+  std::vector<std::string> seeds{};  // That token's addresses.
+  // The fingerprint of the first CA. It identifies the cluster after a restore has undone a
+  // rotation.
+  std::string origin{};
+  std::string agent{};
+  // The rest is for masters.
+  std::string endpoint{};
+  std::vector<std::string> hosts{};
+  std::string member_token{};
+  bool is_founding = false;  // Its CA is not in the cluster's state yet.
+  CLUSTER_FIELDS(identity, certificate, trust, confirmed_step, token, seeds, origin, agent,
+                 endpoint, hosts, member_token, is_founding)
+
+  std::vector<Endpoint> masters() const;
+  // Returns half of the certificate's lifetime, or `now` if it must be replaced at once.
+  WallTime renewal_time(WallTime now) const;
+  Request renewal() const;
+  void accept(const Response&);
+};
+
+// The greeting of a peer that claims to be a master.
+struct Greeting {
+  Endpoint endpoint{};
+  std::string certificate{};  // The peer has its key.
+  Response hello{};
+};
+
+// These fail unless the peer is a master of the cluster that the token or the trust describes.
+Result<void> verify_for_token(const Greeting&, const std::string& fingerprint, WallTime now);
+Result<void> verify_for_holder(const Greeting&, const Trust&, WallTime now);
+
+Error revocation_error(const IdentityInfo&);
+
+}  // namespace cluster::pki

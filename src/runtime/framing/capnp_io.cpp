@@ -1,0 +1,67 @@
+#include "runtime/framing/capnp_io.hpp"
+
+#include <array>
+#include <string>
+
+namespace cluster::wire {
+namespace {
+
+constexpr std::size_t large_segment_words = 4096;
+
+// Returns the same as `messageToFlatArray`, with one copy less.
+Bytes flat_bytes(kj::ArrayPtr<const capnp::word> segment) {
+  std::string flat;
+  flat.reserve((1 + segment.size()) * sizeof(capnp::word));
+  flat.append(4, '\0');  // The number of further segments.
+  for (int shift = 0; shift < 32; shift += 8) flat += static_cast<char>(segment.size() >> shift);
+  flat.append(segment.asChars().begin(), segment.asChars().size());
+  return Bytes(std::move(flat));
+}
+
+Bytes flat_bytes(capnp::MessageBuilder& message) {
+  const auto segments = message.getSegmentsForOutput();
+  if (segments.size() == 1 && segments[0].size() >= large_segment_words)
+    return flat_bytes(segments[0]);
+  const auto words = capnp::messageToFlatArray(message);
+  return Bytes(ByteView(words.asChars().begin(), words.asChars().size()));
+}
+
+}  // namespace
+
+Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* context,
+                     unsigned words_expected, std::vector<std::uint64_t>* room) {
+  const auto finish = [&](capnp::MessageBuilder& message) {
+    fill(context, message);
+    const auto segments = message.getSegmentsForOutput();
+    if (segments.size() == 1) return flat_bytes(message);
+    std::size_t words = 0;
+    for (const auto& segment : segments) words += segment.size();
+    capnp::MallocMessageBuilder whole(static_cast<capnp::uint>(words));
+    fill(context, whole);
+    return flat_bytes(whole);
+  };
+  try {
+    if (room != nullptr) {  // The builder needs zeros, and leaves zeros.
+      if (room->size() < words_expected) room->resize(words_expected);
+      capnp::MallocMessageBuilder message(
+          kj::arrayPtr(reinterpret_cast<capnp::word*>(room->data()), room->size()));
+      return finish(message);
+    }
+    if (words_expected > usual_words_max) {
+      capnp::MallocMessageBuilder message(words_expected);
+      return finish(message);
+    }
+    // Asked for a kibibyte or more, glibc's allocator first merges all its small free blocks, which
+    // takes longer than the encoding.
+    alignas(capnp::word) std::array<char, usual_words_max * sizeof(capnp::word)> stack{};
+    capnp::MallocMessageBuilder message(
+        kj::arrayPtr(reinterpret_cast<capnp::word*>(stack.data()), usual_words_max));
+    return finish(message);
+  } catch (const kj::Exception& e) {
+    // Only a list of more than half a gibibyte can't be built, and limits refuse those long before.
+    CLUSTER_CHECK(false, "a message of ours can be encoded", e.getDescription().cStr());
+    return {};
+  }
+}
+
+}  // namespace cluster::wire
