@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
+#include "base/bytes/row_hash.hpp"
 #include "master/state/cluster_state.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::registry {
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "api/model/task_ends.hpp"
+#include "base/bytes/row_hash.hpp"
 #include "base/check.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::registry {
 namespace {

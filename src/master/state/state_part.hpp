@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "api/model/format.hpp"
-#include "api/wire/known_values.hpp"
 #include "master/state/tables.hpp"
+#include "runtime/framing/known_values.hpp"
 
 namespace cluster::registry {
 

@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <variant>
 
+#include "base/bytes/row_hash.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::registry {
 

@@ -3,10 +3,10 @@
 
 #include <cstdint>
 
+#include "base/bytes/row_hash.hpp"
 #include "base/ref.hpp"
 #include "cluster/keys.hpp"
 #include "cluster/types.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::registry {
 

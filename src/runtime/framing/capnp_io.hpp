@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "api/wire/known_values.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
+#include "runtime/framing/known_values.hpp"
 
 namespace cluster::wire {
 

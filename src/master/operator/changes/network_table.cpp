@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "api/model/job_network.hpp"
+#include "base/bytes/row_hash.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_network.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::operators {
 namespace {

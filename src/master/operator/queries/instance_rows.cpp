@@ -9,6 +9,7 @@
 
 #include "api/model/job_network.hpp"
 #include "api/model/project_scope.hpp"
+#include "base/bytes/row_hash.hpp"
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
@@ -21,7 +22,6 @@
 #include "master/operator/queries/client_machines.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::operators {
 namespace {

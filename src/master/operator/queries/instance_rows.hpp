@@ -8,9 +8,9 @@
 
 #include "api/lists/listing.hpp"
 #include "api/wire/service_messages.hpp"
+#include "base/bytes/row_hash.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
-#include "registry/common/row_hash.hpp"
 
 namespace cluster::operators {
 
