@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/document_kind.hpp"
 #include "api/model/project.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
@@ -42,5 +43,10 @@ struct ApiSetting {
 std::string document_of_api(std::string_view name);
 std::string to_json(const ApiSetting&);
 Result<ApiSetting> parse_api_setting(std::string_view json);
+
+namespace documents {
+inline constexpr DocumentKind<ApiSetting> apis{
+    .prefix = "settings/apis/", .decode = parse_api_setting, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster

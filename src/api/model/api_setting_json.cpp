@@ -13,7 +13,7 @@ Result<KnownApi> find_known_api(std::string_view name) {
                "there is no API " + std::string(name) + "; choose one of " + names};
 }
 
-std::string document_of_api(std::string_view name) { return "settings/apis/" + std::string(name); }
+std::string document_of_api(std::string_view name) { return documents::apis.name_of(name); }
 
 std::string to_json(const ApiSetting& setting) { return fields::text_with_newer(setting); }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
@@ -68,6 +69,11 @@ std::vector<BookingRecord> bookings_in(const Documents& documents) {
 
 // "reserved for training from 2026-01-30T20:00:00Z until 2026-02-01T00:00:00Z"
 std::string text_of(const BookingRecord&);
+
+namespace documents {
+inline constexpr DocumentKind<BookingRecord> bookings{
+    .prefix = "reservation/", .decode = parse_booking_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster
 

@@ -5,8 +5,6 @@
 namespace cluster {
 namespace {
 
-constexpr std::string_view booking_prefix = "reservation/";
-
 // Without the milliseconds.
 std::string second_text(WallTime at) { return utc_text(at).substr(0, 19) + "Z"; }
 
@@ -18,13 +16,10 @@ Result<BookingRecord> parse_booking_record(std::string_view json) {
   return fields::read_with_newer<BookingRecord>(json, "the reservation's data");
 }
 
-std::string document_of_booking(std::string_view name) {
-  return std::string(booking_prefix).append(name);
-}
+std::string document_of_booking(std::string_view name) { return documents::bookings.name_of(name); }
 
 std::optional<std::string> booking_of_document(std::string_view document) {
-  if (!document.starts_with(booking_prefix)) return std::nullopt;
-  return std::string(document.substr(booking_prefix.size()));
+  return documents::bookings.key_of(document);
 }
 
 std::string text_of(const BookingRecord& booking) {

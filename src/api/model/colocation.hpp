@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task_settings.hpp"
@@ -44,5 +45,10 @@ std::string volume_named_after(std::string_view path);
 
 std::string to_json(const ColocationRecord&);
 Result<ColocationRecord> parse_colocation_record(std::string_view json);
+
+namespace documents {
+inline constexpr DocumentKind<ColocationRecord> colocations{
+    .prefix = colocation_documents, .decode = parse_colocation_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster

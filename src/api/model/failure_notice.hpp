@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
@@ -56,5 +57,10 @@ std::string to_json(const FailureReport&);
 // For the document. What this version does not understand is kept in `newer`.
 std::string to_json(const NoticeRecord&);
 Result<NoticeRecord> parse_notice_record(std::string_view json);
+
+namespace documents {
+inline constexpr DocumentKind<NoticeRecord> notices{
+    .prefix = notices_document, .decode = parse_notice_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster

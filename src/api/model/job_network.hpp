@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/model/document_kind.hpp"
 #include "api/model/records.hpp"
 #include "cluster/client/jobs.hpp"
 
@@ -23,6 +24,11 @@ std::string to_json(const JobNetworkRecord&);
 Result<JobNetworkRecord> parse_job_network(std::string_view json);
 
 inline constexpr std::string_view job_network_documents = "job-network/";
+namespace documents {
+inline constexpr DocumentKind<JobNetworkRecord> job_networks{
+    .prefix = job_network_documents, .decode = parse_job_network, .encode = to_json};
+}  // namespace documents
+
 inline std::string document_of_job_network(const JobId& job) {
   return std::string(job_network_documents) + job.value();
 }
@@ -42,9 +48,7 @@ std::optional<NetworkSettings> changed_network(const State& state, const JobReco
   if (job.spec.kind != JobKind::batch) return std::nullopt;
   const NetworkSettings& network = job.spec.stages.front().settings.network;
   if (network.mode != NetworkMode::cluster) return std::nullopt;
-  const auto* document = state.documents().get(document_of_job_network(job.spec.id));
-  if (document == nullptr) return std::nullopt;
-  const auto record = parse_job_network(document->value.view());
+  const auto record = documents::job_networks.find(state, job.spec.id.value());
   if (!record || record->submitted != submission_stamp(job)) return std::nullopt;
   return with_job_network(network, record->network);
 }

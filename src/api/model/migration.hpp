@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/client/migrations.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
@@ -80,5 +81,10 @@ template <>
 struct Words<VolumeBinding::Kind> {
   static constexpr std::array<std::string_view, 3> all{"instance", "group", "mount"};
 };
+
+namespace documents {
+inline constexpr DocumentKind<MigrationRecord> migrations{
+    .prefix = migration_documents, .decode = decode_migration, .encode = encode_migration};
+}  // namespace documents
 
 }  // namespace cluster

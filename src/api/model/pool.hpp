@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/client/pools.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/machine_provider.hpp"
@@ -110,5 +111,19 @@ struct ProviderOutput {
 std::string encode_provider_input(const MachineRequest&);
 // Also fails if the output reports an error, or lacks what `verb` must print.
 Result<ProviderOutput> parse_provider_output(std::string_view verb, std::string_view json);
+
+namespace documents {
+inline constexpr DocumentKind<PoolRecord> pools{.prefix = PoolRecord::prefix,
+                                                .decode = parse_pool_document<PoolRecord>,
+                                                .encode = encode_pool_document<PoolRecord>};
+inline constexpr DocumentKind<PoolStatusRecord> pool_statuses{
+    .prefix = PoolStatusRecord::prefix,
+    .decode = parse_pool_document<PoolStatusRecord>,
+    .encode = encode_pool_document<PoolStatusRecord>};
+inline constexpr DocumentKind<PoolMachineRecord> pool_machines{
+    .prefix = PoolMachineRecord::prefix,
+    .decode = parse_pool_document<PoolMachineRecord>,
+    .encode = encode_pool_document<PoolMachineRecord>};
+}  // namespace documents
 
 }  // namespace cluster

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 
@@ -40,5 +41,10 @@ Result<ProjectRecord> parse_project_record(std::string_view json);
 std::string document_of_project(std::string_view project);  // Empty means the default project.
 // Returns the project that a document stores; none if it stores something else.
 std::optional<std::string> project_of_document(std::string_view document);
+
+namespace documents {
+inline constexpr DocumentKind<ProjectRecord> projects{
+    .prefix = "project/", .decode = parse_project_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster

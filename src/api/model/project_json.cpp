@@ -9,7 +9,6 @@
 namespace cluster {
 namespace {
 
-constexpr std::string_view project_document_prefix = "project/";
 constexpr std::size_t project_notes_size_max = 64u << 10;
 constexpr std::size_t allowed_projects_max = 1000;
 
@@ -51,12 +50,11 @@ Result<ProjectRecord> parse_project_record(std::string_view json) {
 }
 
 std::string document_of_project(std::string_view project) {
-  return std::string(project_document_prefix).append(project.empty() ? default_project : project);
+  return documents::projects.name_of(project.empty() ? default_project : project);
 }
 
 std::optional<std::string> project_of_document(std::string_view document) {
-  if (!document.starts_with(project_document_prefix)) return std::nullopt;
-  return std::string(document.substr(project_document_prefix.size()));
+  return documents::projects.key_of(document);
 }
 
 }  // namespace cluster

@@ -18,6 +18,7 @@
 #include "api/model/job.hpp"
 #include "api/model/job_tasks.hpp"
 #include "api/model/lazily_allocated.hpp"
+#include "api/model/memo.hpp"
 #include "api/model/operation.hpp"
 #include "api/model/reservations.hpp"
 #include "api/model/task_key.hpp"
@@ -249,6 +250,7 @@ struct DocumentRecord {
   std::uint64_t revision = 0;  // Log position of the entry that set the value.
   // All revisions from this one on have the same settings. 0: only `revision`. Since format 11.
   std::uint64_t settings_revision = 0;
+  SharedMemo decoded{};  // Not stored: see api/model/document_kind.hpp.
 
   CLUSTER_FIELDS(name, value, revision, settings_revision | added_later)
   friend bool operator==(const DocumentRecord&, const DocumentRecord&) = default;

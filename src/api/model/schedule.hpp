@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/job_spec.hpp"
 #include "cluster/result.hpp"
@@ -70,5 +71,10 @@ Result<ScheduleRecord> parse_schedule_record(std::string_view json);
 std::string document_of_schedule(std::string_view schedule);
 // Returns the schedule that a document stores; none if it stores something else.
 std::optional<std::string> schedule_of_document(std::string_view document);
+
+namespace documents {
+inline constexpr DocumentKind<ScheduleRecord> schedules{
+    .prefix = "schedule/", .decode = parse_schedule_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster

@@ -3,11 +3,7 @@
 #include "base/text/json_text.hpp"
 
 namespace cluster {
-namespace {
-
-constexpr std::string_view schedule_prefix = "schedule/";
-
-}  // namespace
+namespace {}  // namespace
 
 const std::vector<std::string>& schedule_setting_names() {
   static const std::vector<std::string> names = fields::names_of(shape_of<ScheduleSettings>());
@@ -34,12 +30,11 @@ Result<ScheduleRecord> parse_schedule_record(std::string_view json) {
 }
 
 std::string document_of_schedule(std::string_view schedule) {
-  return std::string(schedule_prefix).append(schedule);
+  return documents::schedules.name_of(schedule);
 }
 
 std::optional<std::string> schedule_of_document(std::string_view document) {
-  if (!document.starts_with(schedule_prefix)) return std::nullopt;
-  return std::string(document.substr(schedule_prefix.size()));
+  return documents::schedules.key_of(document);
 }
 
 }  // namespace cluster

@@ -16,7 +16,6 @@
 namespace cluster {
 namespace {
 
-constexpr std::string_view document_prefix = "service/";
 constexpr std::size_t batches_max = 100;
 constexpr std::size_t rules_max = 20;
 constexpr std::size_t notes_size_max = 64u << 10;
@@ -214,12 +213,11 @@ std::optional<Duration> patience_for_volumes(const ServiceSettings& settings) {
 }
 
 std::string document_of_service(std::string_view service) {
-  return std::string(document_prefix).append(service);
+  return documents::services.name_of(service);
 }
 
 std::optional<std::string> service_of_document(std::string_view document) {
-  if (!document.starts_with(document_prefix)) return std::nullopt;
-  return std::string(document.substr(document_prefix.size()));
+  return documents::services.key_of(document);
 }
 
 }  // namespace cluster

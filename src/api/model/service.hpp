@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "api/model/job.hpp"
 #include "cluster/client/service_history.hpp"
 #include "cluster/fields.hpp"
@@ -99,5 +100,10 @@ Result<ServiceRecord> parse_service_record(std::string_view json);
 std::string document_of_service(std::string_view service);
 // Returns the service that a document stores; none if it stores something else.
 std::optional<std::string> service_of_document(std::string_view document);
+
+namespace documents {
+inline constexpr DocumentKind<ServiceRecord> services{
+    .prefix = "service/", .decode = parse_service_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster

@@ -9,8 +9,6 @@
 namespace cluster {
 namespace {
 
-constexpr std::string_view volumes_prefix = "volumes/";
-
 // Returns the name that the source of a lone mount has for an instance.
 std::string own_name(const TaskSettings& settings, const std::string& service,
                      std::uint32_t instance, const VolumeMount& mount) {
@@ -212,12 +210,11 @@ bool holds_back(const VolumeMove& move) {
 }
 
 std::string document_of_volumes(std::string_view service) {
-  return std::string(volumes_prefix).append(service);
+  return documents::volumes.name_of(service);
 }
 
 std::optional<std::string> service_of_volumes(std::string_view document) {
-  if (!document.starts_with(volumes_prefix)) return std::nullopt;
-  return std::string(document.substr(volumes_prefix.size()));
+  return documents::volumes.key_of(document);
 }
 
 }  // namespace cluster

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "api/model/job.hpp"
 #include "api/model/volume_identity.hpp"
 #include "base/task/task_needs.hpp"
@@ -139,6 +140,11 @@ Result<ServiceVolumes> parse_service_volumes(std::string_view json);
 std::string document_of_volumes(std::string_view service);
 // Returns the service whose volumes a document stores; none if it stores something else.
 std::optional<std::string> service_of_volumes(std::string_view document);
+
+namespace documents {
+inline constexpr DocumentKind<ServiceVolumes> volumes{
+    .prefix = "volumes/", .decode = parse_service_volumes, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster
 

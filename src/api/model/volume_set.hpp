@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "api/model/volume_identity.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
@@ -94,6 +95,11 @@ std::string progress_of(const VolumeSet&);  // "volume data is moving to agent b
 
 std::string to_json(const EvacuationRecord&);
 Result<EvacuationRecord> parse_evacuation_record(std::string_view json);
+
+namespace documents {
+inline constexpr DocumentKind<EvacuationRecord> evacuations{
+    .prefix = evacuation_documents, .decode = parse_evacuation_record, .encode = to_json};
+}  // namespace documents
 
 }  // namespace cluster
 

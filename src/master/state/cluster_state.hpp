@@ -132,6 +132,9 @@ class ClusterState {
   // Number of frameworks ever registered, used to create new ids.
   std::uint64_t frameworks_made() const { return frameworks_made_; }
 
+  // Compares each index in use with a full scan, and describes a difference; empty: there is none.
+  std::string problem_of_indexes() const;
+
   // Returns the tables for readers on other threads. The call is cheap, however large the state is.
   ClusterView view();
 

@@ -462,6 +462,19 @@ SnapshotJob ClusterState::begin_snapshot() {
   return [view = std::move(view)](SnapshotWriter& out) { return view->write(out); };
 }
 
+std::string ClusterState::problem_of_indexes() const {
+  std::string problem;
+  for_each_table(
+      [&](const TableInfo&, const auto& rows) {
+        if constexpr (requires { rows.inconsistent_index(); }) {
+          if (const std::string_view name = rows.inconsistent_index(); !name.empty())
+            problem = "the index \"" + std::string(name) + "\" differs from its table";
+        }
+      },
+      tables_);
+  return problem;
+}
+
 ClusterView ClusterState::view() {
   ClusterView view;
   view.applied = applied_;

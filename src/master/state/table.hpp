@@ -22,7 +22,11 @@
 #include <utility>
 #include <vector>
 
+#include <map>
+#include <string_view>
+#include "api/model/memo.hpp"
 #include "master/state/key_prefix.hpp"
+#include "master/state/table_index.hpp"
 
 namespace cluster {
 
@@ -33,6 +37,8 @@ class Table {
   using Key = std::remove_cvref_t<std::invoke_result_t<KeyOf, const Row&>>;
   using key_type = Key;
   using mapped_type = Row;
+  using Index = TableIndex<Row>;
+  using IndexEntries = TableIndexEntries<Row, Key>;
 
   struct Item {
     const Key& first;
@@ -78,6 +84,7 @@ class Table {
     }
     Arrow operator->() const { return {**this}; }
     Iterator& operator++() {
+      ++StateReadCounts::of_this_thread().rows;
       if (++index_ == (*chunks_)[chunk_]->cells.size()) {
         ++chunk_;
         index_ = 0;
@@ -109,21 +116,41 @@ class Table {
     Iterator end() const { return {&chunks_, chunks_.size(), 0}; }
     std::size_t size() const { return size_; }
     const Row* get(const Key& key) const {
+      ++StateReadCounts::of_this_thread().rows;
+      const Iterator at = lower_bound(key);
+      return at == end() || key < at->first ? nullptr : &at->second;
+    }
+    Iterator lower_bound(const Key& key) const {
       const auto after = std::upper_bound(chunks_.begin(), chunks_.end(), key,
                                           [](const Key& wanted, const auto& chunk) {
                                             return wanted < KeyOf{}(chunk->cells.front()->row);
                                           });
-      if (after == chunks_.begin()) return nullptr;
+      if (after == chunks_.begin()) return begin();
       const auto& cells = (*std::prev(after))->cells;
       const auto at = std::lower_bound(
           cells.begin(), cells.end(), key,
           [](const auto& cell, const Key& wanted) { return KeyOf{}(cell->row) < wanted; });
-      return at == cells.end() || key < KeyOf{}((*at)->row) ? nullptr : &(*at)->row;
+      const auto next = static_cast<std::size_t>(after - chunks_.begin());
+      if (at == cells.end()) return {&chunks_, next, 0};
+      return {&chunks_, next - 1, static_cast<std::size_t>(at - cells.begin())};
     }
+
+    // As in the table. But a view builds an index of its own, on the thread that first uses it.
+    std::vector<const Row*> lookup(const Index& index, std::string_view term = {}) const {
+      return entries_of(index).lookup(*this, term);
+    }
+    const auto& terms(const Index& index) const { return entries_of(index).keys(); }
 
    private:
     friend class Table;
     View(Chunks chunks, std::size_t size) : chunks_(std::move(chunks)), size_(size) {}
+    const IndexEntries& entries_of(const Index& index) const {
+      const auto is_any = [](const IndexEntries&) { return true; };
+      return *indexes_.get<IndexEntries>(&index, is_any,
+                                         [&] { return IndexEntries(index, *this); });
+    }
+
+    SharedMemo indexes_;
     Chunks chunks_;
     std::size_t size_ = 0;
   };
@@ -144,12 +171,14 @@ class Table {
       : now_(other.now_),
         size_(std::exchange(other.size_, 0)),
         chunks_(std::exchange(other.chunks_, {})),
-        first_keys_(std::exchange(other.first_keys_, {})) {}
+        first_keys_(std::exchange(other.first_keys_, {})),
+        indexes_(std::exchange(other.indexes_, {})) {}
   Table& operator=(Table other) noexcept {
     now_ = other.now_;
     size_ = other.size_;
     chunks_.swap(other.chunks_);
     first_keys_.swap(other.first_keys_);
+    indexes_.swap(other.indexes_);
     return *this;
   }
   ~Table() = default;
@@ -172,6 +201,7 @@ class Table {
     return place.is_there ? Iterator{&chunks_, place.chunk, place.index} : end();
   }
   const Row* get(const Key& key) const {
+    ++StateReadCounts::of_this_thread().rows;
     const Place place = find_row(key);
     return place.is_there ? &row_at(place) : nullptr;
   }
@@ -183,13 +213,31 @@ class Table {
     return *row;
   }
 
+  // Returns the rows that have this term in the index, ordered by key. These two update indexes,
+  // so they must not be called from several threads at once.
+  std::vector<const Row*> lookup(const Index& index, std::string_view term = {}) const {
+    return entries_of(index).lookup(*this, term);
+  }
+  // Returns an ordered map from each term to the keys of its rows, valid until the table changes.
+  const auto& terms(const Index& index) const { return entries_of(index).keys(); }
+  // Returns the name of an index in use that differs from a full scan; empty if none does.
+  std::string_view inconsistent_index() const {
+    for (const auto& [index, entries] : indexes_) {
+      IndexEntries current = entries;  // The check must not hide a missed refresh.
+      current.refresh(*this);
+      if (current.keys() != IndexEntries(*index, *this).keys()) return index->name;
+    }
+    return {};
+  }
+
   // Returns the row for modification, or null if there is none. Its key must not be changed. The
-  // pointer is valid until the next view is taken or the row is erased.
+  // pointer is valid until the next view is taken, an index is used, or the row is erased.
   Row* change(const Key& key) {
     const Place place = find_row(key);
     if (!place.is_there) return nullptr;
     std::shared_ptr<Cell>& cell = own(place.chunk).cells[place.index];
     if (cell->made != now_) cell = std::make_shared<Cell>(Cell{cell->row, now_});
+    for (auto& [index, entries] : indexes_) entries.on_changed(KeyOf{}(cell->row));
     return &cell->row;
   }
   // Inserts a row; its key must not exist yet.
@@ -215,6 +263,7 @@ class Table {
                        std::move(cell));
     if (place.index == 0) first_keys_[place.chunk] = FirstKey(KeyOf{}(made));
     ++size_;
+    for (auto& [index, entries] : indexes_) entries.on_changed(KeyOf{}(made));
     return &made;
   }
   // Removes and returns the row, or returns nothing if there is none.
@@ -227,6 +276,7 @@ class Table {
     std::shared_ptr<Cell> cell = std::move(cells[place.index]);
     cells.erase(cells.begin() + static_cast<std::ptrdiff_t>(place.index));
     --size_;
+    for (auto& [index, entries] : indexes_) entries.on_erased(KeyOf{}(cell->row));
     if (place.index == 0 && !cells.empty()) first_keys_[place.chunk] = first_key_of(place.chunk);
     if (cells.size() < chunk_max / 4) merge(place.chunk);
     if (cell->made == now_) return std::move(cell->row);
@@ -258,6 +308,12 @@ class Table {
     std::size_t index = 0;
     bool is_there = false;
   };
+
+  const IndexEntries& entries_of(const Index& index) const {
+    IndexEntries& entries = indexes_.try_emplace(&index, index, *this).first->second;
+    entries.refresh(*this);
+    return entries;
+  }
 
   const Row& row_at(const Place& place) const {
     return chunks_[place.chunk]->cells[place.index]->row;
@@ -361,6 +417,7 @@ class Table {
   // The first key of each chunk. A search reads these instead of a row in each chunk, which would
   // rarely be in the processor's cache.
   std::vector<FirstKey> first_keys_;
+  mutable std::map<const Index*, IndexEntries> indexes_;  // Those that were used.
 };
 
 }  // namespace cluster

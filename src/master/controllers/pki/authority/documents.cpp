@@ -23,6 +23,12 @@ std::uint64_t document_revision(const ClusterState& state, const std::string& na
 
 }  // namespace
 
+Result<AuthorityRecord> decode_authority(std::string_view json) {
+  auto record = decode_record<AuthorityRecord>(json);
+  if (record && !record->is_valid()) return Error{Errc::corrupt, "the CA's record is incomplete"};
+  return record;
+}
+
 Documents Documents::of(const ClusterState& state) {
   Documents all;
   for (auto at = state.documents().lower_bound(std::string(document_prefix));

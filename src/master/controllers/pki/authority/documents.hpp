@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "api/pki/records.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -16,6 +17,8 @@ inline constexpr const char* authority_document = "pki/authority";
 inline constexpr const char* revocation_document = "pki/revoked";
 inline std::string token_document(const std::string& id) { return "pki/token/" + id; }
 inline std::string identity_document(const std::string& id) { return "pki/identity/" + id; }
+
+Result<AuthorityRecord> decode_authority(std::string_view json);  // Fails unless it is valid.
 
 // Returns nothing if the document is null or cannot be read.
 template <class Record>
@@ -59,3 +62,22 @@ std::string problem_of_settings(const AuthoritySettings&);
 Error no_authority();
 
 }  // namespace cluster::pki
+
+namespace cluster::documents {
+inline constexpr DocumentKind<pki::AuthorityRecord> authority{
+    .prefix = pki::authority_document,
+    .decode = pki::decode_authority,
+    .encode = pki::encode_record<pki::AuthorityRecord>};
+inline constexpr DocumentKind<pki::RevocationRecord> revocations{
+    .prefix = pki::revocation_document,
+    .decode = pki::decode_record<pki::RevocationRecord>,
+    .encode = pki::encode_record<pki::RevocationRecord>};
+inline constexpr DocumentKind<pki::JoinTokenRecord> join_tokens{
+    .prefix = "pki/token/",
+    .decode = pki::decode_record<pki::JoinTokenRecord>,
+    .encode = pki::encode_record<pki::JoinTokenRecord>};
+inline constexpr DocumentKind<pki::IdentityRecord> identities{
+    .prefix = "pki/identity/",
+    .decode = pki::decode_record<pki::IdentityRecord>,
+    .encode = pki::encode_record<pki::IdentityRecord>};
+}  // namespace cluster::documents
