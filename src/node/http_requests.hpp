@@ -1,4 +1,4 @@
-// Sends the HTTP requests of a master (master/controllers/services/http.hpp).
+// Sends the HTTP requests of a master (master/control/http.hpp).
 //
 // One thread handles all open requests; it starts with the first one. Requests go directly to the
 // host in the URL, whatever the environment says about proxies, and redirects are not followed.
@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "master/controllers/services/http.hpp"
+#include "master/control/http.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::node {

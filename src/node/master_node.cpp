@@ -8,10 +8,10 @@
 #include "base/certificate_expiry.hpp"
 #include "base/check.hpp"
 #include "base/random.hpp"
+#include "master/controllers/backups/backup_scheduler.hpp"
 #include "master/controllers/pki/authority/service.hpp"
-#include "node/backup_scheduler.hpp"
+#include "master/controllers/pools/pool_manager.hpp"
 #include "node/master_relay.hpp"
-#include "node/pool_manager.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::node {

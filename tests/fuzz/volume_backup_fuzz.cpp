@@ -9,7 +9,7 @@
 #include "base/check.hpp"
 #include "client/volume_backups/catalog.hpp"
 #include "client/volume_backups/manifest.hpp"
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 
 using namespace cluster;
 

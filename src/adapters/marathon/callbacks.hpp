@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "adapters/marathon/stored_settings.hpp"
-#include "master/controllers/services/http.hpp"
+#include "master/control/http.hpp"
 #include "master/state/access_control.hpp"
 #include "runtime/host.hpp"
 

@@ -3,7 +3,7 @@
 #include "api/wire/backup_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/start.hpp"
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 
 namespace cluster::calls {
 namespace {

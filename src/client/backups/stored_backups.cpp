@@ -4,7 +4,7 @@
 #include "client/masters/master_backup.hpp"
 #include "client/volume_backups/store.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 #include "master/replica/shared_snapshot.hpp"
 #include "master/state/command_codec.hpp"
 #include "registry/key_entries.hpp"

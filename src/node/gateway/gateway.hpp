@@ -9,7 +9,7 @@
 #include "cluster/metrics.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "master/controllers/services/http.hpp"
+#include "master/control/http.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::registry {

@@ -17,7 +17,7 @@
 #include "api/model/failure_notice.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
-#include "master/controllers/services/http.hpp"
+#include "master/control/http.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
+#include "master/control/http.hpp"
 #include "master/controllers/notices/core.hpp"
-#include "master/controllers/services/http.hpp"
 #include "master/driver.hpp"
 #include "runtime/host.hpp"
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "master/control/http.hpp"
 #include "master/controllers/services/core.hpp"
-#include "master/controllers/services/http.hpp"
 #include "master/driver.hpp"
 #include "runtime/host.hpp"
 

@@ -16,7 +16,7 @@
 #include "api/admin/client.hpp"
 #include "api/model/service.hpp"
 #include "api/rules/scaling_core.hpp"
-#include "master/controllers/services/http.hpp"
+#include "master/control/http.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::services {

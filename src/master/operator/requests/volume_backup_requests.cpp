@@ -7,7 +7,7 @@
 #include "api/wire/backup_messages.hpp"
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/volume_access.hpp"

@@ -1,6 +1,6 @@
 // Requests that show, set and remove the schedule for backups of the masters.
 #include "api/wire/backup_messages.hpp"
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 

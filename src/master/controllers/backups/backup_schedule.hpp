@@ -1,5 +1,5 @@
 // The document that schedules backups of the masters, and its rules. It does no IO;
-// node/backup_scheduler.hpp takes the backups.
+// master/controllers/backups/backup_scheduler.hpp takes the backups.
 #pragma once
 
 #include <map>

@@ -1,11 +1,11 @@
-#include "node/backup_scheduler.hpp"
+#include "master/controllers/backups/backup_scheduler.hpp"
 
 #include <algorithm>
 
 #include "base/metrics/metrics.hpp"
 #include "client/backups/stored_backups.hpp"
 #include "client/network_backend.hpp"
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 
 namespace cluster::node {
 namespace {

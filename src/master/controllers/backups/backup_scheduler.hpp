@@ -1,5 +1,5 @@
 // Takes the scheduled backups of the masters
-// (master/controllers/backups/requests/backup_schedule.hpp) while this master leads. The time of
+// (master/controllers/backups/backup_schedule.hpp) while this master leads. The time of
 // the next one is replicated, so a new leader makes up for one that was missed.
 //
 // Node thread only.

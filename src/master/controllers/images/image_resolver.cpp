@@ -1,4 +1,4 @@
-#include "master/operator/image_resolver.hpp"
+#include "master/controllers/images/image_resolver.hpp"
 
 #include <algorithm>
 #include <utility>

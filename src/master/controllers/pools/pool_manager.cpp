@@ -1,4 +1,4 @@
-#include "node/pool_manager.hpp"
+#include "master/controllers/pools/pool_manager.hpp"
 
 #include <algorithm>
 #include <chrono>

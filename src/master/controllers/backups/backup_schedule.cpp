@@ -1,4 +1,4 @@
-#include "master/controllers/backups/requests/backup_schedule.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,0 +1,73 @@
+#include "master/control/key_queue.hpp"
+
+#include <algorithm>
+
+#include "base/check.hpp"
+
+namespace cluster::master {
+
+void KeyQueue::wake(const std::string& key, Time due) {
+  const auto found = keys_.find(key);
+  const Time known = found == keys_.end() ? time_never : found->second.rank.first;
+  if (std::max(due, ran_at_) < known) reschedule(key, due);
+}
+
+void KeyQueue::reschedule(const std::string& key, Time due) {
+  if (due == time_never && !keys_.contains(key)) return;
+  Slot& slot = keys_[key];
+  order_.erase(slot.rank);
+  // A time in the past must not let a key overtake those that the last run has left.
+  slot.rank = {std::max(due, ran_at_), ++arrivals_};
+  if (slot.holds > 0) return;
+  if (due == time_never) {
+    keys_.erase(key);
+    return;
+  }
+  order_.emplace(slot.rank, key);
+  if (on_queued_) on_queued_();
+}
+
+void KeyQueue::hold(const std::string& key) {
+  Slot& slot = keys_[key];
+  order_.erase(slot.rank);
+  if (++slot.holds == 1 && key != own_key) ++held_;
+}
+
+void KeyQueue::release(const std::string& key) {
+  Slot& slot = keys_[key];
+  CLUSTER_CHECK(slot.holds > 0, "only a held key is released", key);
+  if (--slot.holds > 0) return;
+  if (key != own_key) --held_;
+  reschedule(key, slot.rank.first);
+  if (on_queued_) on_queued_();  // Other keys may have waited for the limit.
+}
+
+bool KeyQueue::is_held(const std::string& key) const {
+  const auto found = keys_.find(key);
+  return found != keys_.end() && found->second.holds > 0;
+}
+
+void KeyQueue::run_due(Time now, const std::function<void(const std::string&)>& reconcile,
+                       const std::function<bool()>& has_budget) {
+  ran_at_ = now;
+  const Rank last{now, arrivals_};
+  for (auto next = first(); next != order_.end() && next->first <= last; next = first()) {
+    const std::string key = std::move(order_.extract(next).mapped());
+    keys_.erase(key);
+    reconcile(key);
+    if (has_budget && !has_budget()) return;
+  }
+}
+
+Time KeyQueue::deadline() const {
+  const auto next = first();
+  return next == order_.end() ? time_never : next->first.first;
+}
+
+KeyQueue::Order::const_iterator KeyQueue::first() const {
+  if (held_ < held_max_) return order_.begin();
+  const auto own = keys_.find(own_key);
+  return own == keys_.end() ? order_.end() : order_.find(own->second.rank);
+}
+
+}  // namespace cluster::master

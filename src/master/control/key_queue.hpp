@@ -1,0 +1,68 @@
+// The keys that a controller has to reconcile, ordered by when they are due. Pure.
+//
+// A changed key is due now and a timer is a key that is due later, so one structure serves both.
+// A key is queued at most once, however often it is woken.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "cluster/types.hpp"
+
+namespace cluster::master {
+
+// The key for work that concerns the controller as a whole.
+inline constexpr const char* own_key = "";
+
+class KeyQueue {
+ public:
+  KeyQueue() = default;
+  // `on_queued` is called whenever `deadline` may have become earlier.
+  explicit KeyQueue(std::function<void()> on_queued) : on_queued_(std::move(on_queued)) {}
+
+  // Queues the key, unless it is due earlier already. By default it is due at once.
+  void wake(const std::string& key, Time due = Time());
+  // Replaces the time at which the key is due; `time_never` cancels it.
+  void reschedule(const std::string& key, Time due);
+
+  // A held key is not reconciled until each `hold` has had its `release`. It can still be woken.
+  void hold(const std::string& key);
+  void release(const std::string& key);
+  bool is_held(const std::string& key) const;
+  // While so many keys are held, all others wait. `own_key` neither counts nor waits.
+  void limit_held(std::size_t held_max) { held_max_ = held_max; }
+
+  // Removes due keys, oldest first, and calls `reconcile` with each. `has_budget` is asked after
+  // each key. Keys that are queued meanwhile wait for the next call.
+  void run_due(Time now, const std::function<void(const std::string&)>& reconcile,
+               const std::function<bool()>& has_budget = {});
+  Time deadline() const;  // When `run_due` has work next.
+
+  bool contains(const std::string& key) const { return keys_.contains(key); }  // Queued or held.
+
+ private:
+  using Rank = std::pair<Time, std::uint64_t>;  // When it is due, and the order of arrival.
+  using Order = std::map<Rank, std::string>;
+  struct Slot {
+    Rank rank{time_never, 0};
+    std::size_t holds = 0;
+  };
+
+  Order::const_iterator first() const;
+
+  std::function<void()> on_queued_;
+  std::unordered_map<std::string, Slot> keys_;
+  Order order_;  // Without held keys.
+  std::uint64_t arrivals_ = 0;
+  std::size_t held_ = 0;
+  std::size_t held_max_ = std::numeric_limits<std::size_t>::max();
+  Time ran_at_{};
+};
+
+}  // namespace cluster::master
