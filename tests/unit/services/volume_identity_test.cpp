@@ -173,4 +173,20 @@ TEST_CASE("a framework's request destroys no younger volume, nor another role's"
   CHECK_THAT(problem(), Contains("role b"));
 }
 
+TEST_CASE("an empty volume that was given up before its first report is no rival", "[identity]") {
+  CopiesWorld world;
+  begin_generation(world.volumes.homes.front(), VolumeOrigin::empty);
+  SECTION("its agent was unreachable") { give_up(world.volumes.homes.front(), "was unreachable"); }
+  SECTION("its disk has a new agent") {
+    world.apply(DeclareGone{.agent = AgentId("a0"), .at = world.wall});
+  }
+
+  world.has("a1", {.id = "y", .generation = 3});
+
+  const VolumeHome home = world.reconcile();
+  CHECK(home.problem == "");
+  CHECK(home.agent == "a1");
+  CHECK(home.id == "y");
+}
+
 }  // namespace cluster::services

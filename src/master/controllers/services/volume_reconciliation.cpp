@@ -143,7 +143,10 @@ class InstanceVolumes {
     const bool lacks_own =
         !has_own && (agent.empty() || is_agent_gone(home) || facts_.reports.of(agent) != nullptr);
     const bool is_newer = generation > home.generation;
-    const bool is_same_volume = other.id == home.id || home.id.empty();
+    // An agent that was given up may have created the empty volume without reporting its id.
+    const bool lacks_id =
+        home.origin == VolumeOrigin::empty && (agent.empty() || is_agent_gone(home));
+    const bool is_same_volume = other.id == home.id || home.id.empty() || lacks_id;
     const bool is_better = is_newer ? is_same_volume || lacks_own : is_same_volume && lacks_own;
     if (is_better && has_other_volumes(holder, home)) return follow(home, holder, other);
     if (is_newer || (!is_same_volume && (has_own || lacks_own))) {
