@@ -16,6 +16,7 @@ struct BusyCluster {
     std::uint32_t agents = 3;
     Duration task_time = Duration::max();  // Otherwise the job is a batch.
     std::uint32_t format = 0;
+    int exit_code = 0;
   };
   explicit BusyCluster(Shape shape) : cluster(world, network, options_of(shape)) {
     cluster.start_all();
@@ -36,7 +37,10 @@ struct BusyCluster {
   static TaskClusterOptions options_of(Shape shape) {
     return {.agents = shape.agents,
             .resources = *Resources::parse("cpus:8"),
-            .plan = [shape](auto&&...) { return TaskPlan{.runs = shape.task_time}; },
+            .plan =
+                [shape](auto&&...) {
+                  return TaskPlan{.runs = shape.task_time, .exit = {.code = shape.exit_code}};
+                },
             .format = shape.format};
   }
   void pass(Duration time) {
@@ -95,6 +99,19 @@ TEST_CASE("a batch that has finished during a partition does not run again", "[s
   run.network.heal();
   run.pass(2s);
   CHECK(run.job().state == JobState::succeeded);
+  CHECK(run.violation() == "");
+}
+
+TEST_CASE("failures during a partition count once, also if the losses preceded the event history",
+          "[sim][partition]") {
+  BusyCluster run({.agents = 1, .task_time = 2s, .format = GENERATE(9u, 10u), .exit_code = 1});
+  run.cluster.cut_agents_off();
+  run.pass(6s);
+  REQUIRE(run.cluster.propose(RaiseFormat{.format = 10}));
+  run.pass(1s);
+  run.network.heal();
+  run.pass(8s);
+  CHECK_FALSE(run.state().events().empty());
   CHECK(run.violation() == "");
 }
 

@@ -1,6 +1,7 @@
 #include "sim/tasks/history_rules.hpp"
 
 #include "api/model/format.hpp"
+#include "api/model/task_ends.hpp"
 #include "master/state/event_rules.hpp"
 
 namespace cluster::sim {
@@ -8,10 +9,12 @@ namespace cluster::sim {
 std::string HistoryRules::problem_of(const std::vector<ClusterEvent>& events,
                                      const ClusterState& state) {
   using Kind = ClusterEvent::Kind;
+  const std::uint64_t late_failures = count_late_failures(events, state);
   if (state.format() < registry::format_of_events) {
     return state.events().empty() ? "" : "there are events that older masters cannot read";
   }
-  bool has_news = false;
+  expected_["task_failed"] += late_failures;
+  bool has_news = late_failures > 0;
   const auto expect = [&](const char* kind) {
     ++expected_[kind];
     has_news = true;
@@ -36,6 +39,24 @@ std::string HistoryRules::problem_of(const std::vector<ClusterEvent>& events,
   return has_news ? problem_of_counts(state) : "";
 }
 
+// A lost task may turn out to have failed when its agent returns. It then gets another reason.
+std::uint64_t HistoryRules::count_late_failures(const std::vector<ClusterEvent>& events,
+                                                const ClusterState& state) {
+  using Kind = ClusterEvent::Kind;
+  const auto has_own_reason = [&](const TaskKey& key) {
+    const TaskRecord* task = registry::find_latest_task(state, key);
+    return task != nullptr && task->status.reason != reason_agent_lost;
+  };
+  std::uint64_t count = 0;
+  for (const ClusterEvent& event : events) {
+    if (event.kind == Kind::task_launched) unexplained_.erase(event.task);
+    if (event.kind == Kind::task_ended && !has_own_reason(event.task))
+      unexplained_.insert(event.task);
+    if (event.kind == Kind::audit_recorded) count += std::erase_if(unexplained_, has_own_reason);
+  }
+  return count;
+}
+
 std::string HistoryRules::problem_of_counts(const ClusterState& state) {
   const std::size_t kept = RegistryLimits().events_kept;
   if (state.events().size() > kept) return "the event history exceeds its size";
@@ -45,12 +66,10 @@ std::string HistoryRules::problem_of_counts(const ClusterState& state) {
   for (const auto& [key, row] : state.events()) counted[row.first.kind] += row.count;
   counted["agent_unreachable"] += counted["agent_removed"];
   counted["task_failed"] += counted["task_preempted"];
-  for (const auto& [kind, least] : expected_) {
-    // A lost task may turn out to have failed.
-    const std::uint64_t most = least + (kind == "task_failed" ? counted["task_lost"] : 0);
-    if (counted[kind] >= least && counted[kind] <= most) continue;
+  for (const auto& [kind, times] : expected_) {
+    if (counted[kind] == times) continue;
     return "the event history counts " + kind + " " + std::to_string(counted[kind]) +
-           " times, but it happened " + std::to_string(least) + " times";
+           " times, but it happened " + std::to_string(times) + " times";
   }
   return {};
 }

@@ -19,10 +19,12 @@ class HistoryRules {
   std::string problem_of(const std::vector<ClusterEvent>&, const ClusterState& state);
 
  private:
+  std::uint64_t count_late_failures(const std::vector<ClusterEvent>&, const ClusterState&);
   std::string problem_of_counts(const ClusterState&);
 
   std::map<std::string, std::uint64_t> expected_;  // By kind.
   std::set<TaskKey> launched_;                     // Since the state has events.
+  std::set<TaskKey> unexplained_;  // Lost with their agents, also before the state had events.
   bool may_have_evicted_ = false;
 };
 
