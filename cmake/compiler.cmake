@@ -47,9 +47,10 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options("$<${is_gcc}:-Wno-stringop-overflow;-Wno-stringop-overread>")
 endif()
 
-# This lets a program that links with --gc-sections drop the functions that it does not use.
+# This lets a program that links with --gc-sections drop the functions that it does not use. Libraries always have it.
+set(cluster_section_flags -ffunction-sections -fdata-sections)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  add_compile_options(-ffunction-sections -fdata-sections)
+  add_compile_options(${cluster_section_flags})
 endif()
 
 find_program(CLUSTER_MOLD mold)

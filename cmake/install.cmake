@@ -13,6 +13,11 @@ endif()
 target_link_libraries(cluster_allocator INTERFACE $<INSTALL_INTERFACE:cluster::base>)
 target_link_libraries(cluster_runtime INTERFACE $<INSTALL_INTERFACE:cluster::base>)
 target_link_libraries(cluster_net INTERFACE $<INSTALL_INTERFACE:cluster::wire>)
+target_link_libraries(cluster_registry INTERFACE $<INSTALL_INTERFACE:cluster::master_state>)
+target_link_libraries(cluster_jobfile INTERFACE $<INSTALL_INTERFACE:cluster::schedules>)
+target_link_libraries(cluster_client INTERFACE $<INSTALL_INTERFACE:cluster::operator>)
+target_link_libraries(cluster_backups INTERFACE $<INSTALL_INTERFACE:cluster::agentlib>)
+target_link_libraries(cluster_transfers INTERFACE $<INSTALL_INTERFACE:cluster::agentlib>)
 install(TARGETS cluster_options ${layers} EXPORT clusterTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/cluster DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}

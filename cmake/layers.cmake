@@ -59,6 +59,7 @@ function(cluster_layer name)
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_link_libraries(cluster_${name} PUBLIC cluster_options ${ARG_LINK} PRIVATE ${ARG_PRIVATE})
+  target_compile_options(cluster_${name} PRIVATE ${cluster_section_flags})
   cluster_needs(cluster_${name} PRIVATE ${ARG_NEEDS})
   cluster_precompiled(cluster_${name} cluster_precompiled_library)
   if(ARG_COLD)

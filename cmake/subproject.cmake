@@ -6,6 +6,8 @@ block()
   set(into ${PROJECT_BINARY_DIR}/compat)
   include(${CMAKE_CURRENT_LIST_DIR}/compat_headers.cmake)
 endblock()
+# They declare the masters' state. A program contains it only if it uses it.
+target_link_libraries(cluster_registry INTERFACE $<BUILD_INTERFACE:cluster_master_state>)
 
 if(TARGET cluster_supervisor)
   add_dependencies(cluster_agentlib cluster_supervisor)

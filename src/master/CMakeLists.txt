@@ -1,5 +1,7 @@
+add_subdirectory(state)
+add_subdirectory(replica)
 add_subdirectory(jobs)
 add_subdirectory(planner)
 add_subdirectory(operator)
 add_subdirectory(controllers)
-cluster_layer(master LINK cluster_registry cluster_allocator cluster_runtime cluster_wire)
+cluster_layer(master LINK cluster_master_replica cluster_allocator cluster_runtime cluster_wire)

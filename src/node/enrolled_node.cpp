@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
-#include "api/pki/holder/enroll.hpp"
 #include "api/pki/holder/holder.hpp"
+#include "client/identities/enroll.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
 #include "cluster/text.hpp"

@@ -1,7 +1,7 @@
 // The parts of a member's registry that others use: comparing digests and serving clients.
-#include "master/replica/shared_snapshot.hpp"
 #include "registry/digests/digest_watch.hpp"
 #include "registry/key_registry_core.hpp"
+#include "registry/keys/keys_difference.hpp"
 #include "registry/service/key_listener.hpp"
 #include "replog/open.hpp"
 

@@ -1,3 +1,4 @@
+add_subdirectory(framing)
 add_subdirectory(net)
 add_subdirectory(http)
 cluster_layer(runtime LINK cluster_base_core)

@@ -5,6 +5,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "masters/backup_output.hpp"
+#include "rescue/backup_keys.hpp"
 #include "rescue/stopped_backup.hpp"
 #include "text.hpp"
 
@@ -22,7 +23,10 @@ Result<MasterBackup> make_backup(const MasterBackupCommand& options) {
   if (!options.stopped.empty()) return back_up_stopped_master(options.stopped, options.file);
   const auto client = CliClient::open(options.client);
   if (!client) return client.error();
-  return (*client)->back_up_masters(options.file).get();
+  auto backup = (*client)->back_up_masters(options.file).get();
+  // Masters of earlier versions do not name the keys.
+  if (backup && !backup->secrets_keys) backup->secrets_keys = secrets_keys_in_backup(options.file);
+  return backup;
 }
 
 int cmd_backup(const MasterBackupCommand& options) {

@@ -3,12 +3,12 @@
 #include <memory>
 
 #include "cli.hpp"
-#include "client/backups/stored_backups.hpp"
 #include "client/masters/master_backup.hpp"
 #include "masters/backup_output.hpp"
 #include "new_cluster_text.hpp"
 #include "replog/recovery/backup_restore.hpp"
 #include "replog/recovery/stream_file.hpp"
+#include "rescue/backup_keys.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -55,7 +55,7 @@ int cmd_restore(const RestoreOptions& options) {
   auto checked = read_through(options.file);
   if (!checked) return fail(checked.error());
   MasterBackup backup = calls::master_backup_of(checked->head, 0);
-  backup.secrets_keys = calls::secrets_keys_in_backup(options.file);
+  backup.secrets_keys = secrets_keys_in_backup(options.file);
   if (options.directory.empty()) return describe(options, *checked, backup);
   auto listen = parse_endpoint(options.listen);
   if (!listen) return fail(Error{Errc::invalid_argument, "--listen: " + listen.error().context});

@@ -1,8 +1,8 @@
 #include "rescue/stopped_backup.hpp"
 
-#include "client/backups/stored_backups.hpp"
 #include "client/masters/master_backup.hpp"
 #include "replog/recovery/stream_file.hpp"
+#include "rescue/backup_keys.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -14,7 +14,7 @@ Result<MasterBackup> back_up_stopped_master(const std::string& directory, const 
   if (!head) return head.error();
   if (auto finished = (*file)->finish(); !finished) return finished.error();
   MasterBackup backup = calls::master_backup_of(*head, (*file)->size());
-  backup.secrets_keys = calls::secrets_keys_in_backup(path);
+  backup.secrets_keys = secrets_keys_in_backup(path);
   return backup;
 }
 

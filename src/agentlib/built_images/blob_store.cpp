@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include <functional>
 #include "agentlib/limits/machine_watch.hpp"
 #include "api/images/image_codec.hpp"
 #include "api/model/image_pins.hpp"
@@ -19,20 +20,6 @@
 
 namespace cluster::agentlib {
 namespace {
-
-constexpr std::size_t blob_chunk_size = 512u << 10;
-constexpr std::size_t built_manifest_size_max = 1u << 20;
-
-std::string digits_of_digest(const std::string& digest) {
-  return digest.substr(digest.find(':') + 1);
-}
-
-Error bad_blob_digest() {
-  return {Errc::invalid_argument, "the digest of a blob is \"sha256:\" and 64 digits"};
-}
-Error missing_blob(const std::string& digest) {
-  return {Errc::not_found, "the blob " + digest + " is not stored"};
-}
 
 bool mark_as_used(const std::string& path) {
   return ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0;
@@ -55,33 +42,6 @@ std::vector<std::string> entries_of_store(const std::string& directory) {
 }
 
 }  // namespace
-
-std::string path_of_blob(const std::string& layout, const std::string& digest) {
-  return layout + "/blobs/sha256/" + digits_of_digest(digest);
-}
-
-Result<wire::LogChunk> read_image_blob(const std::string& layout, const wire::ReadImageBlob& read) {
-  if (!is_digest(read.digest)) return bad_blob_digest();
-  const OwnedFile file(::open(path_of_blob(layout, read.digest).c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file)
-    return errno == ENOENT ? missing_blob(read.digest) : system_error("open a blob", errno);
-  std::string data(blob_chunk_size, '\0');
-  const ssize_t count =
-      ::pread(file.get(), data.data(), data.size(), static_cast<off_t>(read.offset));
-  if (count < 0) return system_error("read the blob " + read.digest, errno);
-  data.resize(static_cast<std::size_t>(count));
-  return wire::LogChunk{
-      .data = Bytes(ByteView(data)), .offset = read.offset, .ended = data.size() < blob_chunk_size};
-}
-
-Result<std::vector<std::string>> blobs_of_image(const std::string& layout,
-                                                const std::string& digest) {
-  const auto manifest = read_file(path_of_blob(layout, digest), built_manifest_size_max);
-  if (!manifest) return missing_blob(digest);
-  auto blobs = decode_manifest_blobs(*manifest);
-  if (blobs) blobs->insert(blobs->begin(), digest);
-  return blobs;
-}
 
 BlobStore::BlobStore(std::string directory) : directory_(std::move(directory)) {
   // A failure shows when a blob arrives. Only the agent's user may read images.
@@ -230,6 +190,19 @@ void BlobStore::verify(const BuiltImageName& image) {
     const std::lock_guard lock(mutex_);
     ::unlink(path_of_blob(directory_, digest).c_str());
   }
+}
+
+Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName& image,
+                               BlobStore& to) {
+  const AskImagePeer store = std::bind_front(&BlobStore::serve, &to);
+  if (auto copied = relay_blob(from, image.digest, store); !copied)
+    return std::move(copied).error();
+  const auto blobs = blobs_of_image(to.directory(), image.digest);
+  if (!blobs) return blobs.error();
+  for (const std::string& digest : *blobs) {
+    if (auto copied = relay_blob(from, digest, store); !copied) return std::move(copied).error();
+  }
+  return to.keep(image);
 }
 
 }  // namespace cluster::agentlib

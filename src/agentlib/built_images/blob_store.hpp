@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "api/images/image_transfer.hpp"
 #include "api/model/built_images.hpp"
 #include "api/wire/file_messages.hpp"
 #include "api/wire/image_messages.hpp"
@@ -21,13 +22,6 @@
 #include "cluster/result.hpp"
 
 namespace cluster::agentlib {
-
-// These two read an OCI layout, or the directory of a `BlobStore`.
-Result<wire::LogChunk> read_image_blob(const std::string& layout, const wire::ReadImageBlob&);
-// Returns the digests of the manifest, the configuration and the layers.
-Result<std::vector<std::string>> blobs_of_image(const std::string& layout,
-                                                const std::string& digest);
-std::string path_of_blob(const std::string& layout, const std::string& digest);
 
 class BlobStore {
  public:
@@ -67,5 +61,8 @@ class BlobStore {
   std::mutex mutex_;  // Guards `arriving_` and all changes of files.
   std::map<std::string, Arriving> arriving_;
 };
+
+// Returns the image's layout in the store.
+Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName&, BlobStore& to);
 
 }  // namespace cluster::agentlib

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "agentlib/built_images/blob_store.hpp"
-#include "agentlib/preparation/stage_copies.hpp"
 #include "api/images/image_transfer.hpp"
+#include "api/outputs/stage_copies.hpp"
 #include "cluster/logger.hpp"
 
 namespace cluster::agentlib {

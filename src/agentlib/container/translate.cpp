@@ -21,6 +21,7 @@
 #include "agentlib/container/seccomp.hpp"
 #include "agentlib/container/task_devices.hpp"
 #include "agentlib/container/users.hpp"
+#include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "api/images/image_codec.hpp"
@@ -29,6 +30,12 @@
 namespace cluster::agentlib {
 
 namespace {
+
+std::uint64_t size_of_layers(const Image& image) {
+  std::uint64_t size = 0;
+  for (const std::string& layer : image.layers) size += disk_use(layer);
+  return size;
+}
 
 // Stops fork bombs long before the machine runs out of process numbers.
 constexpr std::uint32_t processes_max_of_containers = 4096;
@@ -84,7 +91,7 @@ class Translator {
       order_.is_builtin = true;
       order_.arguments = {settings_.builtin == BuiltinCommand::pause
                               ? builtin_pause
-                              : encode_image_description(*image_)};
+                              : encode_image_description(*image_, size_of_layers(*image_))};
     }
     order_.container = std::move(plan_);
     return {};

@@ -1,52 +1,12 @@
-// Decides which paths of the machine tasks may mount: those of `AgentOptions::host_paths`, and
-// those that somebody has granted who may write to the agent's directory.
-//
-//   host-paths/_agent     the agent's id, by which a client recognises a directory of its machine
-//   host-paths/PROJECT    the project's role, then one line for each path that its tasks may mount
-//
-// Granted paths have no symlinks and are compared literally, so a task cannot widen a grant by
-// replacing a directory with a symlink.
+// Checks the source of a `host` mount against the paths that tasks may mount.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "base/task/time_zone_mount.hpp"
-#include "cluster/result.hpp"
-#include "cluster/task_settings.hpp"
+#include "base/files/host_paths.hpp"
 
 namespace cluster::agentlib {
-
-// A grant names the role too, because another one may later create a project of the same name.
-struct HostPathUser {
-  std::string project;
-  std::string role;
-};
-
-void mark_agent_directory(const std::string& directory, const AgentId&);
-// True if it belongs to this agent, and this process may grant paths there.
-bool may_grant_host_paths(const std::string& directory, const AgentId&);
-// True if this machine has no such directory, or if it belongs to another agent.
-bool is_on_other_machine(const std::string& directory, const AgentId&);
-
-// Returns the real path, unless it has a symlink after the part that it shares with the
-// application's directory. A task may have created such a symlink under an earlier grant.
-std::optional<std::string> grantable_path(const std::string& path, const std::string& application);
-std::vector<std::string> granted_host_paths(const std::string& directory, const HostPathUser& user);
-Result<void> grant_host_paths(const std::string& directory, const HostPathUser& user,
-                              const std::vector<std::string>& paths);
-void revoke_host_paths(const std::string& directory, const std::string& project);
-
-// Resolves the symlinks in the part of an absolute path that exists.
-std::string real_host_path(const std::string& path);
-bool is_within_paths(const std::string& path, const std::vector<std::string>& directories);
-
-// Returns the paths without the suffix ":map-ids", by which the operator allows `map_ids` there.
-std::vector<std::string> unmarked_host_paths(std::vector<std::string> host_paths);
-// True if the real path is within a marked host path or a grant.
-bool may_map_ids(const std::string& path, const std::vector<std::string>& host_paths,
-                 const std::string& directory, const HostPathUser& user);
 
 // Returns the source of a `host` mount without symlinks, after creating it if the mount says so.
 Result<std::string> find_host_mount(const VolumeMount&, const std::vector<std::string>& host_paths,

@@ -109,20 +109,6 @@ Result<std::string> text_of_results(const AskMasters& ask, const TaskSpec& task,
 
 }  // namespace
 
-Result<std::string> read_task_input(const AskMasters& ask, wire::ReadTaskInput request,
-                                    const std::stop_token& cancel) {
-  if (!ask) return Error{Errc::invalid_argument, "this agent has no masters"};
-  for (std::string all;;) {
-    AwaitedResponse response;
-    ask(request, response.receiver());
-    const auto part = response.wait<wire::LogChunk>(cancel);
-    if (!part) return part.error();
-    all += part->data.view();
-    if (part->ended) return all;
-    request.first = part->offset;
-  }
-}
-
 Result<void> put_upload(const AskMasters& ask, Downloads& cache, const StageCopyRequest& request,
                         const Upload& upload, const PrepareCall& call) {
   // All roles share the cache. The masters have checked that the role of the job has this digest.

@@ -8,15 +8,11 @@
 #include <string>
 
 #include "agentlib/preparation/downloads.hpp"
-#include "agentlib/preparation/stage_copies.hpp"
+#include "api/outputs/stage_copies.hpp"
 #include "api/wire/input_messages.hpp"
 #include "cluster/task.hpp"
 
 namespace cluster::agentlib {
-
-// Returns all parts of an input together.
-Result<std::string> read_task_input(const AskMasters&, wire::ReadTaskInput,
-                                    const std::stop_token& cancel);
 
 // The masters send an upload once for all tasks of this agent, as long as it stays in `cache`.
 Result<void> put_upload(const AskMasters&, Downloads& cache, const StageCopyRequest&, const Upload&,

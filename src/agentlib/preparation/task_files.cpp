@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/decision.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
@@ -18,11 +19,13 @@
 #include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/image/kept_layers.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "agentlib/model.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "agentlib/preparation/kept_ids.hpp"
 #include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/mesos_variables.hpp"
+#include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
 #include "api/model/job.hpp"
@@ -494,6 +497,10 @@ std::uint64_t image_copy_size(const std::string& run) {
     add(at->path().string());
   }
   return total;
+}
+
+bool has_stage_outputs(const std::string& directory, const TaskKey& task) {
+  return is_safe(task) && !read_stage_outputs(task_directory(directory, task)).empty();
 }
 
 }  // namespace cluster::agentlib

@@ -20,11 +20,11 @@
 #include "agentlib/model.hpp"
 #include "agentlib/preparation/disk_watch.hpp"
 #include "agentlib/preparation/downloads.hpp"
-#include "agentlib/preparation/stage_copies.hpp"
 #include "agentlib/preparation/task_containers.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/launch_stages.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "api/outputs/stage_copies.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/logger.hpp"
 
@@ -151,5 +151,8 @@ std::string problem_of_full(const DiskWatchPlace& place, std::uint64_t bytes);
 
 // The size of the copies of its images that a task without overlayfs has in its run directory.
 std::uint64_t image_copy_size(const std::string& run);
+
+// True if the agent with this directory keeps outputs of the task.
+bool has_stage_outputs(const std::string& directory, const TaskKey&);
 
 }  // namespace cluster::agentlib

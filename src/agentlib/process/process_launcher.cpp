@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include <functional>
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/service_names.hpp"
@@ -48,7 +49,7 @@ TaskFilesOptions with_places(TaskFilesOptions files, const std::string& director
   files.volumes.directory = directory + "/volumes";
   files.service_names = service_names_file(directory);
   files.services = service_files_directory(directory);
-  files.stage_copies.directory = directory;
+  files.stage_copies.has_outputs = std::bind_front(has_stage_outputs, directory);
   const auto is_full = [directory] {
     auto space = read_disk_space(directory);
     return space && space->is_full(false);

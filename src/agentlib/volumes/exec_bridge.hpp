@@ -9,7 +9,7 @@
 #include <string>
 
 #include "agentlib/access/task_commands.hpp"
-#include "agentlib/preparation/stage_copies.hpp"
+#include "api/outputs/stage_copies.hpp"
 
 namespace cluster::agentlib {
 

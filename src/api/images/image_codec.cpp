@@ -4,7 +4,6 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
-#include "agentlib/files/disk_use.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
@@ -162,7 +161,7 @@ Result<ImageConfig> decode_image_config(std::string_view json) {
   return image;
 }
 
-std::string encode_image_description(const Image& image) {
+std::string encode_image_description(const Image& image, std::uint64_t size) {
   Json config = {{"Entrypoint", image.config.entrypoint},
                  {"Cmd", image.config.command},
                  {"User", image.config.user},
@@ -177,8 +176,6 @@ std::string encode_image_description(const Image& image) {
     config["Healthcheck"] = encode_image_check(image.config.health_check);
   if (!image.config.shell.empty()) config["Shell"] = image.config.shell;
   if (!image.config.labels.empty()) config["Labels"] = image.config.labels;
-  std::uint64_t size = 0;
-  for (const std::string& layer : image.layers) size += disk_use(layer);
   return printed(Json{{"digest", image.digest},
                       {"size", size},
                       {"config", config},

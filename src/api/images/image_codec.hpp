@@ -31,7 +31,7 @@ Result<std::string> with_descriptor(std::string_view json, const std::string& di
 
 Result<ImageConfig> decode_image_config(std::string_view json);
 // Returns the output of `BuiltinCommand::describe_image`. Its "config" is that of an OCI image.
-std::string encode_image_description(const Image&);
+std::string encode_image_description(const Image&, std::uint64_t size);
 
 // Returns true if a containers-policy.json is valid and has no requirement that an image can fail.
 bool accepts_every_image(std::string_view policy);

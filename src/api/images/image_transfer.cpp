@@ -70,17 +70,9 @@ Result<std::uint64_t> relay_image(const AskImagePeer& from, const BuiltImageName
   return copy_missing_blobs(blob_reader_of(from), image, to);
 }
 
-Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName& image,
-                               BlobStore& to) {
-  const ReadBlobChunk read = blob_reader_of(from);
-  const AskImagePeer store = std::bind_front(&BlobStore::serve, &to);
-  if (auto copied = copy_blob(image.digest, read, store); !copied) return std::move(copied).error();
-  const auto blobs = blobs_of_image(to.directory(), image.digest);
-  if (!blobs) return blobs.error();
-  for (const std::string& digest : *blobs) {
-    if (auto copied = copy_blob(digest, read, store); !copied) return std::move(copied).error();
-  }
-  return to.keep(image);
+Result<std::uint64_t> relay_blob(const AskImagePeer& from, const std::string& digest,
+                                 const AskImagePeer& to) {
+  return copy_blob(digest, blob_reader_of(from), to);
 }
 
 }  // namespace cluster::agentlib

@@ -6,7 +6,8 @@
 #include <functional>
 #include <string>
 
-#include "agentlib/built_images/blob_store.hpp"
+#include "api/images/image_layout.hpp"
+#include "api/model/built_images.hpp"
 
 namespace cluster::agentlib {
 
@@ -21,7 +22,8 @@ Result<std::uint64_t> push_image(const std::string& layout, const BuiltImageName
 Result<std::uint64_t> relay_image(const AskImagePeer& from, const BuiltImageName&,
                                   const AskImagePeer& to);
 
-// Returns the image's layout in the store.
-Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName&, BlobStore& to);
+// Does the same for one blob.
+Result<std::uint64_t> relay_blob(const AskImagePeer& from, const std::string& digest,
+                                 const AskImagePeer& to);
 
 }  // namespace cluster::agentlib

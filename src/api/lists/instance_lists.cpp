@@ -4,7 +4,6 @@
 #include "api/lists/service_lists.hpp"
 #include "base/text/json_text.hpp"
 #include "cluster/client/listings.hpp"
-#include "master/operator/queries/instance_rows.hpp"
 
 namespace cluster {
 namespace {

@@ -7,10 +7,10 @@
 #include "api/lists/cells.hpp"
 #include "api/lists/lists.hpp"
 #include "api/model/agent_resources.hpp"
+#include "api/rules/row_digests.hpp"
+#include "api/rules/stored_data.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
-#include "master/state/disk_quota.hpp"
-#include "master/state/revisions.hpp"
 
 namespace cluster {
 namespace {

@@ -3,6 +3,8 @@
 
 #include <vector>
 
+#include <string>
+#include "api/lists/listing.hpp"
 #include "api/wire/service_messages.hpp"
 #include "cluster/client/services.hpp"
 
@@ -10,5 +12,9 @@ namespace cluster::operators {
 
 ServiceInfo info_of(wire::ServiceRow);
 std::vector<InstanceInfo> instances_in(const wire::InstanceRows&);
+
+// Show the instances: as a table for people, and as JSON for programs.
+Listing list_of(const wire::InstanceRows&);
+std::string json_of(const wire::InstanceRows&);  // An array of objects, on one line.
 
 }  // namespace cluster::operators

@@ -4,7 +4,6 @@
 #include "api/model/agent_network.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "cluster/client/listings.hpp"
-#include "master/operator/queries/task_query.hpp"
 
 namespace cluster {
 namespace {

@@ -153,6 +153,9 @@ Result<Record> decode_record(std::string_view json) {
   return record;
 }
 
+std::string describe(const IdentityInfo&);  // "user alice (identity 41d0c7e2a96b385f)"
+std::string problem_of_settings(const AuthoritySettings&);
+
 }  // namespace cluster::pki
 
 template <>

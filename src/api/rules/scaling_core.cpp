@@ -7,9 +7,9 @@
 
 #include "api/model/cron.hpp"
 #include "api/model/service.hpp"
+#include "api/rules/scaling_decisions.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/services/record.hpp"
 
 namespace cluster::services {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/rules/scaling_core.hpp"
-#include "master/controllers/services/changes.hpp"
+#include "api/rules/scaling_decisions.hpp"
 
 namespace cluster::services {
 namespace {

@@ -93,6 +93,8 @@ void write_backup(admin::BackupBegun::Builder out, const BackupBegun& value) {
   out.setFirst(value.first.value());
   out.setEnd(value.end.value());
   out.setTerm(value.term);
+  if (const auto& keys = value.secrets_keys)
+    write_texts(out.initSecretsKeys(static_cast<unsigned>(keys->size())), *keys);
   out.setHasSnapshot(value.snapshot.has_value());
   if (!value.snapshot) return;
   out.setSnapshotId(value.snapshot->id);
@@ -112,6 +114,7 @@ BackupBegun read_backup(Decoding&, admin::BackupBegun::Reader in) {
                       .size = in.getSnapshotSize(),
                       .checksum = in.getSnapshotChecksum()};
   }
+  if (in.hasSecretsKeys()) begun.secrets_keys = read_texts(in.getSecretsKeys());
   return begun;
 }
 

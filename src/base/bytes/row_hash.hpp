@@ -15,6 +15,12 @@ namespace cluster::registry {
 
 using Digest = std::array<std::uint64_t, 2>;
 
+// Must grow whenever the same state would get another digest, because digests of different versions
+// cannot be compared. Fields of later formats are hashed only if they are set, so that older
+// versions compute the same digest for their states. In a list of fields, the first one that a
+// format adds has the note `added_later`.
+inline constexpr std::uint32_t digest_version = 1;
+
 inline void add(Digest& digest, const Digest& row) {
   digest[0] += row[0];
   digest[1] += row[1];

@@ -7,12 +7,12 @@
 
 #include "api/model/format.hpp"
 #include "api/model/group_names.hpp"
+#include "api/rules/row_digests.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/state/revisions.hpp"
 
 namespace cluster::calls {
 namespace {

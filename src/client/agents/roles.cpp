@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "api/calendar/deadline.hpp"
+#include "api/rules/row_digests.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "cluster/rules.hpp"
-#include "master/state/revisions.hpp"
 
 namespace cluster::calls {
 namespace {

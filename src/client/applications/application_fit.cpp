@@ -7,10 +7,10 @@
 #include "api/model/group_size.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/rules/placement_rules.hpp"
+#include "api/rules/stage_needs.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/applications/application_run.hpp"
-#include "master/jobs/task.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,9 +1,9 @@
 #include "client/backups/backup_schedule.hpp"
 
+#include "api/rules/backup_support.hpp"
 #include "api/wire/backup_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/start.hpp"
-#include "master/controllers/backups/backup_schedule.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -61,7 +61,7 @@ Op<void> await_backup_support(Call call, Duration wait) {
 Op<BackupSchedule> get_backup_schedule(Call call) {
   const auto supported = co_await await_backup_support(call, Duration());
   if (!supported && supported.error().code != Errc::unsupported) co_return supported.error();
-  if (!supported) co_return operators::decode_backup_schedule(nullptr);
+  if (!supported) co_return operators::no_backup_schedule();
   const wire::GetBackupSchedule request;
   co_return co_await call.ask<BackupSchedule>(request);
 }

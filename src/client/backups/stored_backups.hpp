@@ -22,8 +22,4 @@ struct ScheduledBackup {
 // its `problem` says if the removal has failed.
 Op<BackupSchedule> write_scheduled_backup(Call, ScheduledBackup);
 
-// Returns the ids of the secrets keys that the state in a backup file needs, or none if this
-// version cannot compute that state. It blocks.
-std::optional<std::vector<std::string>> secrets_keys_in_backup(const std::string& path);
-
 }  // namespace cluster::calls

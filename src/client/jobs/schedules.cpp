@@ -8,16 +8,16 @@
 
 #include "api/calendar/time_zone.hpp"
 #include "api/calendar/times.hpp"
+#include "api/lists/coming_times.hpp"
 #include "api/lists/job_lists.hpp"
 #include "api/model/project_scope.hpp"
+#include "api/rules/scheduled_job.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "master/controllers/schedules/changes.hpp"
-#include "master/controllers/schedules/requests/schedule_queries.hpp"
 
 namespace cluster::calls {
 namespace {

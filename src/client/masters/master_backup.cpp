@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/wire/file_messages.hpp"
-#include "client/backups/stored_backups.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
 #include "replog/recovery/stream_file.hpp"
@@ -24,6 +23,7 @@ class LiveBackup {
   Result<replog::BackupHead> write(SnapshotWriter& to) {
     auto begun = ask<wire::BackupBegun>(wire::BeginBackup{});
     if (!begun) return std::move(begun).error();
+    secrets_keys_ = begun->secrets_keys;
     replog::BackupHead head{.cluster = begun->cluster,
                             .member = begun->member,
                             .first = begun->first,
@@ -41,6 +41,8 @@ class LiveBackup {
     if (!put) return std::move(put).error();
     return head;
   }
+
+  const std::optional<std::vector<std::string>>& secrets_keys() const { return secrets_keys_; }
 
  private:
   template <class Answer>
@@ -76,6 +78,7 @@ class LiveBackup {
 
   const Call& call_;
   Endpoint master_;
+  std::optional<std::vector<std::string>> secrets_keys_;
 };
 
 // Takes the backup from the first master that delivers all of it. Blocks.
@@ -85,12 +88,12 @@ Result<void> write_master_backup(const Call& call, const std::string& path, Mast
     for (int attempt = 0; attempt < master_backup_attempts_max; ++attempt) {
       auto file = replog::StreamFile::create(path);
       if (!file) return std::move(file).error();
-      const auto head = LiveBackup(call, master).write(**file);
+      LiveBackup backup(call, master);
+      const auto head = backup.write(**file);
       if (head) {
         result = master_backup_of(*head, (*file)->size());
-        Result<void> done = (*file)->finish();
-        if (done) result.secrets_keys = secrets_keys_in_backup(path);
-        return done;
+        result.secrets_keys = backup.secrets_keys();
+        return (*file)->finish();
       }
       if (auto ended = call.ended()) return *ended;
       last = Error{head.error().code,

@@ -13,10 +13,10 @@
 
 #include "api/admin/client.hpp"
 #include "api/model/api_setting.hpp"
+#include "api/rules/migration_permissions.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/migration/permissions.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/keys/keys_command.hpp"
 

@@ -8,11 +8,11 @@
 
 #include "api/admin/client.hpp"
 #include "api/model/built_images.hpp"
+#include "api/rules/migration_permissions.hpp"
 #include "api/wire/access_messages.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/migration/permissions.hpp"
 
 namespace cluster::calls {
 

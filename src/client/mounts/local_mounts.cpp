@@ -6,12 +6,12 @@
 #include <string_view>
 #include <utility>
 
-#include "agentlib/preparation/host_mounts.hpp"
 #include "api/images/image_name.hpp"
 #include "api/model/colocation.hpp"
 #include "api/wire/file_messages.hpp"
 #include "api/wire/project_messages.hpp"
 #include "api/wire/resource_messages.hpp"
+#include "base/files/host_paths.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/access/host_privileges.hpp"
 #include "client/transfers/local_paths.hpp"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/lists/demand.hpp"
 #include "api/rules/scaling_core.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
@@ -11,7 +12,6 @@
 #include "client/start.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
-#include "master/operator/queries/demand.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -1,1 +1,1 @@
-cluster_layer(transfers COLD LINK cluster_admin cluster_agentlib NEEDS fmt)
+cluster_layer(transfers COLD LINK cluster_images cluster_outputs NEEDS fmt)

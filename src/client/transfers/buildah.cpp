@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/built_images/blob_store.hpp"
 #include "api/images/image_codec.hpp"
+#include "api/images/image_layout.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/files/subprocess.hpp"

@@ -6,8 +6,8 @@
 #include <map>
 #include <string_view>
 
-#include "agentlib/preparation/host_mounts.hpp"
 #include "api/model/colocation.hpp"
+#include "base/files/host_paths.hpp"
 
 namespace cluster::transfers {
 namespace {

@@ -8,10 +8,10 @@
 #include <filesystem>
 #include <utility>
 
-#include "agentlib/container/remove_tree.hpp"
-#include "agentlib/preparation/stage_copies.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
+#include "api/outputs/stage_copies.hpp"
+#include "base/files/own_tree.hpp"
 #include "base/files/owned_file.hpp"
 
 namespace cluster::transfers {
@@ -79,7 +79,7 @@ Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord
     return agentlib::system_error("write to " + directory, errno);
   auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging);
   if (count) std::filesystem::rename(staging + "/" + name, target, error);
-  agentlib::remove_tree(staging);
+  agentlib::remove_own_tree(staging);
   if (error) return agentlib::system_error("create " + target, error.value());
   return count;
 }

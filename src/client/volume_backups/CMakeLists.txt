@@ -1,1 +1,1 @@
-cluster_layer(backups COLD LINK cluster_admin cluster_agentlib NEEDS fmt json)
+cluster_layer(backups COLD LINK cluster_admin cluster_base_files NEEDS fmt json)

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agentlib/volumes/sync/sync_stream.hpp"
+#include "api/wire/sync_words.hpp"
 
 namespace cluster::backups {
 namespace {

@@ -7,6 +7,7 @@
 #include "api/model/job.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/records.hpp"
+#include "api/rules/stage_needs.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/task.hpp"
 #include "master/state/cluster_state.hpp"
@@ -25,9 +26,6 @@ TaskSpec task_of(const JobSpec&, const JobRef&);
 // `features` are those of the task's agent, or null.
 void add_outputs(TaskSpec&, const JobRecord&, const std::vector<std::size_t>& stages,
                  const ClusterState&, const std::vector<AgentFeature>* features);
-
-// Says what the tasks of a stage need from their agents beyond resources (`needs_of`).
-std::vector<std::string> needs_of_stage(const JobSpec&, std::size_t stage);
 
 // Clears the settings that the task can do without, unless its agent has these features.
 void drop_optional_settings(TaskSpec&, const std::vector<AgentFeature>* features);

@@ -12,6 +12,7 @@
 
 #include "cluster/state_machine.hpp"
 #include "master/state/cluster_state.hpp"
+#include "registry/keys/keys_difference.hpp"
 #include "registry/keys/keys_state.hpp"
 
 namespace cluster::registry {
@@ -37,6 +38,5 @@ Result<SharedState> restore_shared(SnapshotReader&, RegistryLimits limits = {});
 // Returns the first difference as in master/state/difference.hpp; the cluster's state is
 // compared first, then the keys.
 std::string first_difference(const SharedState& here, const SharedState& there);
-std::string first_difference(const KeysState& here, const KeysState& there);
 
 }  // namespace cluster::registry

@@ -12,6 +12,7 @@
 #include "api/model/access.hpp"
 #include "api/model/schedule.hpp"
 #include "api/model/service.hpp"
+#include "api/rules/access_needs.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/task_settings.hpp"
 #include "master/state/cluster_state.hpp"
@@ -26,8 +27,6 @@ JobSpec scheduled_job_of(const ScheduleRecord&);
 AccessObject object_of(const FrameworkRecord&);
 AccessObject object_of(const JobSpec&);
 AccessObject object_of(const ScheduleRecord&);
-AccessObject object_of(const ProjectRecord&);  // Its job is "shop~", which "shop~*" matches.
-AccessObject object_of(const JobId&);          // A job whose role nobody knows any more.
 
 // `tables` are those of a state or of a view.
 template <class Tables>
@@ -69,25 +68,9 @@ AccessObject object_of_schedule(const ClusterState&, const std::string& name);
 // out.
 AccessObject with_role(const ClusterState&, AccessObject);
 
-// A secret belongs to the role that its name begins with: "web/db-password" to web.
-// One of a project is named like its jobs. It has the project's role, which only `tables` know.
-AccessObject object_of_secret(const std::string& name);
 template <class Tables>
 AccessObject object_of_secret(const Tables& tables, const std::string& name) {
   return project_of_name(name).empty() ? object_of_secret(name) : object_in_project(tables, name);
 }
-
-// A right that somebody needs, and what for.
-struct AccessNeed {
-  Right right = Right::view;
-  AccessObject object{};
-  std::string cause{};  // A denial begins with this text.
-
-  friend bool operator==(const AccessNeed&, const AccessNeed&) = default;
-};
-
-// Returns what somebody needs to run a task with these settings, beside the right to run tasks: its
-// users of the machine and its secrets. `object` is that of the task.
-std::vector<AccessNeed> needs_of(const TaskSettings&, const AccessObject& object);
 
 }  // namespace cluster::registry

@@ -49,16 +49,6 @@ void restrict_over_disk_limit(const ClusterState& state, const JobSpec& job, con
   limit = {std::min(limit.soft, size_max), std::min(limit.hard, size_max)};
 }
 
-std::uint64_t total_bytes(const StoredData& data) {
-  return data.volume_bytes + data.image_bytes + data.sandbox_bytes;
-}
-
-std::string stored_text(const StoredData& data) {
-  const auto mib = [](std::uint64_t bytes) { return std::to_string((bytes + (1 << 19)) >> 20); };
-  return mib(total_bytes(data)) + " MiB (volumes " + mib(data.volume_bytes) + ", images " +
-         mib(data.image_bytes) + ", sandboxes " + mib(data.sandbox_bytes) + ")";
-}
-
 std::string disk_excess_text(const std::string& role) {
   return "role " + role + " is over its disk limit";
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/rules/stored_data.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/client/roles.hpp"
 #include "master/state/cluster_state.hpp"
@@ -36,9 +37,6 @@ std::string launch_obstacle(const ClusterState&, const JobRecord&, const StageSp
 // because it may end before it is measured. It can still read and delete them.
 void restrict_over_disk_limit(const ClusterState&, const JobSpec&, const StageSpec&, TaskSettings&);
 
-std::uint64_t total_bytes(const StoredData&);
-// Returns "61 MiB (volumes 60, images 0, sandboxes 1)".
-std::string stored_text(const StoredData&);
 std::string disk_excess_text(const std::string& role);
 std::string disk_excess_advice();
 

@@ -7,8 +7,6 @@ namespace {
 
 constexpr std::string_view conflict_prefix = "expected revision ";
 
-std::uint64_t revision_from(const Digest& hash) { return (hash[0] >> 12) + 1; }
-
 std::uint64_t current_revision(const ClusterState& state, const ExpectedRevision& of) {
   const auto stored = [](const auto* row) { return row == nullptr ? 0 : row->revision; };
   switch (of.table) {
@@ -33,22 +31,6 @@ std::uint64_t current_revision(const ClusterState& state, const ExpectedRevision
 }
 
 }  // namespace
-
-std::uint64_t revision_of(const RoleRecord& role) { return revision_from(row_of(role)); }
-
-std::uint64_t revision_of(const GrantRecord& grant) { return revision_from(row_of(grant)); }
-
-std::uint64_t revision_of(const AgentRecord& agent) {
-  AgentRecord settings;
-  settings.id = agent.id;
-  settings.state = agent.state;
-  settings.service = agent.service;
-  settings.reservations = agent.reservations;
-  settings.volumes = agent.volumes;
-  settings.maintenance = agent.maintenance;
-  settings.labels = agent.labels;
-  return revision_from(row_of(settings));
-}
 
 std::string conflict_of(const ClusterState& state, const ExpectedRevision& expected) {
   const std::uint64_t current = current_revision(state, expected);

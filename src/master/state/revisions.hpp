@@ -7,18 +7,13 @@
 #include <string_view>
 
 #include "api/model/receipt_record.hpp"
+#include "api/rules/row_digests.hpp"
 
 namespace cluster {
 class ClusterState;
 }
 
 namespace cluster::registry {
-
-// These records store no revision, so theirs is a hash of what operators can set. It is never 0,
-// and JavaScript's numbers hold it.
-std::uint64_t revision_of(const RoleRecord&);
-std::uint64_t revision_of(const AgentRecord&);
-std::uint64_t revision_of(const GrantRecord&);
 
 // Returns a text that names both revisions; empty if the row has the expected one, or has made
 // only progress since.

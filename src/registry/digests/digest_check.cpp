@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "api/model/format.hpp"
-#include "master/state/digest.hpp"
 
 namespace cluster::registry {
 

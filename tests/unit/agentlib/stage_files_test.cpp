@@ -5,8 +5,10 @@
 
 #include <mutex>
 
-#include "agentlib/preparation/stage_copies.hpp"
+#include <functional>
+#include "agentlib/preparation/task_files.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "api/outputs/stage_copies.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "tests/unit/agentlib/launcher_world.hpp"
 
@@ -92,7 +94,10 @@ struct CopyWorld {
     std::ofstream(from.path() + "/sandbox/private") << "private";
     REQUIRE(list_stage_outputs(from.path(), {"parts/numbers"}) == 0);
     agent.emplace(from.path());
-    options = {.directory = to.path(), .ask = agent->asker(), .patience = 0s, .pause = 1ms};
+    options = {.has_outputs = std::bind_front(has_stage_outputs, to.path()),
+               .ask = agent->asker(),
+               .patience = 0s,
+               .pause = 1ms};
   }
   std::string sandbox() const { return to.path() + "/sandbox"; }
   Result<void> copy(std::uint64_t bytes_max = 0) {

@@ -1,1 +1,1 @@
-cluster_test(unit_wire SOURCES *.cpp LINK cluster::registry cluster::wire cluster::schema)
+cluster_test(unit_wire SOURCES *.cpp LINK cluster::master_replica cluster::wire cluster::schema)

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "agentlib/volumes/operations/tree_files.hpp"
+#include "api/wire/sync_words.hpp"
 #include "base/bytes/byte_codec.hpp"
 #include "base/bytes/compression.hpp"
 #include "cluster/result.hpp"
@@ -22,9 +23,6 @@ namespace cluster::agentlib {
 
 inline constexpr std::uint64_t sync_chunk_size = 1u << 20;  // A multiple of every block size.
 inline constexpr std::uint64_t sync_block_size_min = 8u << 10;
-// The client sends one of these to both ends before each pass.
-inline constexpr ByteView sync_pass_word = "pass";
-inline constexpr ByteView sync_last_word = "last";
 
 enum class SyncKind : std::uint8_t {
   key = 0,        // Begins the list: `data` is the key of the hashes, and `number` the block size.

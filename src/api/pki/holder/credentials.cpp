@@ -1,6 +1,5 @@
 #include "cluster/credentials.hpp"
 
-#include "api/pki/holder/enroll.hpp"
 #include "api/pki/holder/holder.hpp"
 #include "api/pki/token.hpp"
 #include "runtime/net/tls/signing.hpp"
@@ -22,12 +21,6 @@ Result<JoinTokenContents> JoinTokenContents::parse(std::string_view token) {
 }
 
 Credentials::Credentials(std::shared_ptr<CertificateSource> source) : source_(std::move(source)) {}
-
-Result<Credentials> Credentials::enroll(const std::string& directory,
-                                        const Enrollment& enrollment) {
-  if (auto done = pki::enroll(directory, enrollment); !done) return std::move(done).error();
-  return open(directory);
-}
 
 Result<Credentials> Credentials::open(const std::string& directory) {
   auto holder = pki::Holder::open(pki::Folder(directory));

@@ -29,10 +29,7 @@ Bytes encode_backup_schedule(const BackupSchedule& schedule) {
 }
 
 Result<BackupSchedule> decode_backup_schedule(const DocumentRecord* document) {
-  if (document == nullptr) {
-    return Error{Errc::not_found,
-                 "no backups are scheduled; `cluster backup-schedule set PLACE` schedules them"};
-  }
+  if (document == nullptr) return no_backup_schedule();
   const auto object = fields::parse_object(document->value.view(), "the schedule of backups");
   if (!object) return object.error();
   BackupSchedule schedule;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/rules/backup_support.hpp"
 #include "base/bytes/secret_box.hpp"
 #include "cluster/client/backup_schedule.hpp"
 #include "master/state/cluster_state.hpp"
@@ -14,7 +15,6 @@
 namespace cluster::operators {
 
 inline constexpr const char* backup_schedule_document = "settings/master-backups";
-inline constexpr std::uint32_t format_of_backup_schedules = 10;
 
 Bytes encode_backup_schedule(const BackupSchedule&);
 Result<BackupSchedule> decode_backup_schedule(const DocumentRecord*);  // `not_found` for null.

@@ -1,1 +1,1 @@
-cluster_layer(pki COLD LINK cluster_master cluster_admin cluster_forming cluster_net NEEDS fmt json)
+cluster_layer(pki COLD LINK cluster_master cluster_credentials cluster_admin cluster_forming cluster_net NEEDS fmt json)

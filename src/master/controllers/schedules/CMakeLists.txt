@@ -1,1 +1,1 @@
-cluster_layer(schedules COLD LINK cluster_master cluster_wire NEEDS cctz)
+cluster_layer(schedules COLD LINK cluster_master cluster_calendar)

@@ -152,12 +152,6 @@ Result<ChangedSchedule> change(const ClusterState& state, ScheduleRecord record,
   return ChangedSchedule{.record = std::move(record)};
 }
 
-Result<JobSpec> job_of(const ScheduleRecord& record) {
-  const auto bytes = from_base64(record.job);
-  if (!bytes) return Error{Errc::corrupt, "the job of schedule " + record.name + " is no Base64"};
-  return wire::decode_job_spec(*bytes);
-}
-
 Result<std::vector<JobSpec>> begin_run(const ClusterState& state, ScheduleRecord& record,
                                        WallTime time) {
   auto job = job_of(record);

@@ -8,6 +8,7 @@
 
 #include "api/model/job.hpp"
 #include "api/model/schedule.hpp"
+#include "api/rules/scheduled_job.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "master/state/cluster_state.hpp"
@@ -30,9 +31,6 @@ Result<ChangedSchedule> create(const ScheduleRecord* known, const wire::DeployRe
 // For all actions but `remove`.
 Result<ChangedSchedule> change(const ClusterState&, ScheduleRecord, wire::ScheduleAction,
                                WallTime at);
-
-// Returns the batch that the schedule runs, as its operator described it.
-Result<JobSpec> job_of(const ScheduleRecord&);
 
 // Notes that the run of this nominal time begins, and forgets runs that have ended. Returns its
 // job; none if the state has it already, so that no time has two runs. Fails with `permission`

@@ -9,8 +9,6 @@
 namespace cluster::services {
 namespace {
 
-constexpr std::size_t decisions_kept = 50;
-
 ServiceVersion* version_of(ServiceRecord& service, std::uint32_t number) {
   const auto found = std::ranges::find(service.versions, number, &ServiceVersion::number);
   return found == service.versions.end() ? nullptr : &*found;
@@ -107,19 +105,6 @@ void go_back(ServiceRecord& service, WallTime at, std::string message) {
         "version " + std::to_string(deployment.to) + " is rolled back", at);
   service.current = deployment.from;
   enter(service, DeploymentState::rolling_back, at, std::move(message));
-}
-
-void scale(ServiceRecord& service, std::uint32_t instances, std::string why, WallTime at) {
-  if (is_deploying(service)) service.deployment->instances_before = instances;
-  if (instances == service.instances) return;
-  add_decision(service,
-               {.at = at, .from = service.instances, .to = instances, .why = std::move(why)});
-  service.instances = instances;
-}
-
-void add_decision(ServiceRecord& service, ScalingDecision decision) {
-  service.decisions.push_back(std::move(decision));
-  if (service.decisions.size() > decisions_kept) service.decisions.erase(service.decisions.begin());
 }
 
 bool is_last_batch(const ServiceRecord& service) {

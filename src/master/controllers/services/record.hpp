@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "api/model/service.hpp"
+#include "api/rules/scaling_decisions.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::services {
@@ -29,12 +30,6 @@ void enter(ServiceRecord&, DeploymentState, WallTime at, std::string message = {
 void begin_next_batch(ServiceRecord&, WallTime at);
 // Begins to go back to the version before the deployment, which must exist.
 void go_back(ServiceRecord&, WallTime at, std::string message);
-
-// Sets the number of instances, and records the decision.
-void scale(ServiceRecord&, std::uint32_t instances, std::string why, WallTime at);
-
-// Adds a decision to the service's list, which keeps only the latest ones.
-void add_decision(ServiceRecord&, ScalingDecision);
 
 // True if the deployment has no batch after the current one.
 bool is_last_batch(const ServiceRecord&);

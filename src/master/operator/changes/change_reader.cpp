@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "api/lists/standing.hpp"
+#include "master/operator/queries/service_standing.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/state/access_objects.hpp"
 

@@ -1,33 +1,12 @@
-// Says whether the cluster needs more agents, or fewer: what waits for resources, and which agents
-// have had nothing to do, and for how long. Programs that start and stop machines ask for this
-// (examples/cluster_scaler). Pure.
+// Computes the demand for agents from the leader's view. Pure.
 #pragma once
 
-#include <map>
-#include <string>
-#include <vector>
-
-#include "api/wire/admin_body.hpp"
-#include "api/wire/resource_messages.hpp"
-#include "cluster/client/listings.hpp"
+#include "api/lists/demand.hpp"
 #include "master/operator/queries/queries.hpp"
 
 namespace cluster::operators {
 
-// When the latest task of each agent ended, as far as the history reaches.
-struct LatestEnds {
-  std::map<AgentId, WallTime> by_agent{};
-  WallTime oldest = WallTime::max();  // The earliest known end; earlier ones may be forgotten.
-
-  void add(const AgentId&, WallTime ended_at);
-};
-
-// `waiting`: tasks of jobs that are not launched.
-Demand demand_of(const wire::AgentRows&, const std::vector<wire::TaskRow>& waiting,
-                 const LatestEnds&, WallTime now);
 // Considers only tasks that the caller may view. The view must have the waiting tasks.
 Demand demand_of(const View&, const registry::CallerRights&, WallTime now);
-
-using cluster::to_json;
 
 }  // namespace cluster::operators

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "api/lists/listing.hpp"
+#include "api/lists/service_lists.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "master/state/access_control.hpp"
@@ -59,9 +59,5 @@ const std::string& group_of(const JobRecord&);
 // the first instance of each job has its `client_machines`.
 InstanceList list_group(const InstanceSources&, const std::vector<const JobRecord*>&,
                         ClientMachines&);
-
-// Show the instances: as a table for people, and as JSON for programs.
-Listing list_of(const wire::InstanceRows&);
-std::string json_of(const wire::InstanceRows&);  // An array of objects, on one line.
 
 }  // namespace cluster::operators

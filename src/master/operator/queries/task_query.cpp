@@ -14,6 +14,7 @@
 #include "master/operator/request.hpp"
 #include "master/parts/activity.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/job_lookup.hpp"
 
 namespace cluster::operators {
 namespace {

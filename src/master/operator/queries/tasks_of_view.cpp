@@ -2,6 +2,7 @@
 
 #include "api/lists/standing.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/job_lookup.hpp"
 
 namespace cluster::operators {
 

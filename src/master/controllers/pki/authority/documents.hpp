@@ -57,8 +57,6 @@ IdentityRecord revoked(IdentityRecord, WallTime now);
 // Returns the grant that a login with this token adds.
 GrantRecord grant_of(const JoinTokenInfo&);
 
-std::string describe(const IdentityInfo&);  // "user alice (identity 41d0c7e2a96b385f)"
-std::string problem_of_settings(const AuthoritySettings&);
 Error no_authority();
 
 }  // namespace cluster::pki

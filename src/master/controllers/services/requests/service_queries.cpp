@@ -1,6 +1,6 @@
 #include "master/controllers/services/requests/service_queries.hpp"
 
-#include "api/lists/standing.hpp"
+#include "master/operator/queries/service_standing.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/volume_access.hpp"

@@ -1,4 +1,4 @@
-#include "api/pki/holder/enroll.hpp"
+#include "client/identities/enroll.hpp"
 
 #include <unistd.h>
 
@@ -10,9 +10,9 @@
 #include "api/pki/holder/folder.hpp"
 #include "api/pki/signer.hpp"
 #include "api/pki/token.hpp"
+#include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
 #include "replog/storage/directory.hpp"
 #include "runtime/file_lock.hpp"
 #include "runtime/net/socket.hpp"
@@ -313,3 +313,13 @@ Result<void> enroll(const std::string& directory, const Enrollment& options) {
 }
 
 }  // namespace cluster::pki
+
+namespace cluster {
+
+Result<Credentials> Credentials::enroll(const std::string& directory,
+                                        const Enrollment& enrollment) {
+  if (auto done = pki::enroll(directory, enrollment); !done) return std::move(done).error();
+  return open(directory);
+}
+
+}  // namespace cluster

@@ -1,7 +1,7 @@
 // Copies what tasks of earlier stages have left into the sandbox of a new task
 // (TaskSettings::files_from).
 //
-// The agent that has the files sends them as a stream (access/file_stream.hpp), which is never held
+// The agent that has the files sends them as a stream (file_stream.hpp), which is never held
 // in memory as a whole. If it is this agent, it answers itself.
 //
 // Threads: all functions may be called from any thread.
@@ -13,9 +13,11 @@
 #include <optional>
 #include <string>
 
+#include <stop_token>
 #include "api/admin/agent_target.hpp"
 #include "api/model/task_key.hpp"
 #include "api/wire/admin_body.hpp"
+#include "api/wire/input_messages.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/task_settings.hpp"
 #include "cluster/types.hpp"
@@ -33,7 +35,8 @@ using AskMasters = std::function<void(wire::AdminBody request,
                                       std::function<void(Result<wire::AdminBody>)> on_answer)>;
 
 struct StageCopyOptions {
-  std::string directory{};          // The agent's. Empty: a client copies the files.
+  // True if this agent has the files of a task. None: a client copies the files.
+  std::function<bool(const TaskKey&)> has_outputs{};
   AskAgent ask{};                   // None: only for tests without such files.
   std::function<bool()> is_full{};  // True if the disk has no room for more.
   // How long to try again without any progress.
@@ -54,5 +57,9 @@ struct StageCopyRequest {
 // `disk_full` if there is no room, and otherwise with an error that names the task and its agent.
 Result<void> copy_stage_files(const StageCopyOptions& options, const StageCopyRequest& request,
                               const StageFiles& from, const PrepareCall& call);
+
+// Returns all parts of an input together.
+Result<std::string> read_task_input(const AskMasters&, wire::ReadTaskInput,
+                                    const std::stop_token& cancel);
 
 }  // namespace cluster::agentlib

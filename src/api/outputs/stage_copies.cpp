@@ -1,4 +1,4 @@
-#include "agentlib/preparation/stage_copies.hpp"
+#include "api/outputs/stage_copies.hpp"
 
 #include <fcntl.h>
 
@@ -9,20 +9,17 @@
 #include <thread>
 #include <utility>
 
-#include "agentlib/access/stage_outputs.hpp"
-#include "agentlib/container/remove_tree.hpp"
-#include "agentlib/model.hpp"
-#include "agentlib/preparation/master_inputs.hpp"
-#include "agentlib/process/task_directory.hpp"
 #include "api/admin/awaited_response.hpp"
 #include "api/admin/client.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/file_stream.hpp"
+#include "base/files/own_tree.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/files/worker.hpp"
 #include "base/random.hpp"
+#include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
 
@@ -117,9 +114,9 @@ class StageCopy {
 
   Result<void> run() {
     const TaskKey source{request_.task.framework, TaskId(from_.task)};
-    if (!is_safe(source)) return Error{Errc::invalid_argument, "no task has this id"};
-    if (options_.directory.empty() ||
-        read_stage_outputs(task_directory(options_.directory, source)).empty()) {
+    if (!rules::is_scoped_id(from_.task))
+      return Error{Errc::invalid_argument, "no task has this id"};
+    if (!options_.has_outputs || !options_.has_outputs(source)) {
       if (from_.agent.empty()) return Error{Errc::not_found, outputs_unavailable};
       auto agent = parse_endpoint(from_.agent);
       if (!agent) return std::move(agent).error();
@@ -188,7 +185,7 @@ class StageCopy {
     if (std::exchange(has_begun_, true)) {
       const auto place = root->find(*path);
       if (!place) return place.error();
-      remove_tree("/proc/self/fd/" + std::to_string(place->directory) + "/" + place->name);
+      remove_own_tree("/proc/self/fd/" + std::to_string(place->directory) + "/" + place->name);
     }
     return root->open_directory(*path);
   }
@@ -201,7 +198,7 @@ class StageCopy {
     const auto place = make_place();
     if (!place) return place.error();
     StreamedFiles files("/proc/self/fd/" + std::to_string(place->get()),
-                        !options_.directory.empty());
+                        options_.has_outputs != nullptr);
     if (auto started = files.start(); !started) return started;
     const std::uint64_t command = system_random();
     auto sent = start(command);
@@ -291,6 +288,20 @@ Result<void> copy_stage_files(const StageCopyOptions& options, const StageCopyRe
   error.context =
       copy_failed_prefix + from.task + copy_failed_infix + from.agent + ": " + error.context;
   return error;
+}
+
+Result<std::string> read_task_input(const AskMasters& ask, wire::ReadTaskInput request,
+                                    const std::stop_token& cancel) {
+  if (!ask) return Error{Errc::invalid_argument, "this agent has no masters"};
+  for (std::string all;;) {
+    AwaitedResponse response;
+    ask(request, response.receiver());
+    const auto part = response.wait<wire::LogChunk>(cancel);
+    if (!part) return part.error();
+    all += part->data.view();
+    if (part->ended) return all;
+    request.first = part->offset;
+  }
 }
 
 }  // namespace cluster::agentlib

@@ -1,0 +1,1 @@
+cluster_layer(calendar COLD LINK cluster_model NEEDS cctz)

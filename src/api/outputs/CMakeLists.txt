@@ -1,0 +1,1 @@
+cluster_layer(outputs COLD LINK cluster_admin cluster_base_files)

@@ -1,0 +1,1 @@
+cluster_layer(rules LINK cluster_wire NEEDS fmt)

@@ -1,0 +1,1 @@
+cluster_layer(base_files COLD LINK cluster_base NEEDS fmt)

@@ -1,0 +1,124 @@
+#include "base/files/host_paths.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <set>
+#include <sstream>
+#include <string_view>
+
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
+#include "cluster/project_names.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+constexpr const char* grants_marker = "_agent";
+constexpr std::string_view map_ids_mark = ":map-ids";
+
+std::string grants_directory(const std::string& directory) { return directory + "/host-paths/"; }
+
+}  // namespace
+
+void mark_agent_directory(const std::string& directory, const AgentId& agent) {
+  ::mkdir(grants_directory(directory).c_str(), 0700);
+  if (!may_grant_host_paths(directory, agent))
+    write_file(grants_directory(directory), grants_marker, agent.value(), {});
+}
+
+bool may_grant_host_paths(const std::string& directory, const AgentId& agent) {
+  return read_file(grants_directory(directory) + grants_marker, agent.value().size()) ==
+         agent.value();
+}
+
+bool is_on_other_machine(const std::string& directory, const AgentId& agent) {
+  constexpr std::size_t marker_size_max = 4096;
+  if (const auto id = read_file(grants_directory(directory) + grants_marker, marker_size_max))
+    return *id != agent.value();
+  return ::access(directory.c_str(), F_OK) != 0 && errno != EACCES;
+}
+
+std::optional<std::string> grantable_path(const std::string& path, const std::string& application) {
+  std::filesystem::path shared = std::filesystem::path("/") / application;
+  while (shared.has_relative_path() && !is_within_paths(path, {shared.string()}))
+    shared = shared.parent_path();
+  const auto expected =
+      real_host_path(shared.string()) / std::filesystem::path(path).lexically_relative(shared);
+  std::string real = real_host_path(path);
+  if (expected.lexically_normal().lexically_relative(real) != ".") return std::nullopt;
+  return real;
+}
+
+std::vector<std::string> granted_host_paths(const std::string& directory,
+                                            const HostPathUser& user) {
+  std::istringstream lines(read_file(grants_directory(directory) + user.project).value_or(""));
+  std::vector<std::string> paths;
+  std::string role;
+  if (!std::getline(lines, role) || !(user.role + "/").starts_with(role + "/")) return paths;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with('/')) paths.push_back(line);
+  }
+  return paths;
+}
+
+Result<void> grant_host_paths(const std::string& directory, const HostPathUser& user,
+                              const std::vector<std::string>& paths) {
+  const std::vector<std::string> before = granted_host_paths(directory, user);
+  std::set<std::string> all(before.begin(), before.end());
+  all.insert(paths.begin(), paths.end());
+  if (std::ranges::equal(all, before)) return {};
+  std::string text = user.role + "\n";
+  for (const std::string& path : all) {
+    if (!path.starts_with('/') || path.find('\n') != std::string::npos) {
+      return Error{Errc::invalid_argument,
+                   "a path that tasks may mount begins with / and has no line break, unlike \"" +
+                       path + "\""};
+    }
+    text += path + "\n";
+  }
+  const int code = write_file(grants_directory(directory), user.project, text, {.durable = true});
+  if (code != 0) return system_error("write to " + grants_directory(directory), code);
+  return {};
+}
+
+void revoke_host_paths(const std::string& directory, const std::string& project) {
+  ::unlink((grants_directory(directory) + project).c_str());
+}
+
+std::string real_host_path(const std::string& path) {
+  std::error_code error;
+  std::string real = std::filesystem::weakly_canonical(path, error).string();
+  if (error) real = std::filesystem::path(path).lexically_normal().string();
+  if (real.size() > 1 && real.ends_with('/')) real.pop_back();
+  return real;
+}
+
+bool is_within_paths(const std::string& path, const std::vector<std::string>& directories) {
+  return std::ranges::any_of(directories, [&](const std::string& one) {
+    return one == "/" || path == one || path.starts_with(one + "/");
+  });
+}
+
+std::vector<std::string> unmarked_host_paths(std::vector<std::string> host_paths) {
+  for (std::string& path : host_paths) {
+    if (path.ends_with(map_ids_mark)) path.resize(path.size() - map_ids_mark.size());
+  }
+  return host_paths;
+}
+
+bool may_map_ids(const std::string& path, const std::vector<std::string>& host_paths,
+                 const std::string& directory, const HostPathUser& user) {
+  std::vector<std::string> allowed;
+  if (is_project_name(user.project)) allowed = granted_host_paths(directory, user);
+  for (const std::string& one : host_paths) {
+    if (one.ends_with(map_ids_mark))
+      allowed.push_back(real_host_path(one.substr(0, one.size() - map_ids_mark.size())));
+  }
+  return is_within_paths(path, allowed);
+}
+
+}  // namespace cluster::agentlib

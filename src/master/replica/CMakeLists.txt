@@ -1,0 +1,1 @@
+cluster_layer(master_replica LINK cluster_master_state cluster_registry)

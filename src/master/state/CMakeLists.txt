@@ -1,0 +1,1 @@
+cluster_layer(master_state LINK cluster_rules PRIVATE cluster_schema)

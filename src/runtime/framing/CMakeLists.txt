@@ -1,0 +1,1 @@
+cluster_layer(wire_core LINK cluster_base_core NEEDS capnp)
