@@ -33,11 +33,16 @@ class VolumeReports {
   std::map<AgentId, const VolumeCopy*> known_copies_of(const std::string& volume) const;
   const ByAgent& all() const { return reports_; }
 
+  // While this is true, agents may still report what a restore of the masters has lost.
+  bool are_awaited() const { return are_awaited_; }
+  void set_awaited(bool are_awaited) { are_awaited_ = are_awaited; }
+
  private:
   ByAgent reports_;
   ByAgent latest_;  // Also has disconnected agents, but none without volumes.
   std::map<std::string, std::set<AgentId>> holders_;  // Indexes `latest_` by volume.
   Observer observer_;
+  bool are_awaited_ = false;
 };
 
 }  // namespace cluster::master

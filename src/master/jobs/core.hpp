@@ -141,7 +141,8 @@ class JobCore {
   // `is_reserved`: the instance's resources were held for it, so nobody else comes first.
   std::optional<Place> claim_place(Time now, const StageKey&, std::uint32_t index, bool is_reserved,
                                    Round&);
-  bool has_located_volumes(Time now, const StageKey&, const std::optional<AgentId>& home, Round&);
+  bool has_located_volumes(Time now, const StageKey&, std::uint32_t index,
+                           const std::optional<AgentId>& home, Round&);
   void update_reservations(const Market&);
   void launch(Time now, Place&&, Round&);
   void give_back(const Place&, Round&);

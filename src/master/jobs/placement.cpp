@@ -10,6 +10,7 @@
 #include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
 #include "master/jobs/volume_locations.hpp"
+#include "master/restored_volumes.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/quota_rules.hpp"
 
@@ -276,7 +277,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     return std::nullopt;
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
-  if (!has_located_volumes(now, stage, home, round)) return std::nullopt;
+  if (!has_located_volumes(now, stage, index, home, round)) return std::nullopt;
   std::vector<AgentRoom*> without_address;
   const auto next_agent = [&] {
     return home ? choose_home(stage, *home)
@@ -344,7 +345,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
 }
 
 // Returns false if the task has to wait, for example until the agents of its volumes are committed.
-bool JobCore::has_located_volumes(Time now, const StageKey& stage,
+bool JobCore::has_located_volumes(Time now, const StageKey& stage, std::uint32_t index,
                                   const std::optional<AgentId>& home, Round& round) {
   constexpr Duration reconnect_time = std::chrono::seconds(10);
   if (home && home->empty()) return true;  // It is held back for another reason.
@@ -356,6 +357,9 @@ bool JobCore::has_located_volumes(Time now, const StageKey& stage,
                                               .stage = stage.second,
                                               .home = home.value_or(AgentId()),
                                               .is_new_leader = now < begun_ + reconnect_time});
+  if (locations.problem.empty() && round.market.volumes != nullptr)
+    locations.problem =
+        master::why_volumes_are_unconfirmed(registry_, *round.market.volumes, job, index);
   if (auto groups = record_volume_agents(registry_, project, locations.found)) {
     round.groups.emplace(project, *std::move(groups));
   } else if (locations.problem.empty()) {

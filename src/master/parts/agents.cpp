@@ -72,6 +72,7 @@ void Agents::start(Timestamp at) {
     on_heard(at, id);
     add_to_allocator(record);
   }
+  await_volume_reports(at.now);
 }
 
 void Agents::on_heard(Timestamp at, const AgentId& id) {
@@ -485,6 +486,7 @@ void Agents::check(Timestamp at, Effects& effects) {
   check_maintenance(at, effects);
   check_unreachable(at, effects);
   check_returned(at);
+  check_volume_reports(at.now);
   events_.flush(effects);
   for (const AgentId& id : claims_.expire(at.now)) parts_.activity.on_agent(id);
 }

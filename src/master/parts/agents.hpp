@@ -144,9 +144,16 @@ class Agents {
   void check_returned(Timestamp);
   std::vector<wire::AgentProblem> problems_of(const AgentId&, const Agent&, Time now) const;
 
+  // agents_restore.cpp
+  void await_volume_reports(Time now);
+  void check_volume_reports(Time now);
+
   const Parts& parts_;
   std::map<AgentId, Agent> agents_;
   VolumeReports volumes_;
+  // After a restore, reports are awaited until these times.
+  Time known_agents_due_ = Time::min();
+  Time unknown_agents_due_ = Time::min();
   AgentEvents events_{parts_.state};
   AgentClaims claims_{parts_.options.agent_timeout};
   std::set<AgentId> changing_holders_;  // Their new holders are being committed.

@@ -7,6 +7,7 @@
 #include "api/model/holdings.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
+#include "master/restored_volumes.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
@@ -76,7 +77,10 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
     if (home != nullptr) {
       const ServiceRecord service = registry::find_service_record(state, homes.service);
       claim = claim_of(*home, mount, claim.role, registry::roles_of_service(state, service));
-      if (home->agent != task.agent.value()) claim.origin = VolumeOrigin::elsewhere;
+      // The report of a newer copy may have arrived while the launch was being committed.
+      if (home->agent != task.agent.value() ||
+          find_newer_generation(state, reports, job->spec, task.job->index))
+        claim.origin = VolumeOrigin::elsewhere;
     }
     if (is_external(mount) && (home == nullptr || !mount.csi.id.empty())) {
       add_reported_handle(reports, mount, claim);

@@ -211,7 +211,11 @@ void ServiceCore::examine(Round& round) {
   if (!round.service.is_stopping && registry::is_fenced(state_.tables(), round.name))
     return stop_fenced(round);
   if (check_volumes(round)) return;
-  if (round.is_ordered && !round.are_homes_changing && move_volumes(round)) return;
+  // A move would make an outdated copy the newest generation.
+  const bool awaits_reports = round.news.volumes != nullptr && round.news.volumes->are_awaited();
+  if (round.is_ordered && awaits_reports) round.wake(round.at.now + tuning_.silence_interval);
+  if (round.is_ordered && !round.are_homes_changing && !awaits_reports && move_volumes(round))
+    return;
   if (round.service.is_stopping) {
     remove(round);
     return;

@@ -1,0 +1,48 @@
+#include "master/restored_volumes.hpp"
+
+#include "api/model/service_volumes.hpp"
+#include "master/state/resumption.hpp"
+
+namespace cluster::master {
+namespace {
+
+bool outdates_record(const JobSpec& job, const VolumeHome& home, const AgentId& holder,
+                     const VolumeCopy& copy) {
+  const StageSpec& stage = job.stages.front();
+  const VolumeIdentity& found = copy.identity;
+  if (holder.value() == home.agent || !may_use_volume(role_of(stage), found.role)) return false;
+  // Without `ordered`, volumes on different machines only happen to have the same name.
+  if (!stage.settings.ordered && (home.id.empty() || found.id != home.id)) return false;
+  if (found.superseded_by != 0)
+    return found.superseded_by > home.generation && (home.id.empty() || found.id == home.id);
+  return copy.exists && copy.problem.empty() && found.generation > home.generation;
+}
+
+}  // namespace
+
+AgentId find_newer_generation(const ClusterState& state, const VolumeReports& reports,
+                              const JobSpec& job, std::uint32_t instance) {
+  if (job.service.empty() || !is_pinned(job) || registry::restored_at(state) == 0) return {};
+  const auto recorded = documents::volumes.find(state, job.service);
+  const VolumeHome unknown;
+  for (const std::string& volume : local_volumes_of(job, instance)) {
+    const VolumeHome* home = find_home(recorded.or_empty(), instance, volume);
+    for (const auto& [id, copy] : reports.known_copies_of(volume)) {
+      const AgentRecord* agent = state.find(id);
+      if (agent == nullptr || agent->state == AgentRecord::State::gone) continue;
+      if (outdates_record(job, home == nullptr ? unknown : *home, id, *copy)) return id;
+    }
+  }
+  return {};
+}
+
+std::string why_volumes_are_unconfirmed(const ClusterState& state, const VolumeReports& reports,
+                                        const JobSpec& job, std::uint32_t instance) {
+  if (reports.are_awaited() && !local_volumes_of(job, instance).empty() && is_pinned(job))
+    return "waits until the agents have reported their volumes to the restored masters";
+  const AgentId agent = find_newer_generation(state, reports, job, instance);
+  if (agent.empty()) return {};
+  return "waits, because agent " + agent.value() + " knows a newer generation of its volume";
+}
+
+}  // namespace cluster::master
