@@ -40,8 +40,8 @@ MOVES = [
      "  disk_.write_note(volume, {request.move, State::complete}, last(volume));"),
     ("an instance starts while its volumes move", "src/master/jobs/homes.cpp",
      "(move != nullptr && holds_back(*move))", "(move != nullptr && move->step == MoveStep::stopping)"),
-    ("an external volume moves away from a task that was given up", "src/master/controllers/services/volume_moves.cpp",
-     "  if (round.news.may_have_strays && round.news.may_have_strays(AgentId(move.from))) {", "  if (false) {"),
+    ("an external volume moves away from a task that was given up", "src/master/controllers/services/instance_move.cpp",
+     "  if (round_.news.may_have_strays && round_.news.may_have_strays(AgentId(move_.from))) {", "  if (false) {"),
 ]
 
 MUTANTS = ([(*mutant, (), SERVICES) for mutant in SIMULATED] + [(*mutant, (), ("volumes",)) for mutant in MOVES]

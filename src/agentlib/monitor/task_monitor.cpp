@@ -155,8 +155,7 @@ bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
   } else if (const auto* change = request.get_if<wire::ChangeVolume>();
              change != nullptr && change->action == wire::VolumeAction::snapshot) {
     snapshot_for(*change, std::move(answer));
-  } else if (change != nullptr && options_.inventory &&
-             change->action >= wire::VolumeAction::supersede) {
+  } else if (change != nullptr && options_.inventory && wire::changes_identity(change->action)) {
     answer_later(std::move(answer), [inventory = options_.inventory, asked = *change] {
       const auto changed = inventory->change(asked);
       return changed ? Result<wire::AdminBody>(wire::VolumeProgress{.is_done = true})

@@ -44,7 +44,7 @@ enum class ExecKind : std::uint8_t {
   // volume's name, and "force" if the tasks that use it are ended first. No task uses it meanwhile.
   read_volume = 6,
   write_volume = 7,  // Replaces the volume's contents by such an archive, which it receives.
-  // Answers an rsync client that reads a volume, which moves to another agent. `arguments` are the
+  // Answers an rsync client that reads a volume, which moves to an older agent. `arguments` are the
   // volume's name, and "alone" if no task may use it meanwhile.
   serve_volume = 8,
   // Copies volumes on one agent as they are at one moment: MODE FROM TO [FROM TO...]. "begin" only

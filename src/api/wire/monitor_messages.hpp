@@ -70,6 +70,11 @@ enum class VolumeAction : std::uint8_t {
   identify = 7,   // Gives the copy that this move has adopted the `VolumeIdentity` in `other`.
 };
 constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::identify; }
+// True for the actions that change only a volume's `VolumeIdentity`, and none of its files.
+constexpr bool changes_identity(VolumeAction action) {
+  return action == VolumeAction::supersede || action == VolumeAction::assign ||
+         action == VolumeAction::identify;
+}
 // Begins work on a volume, or asks how far it is. The response is VolumeProgress, at the work's end
 // or after `wait`. After a failure, the same request begins anew.
 struct ChangeVolume {

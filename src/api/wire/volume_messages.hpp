@@ -18,13 +18,17 @@
 
 namespace cluster::wire {
 
+// An agent that lets the target of a move start `send_changes` responds to a probe with this
+// `session` with VolumeOperationStatus instead of Done.
+inline constexpr std::uint64_t probe_of_moves = 1;
+
 enum class VolumeOperationKind : std::uint8_t {
   copy = 0,             // Copies each volume to its `target` on the same agent.
   backup = 1,           // Sends an archive of each volume, while no task uses it.
   snapshot_backup = 2,  // Sends the archives of temporary snapshots.
   restore = 3,          // Receives an archive for each volume, and switches all together.
   restore_dump = 4,     // Receives one file, and runs `command` in the task with it as input.
-  // These two copy one volume to another cluster in passes (agentlib/volumes/sync/sync_stream.hpp).
+  // These two copy one volume to another agent in passes (agentlib/volumes/sync/sync_stream.hpp).
   send_changes = 5,
   receive_changes = 6,
 };

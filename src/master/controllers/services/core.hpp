@@ -64,6 +64,13 @@ struct ServiceTuning {
   Duration copy_trouble_max = std::chrono::seconds(30);  // A move fails after errors for so long.
   // The first pause before a drain tries a failed move again. It doubles up to 32 times as much.
   Duration move_pause = std::chrono::seconds(30);
+
+  admin::MoveLimits move_limits() const {
+    return {.short_pass = copy_short,
+            .passes_max = copies_max,
+            .retry_interval = refusal_interval,
+            .trouble_max = copy_trouble_max};
+  }
 };
 
 // Asks whether a deployment may go on.
@@ -80,7 +87,6 @@ struct ApprovalRequest {
 struct VolumeRequest {
   std::string service;
   std::uint32_t instance = 0;
-  MoveStep step = MoveStep::copying;
   AgentId agent;
   Endpoint endpoint;
   wire::ChangeVolume change;
@@ -180,13 +186,12 @@ class ServiceCore {
   bool save(Round&, const ServiceVolumes&);
 
   // volume_moves.cpp
+  class InstanceMove;
   bool move_volumes(Round&);
   bool leaves_with_volumes(const Round&, const AgentId& home) const;
   bool is_moving(const TaskRecord&) const;
   bool begin_move_of_drain(Round&);
   bool continue_move(Round&, const VolumeMove&);
-  bool copy_while_running(Round&, const VolumeMove&, LiveMove&);
-  bool has_done(Round&, const VolumeMove&, LiveMove&, wire::VolumeAction);
   Result<AgentId> find_target(const Round&, const VolumeMove&) const;
   bool set_step(Round&, VolumeMove, MoveStep, std::string problem = {});
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/admin/moves/move_machine.hpp"
 #include "master/controllers/services/balance.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/instances.hpp"
@@ -20,14 +21,8 @@ namespace cluster::services {
 struct LiveMove {
   std::uint64_t number = 0;
   MoveStep step = MoveStep::copying;
-  std::set<std::string> done{};  // The volumes for which the other agent has completed it.
-  bool has_target = false;       // The other agent was found to suit the instance.
-  bool is_asking = false;
-  Time ask_at{};
-  Time trouble_since = time_never;  // When the present series of errors began.
-  std::string problem{};            // The move fails for this reason.
-  std::uint32_t copies = 1;         // Counts the one that is under way.
-  Time copy_began{};
+  bool has_target = false;  // The other agent was found to suit the instance.
+  admin::MoveMachine machine{};
 };
 
 // Another leader's engine can do without.

@@ -215,11 +215,6 @@ VolumeMove new_move(const ClusterState& state, const ServiceVolumes& volumes,
           .to = std::move(to)};
 }
 
-bool may_pass_in_move(Errc code) {
-  return code == Errc::unreachable || code == Errc::timed_out || code == Errc::closed ||
-         code == Errc::overloaded || code == Errc::permission || code == Errc::already_exists;
-}
-
 std::string absence_of(const ClusterState& state, const std::string& id) {
   const AgentRecord* agent = state.find(AgentId(id));
   if (agent != nullptr && agent->state == AgentRecord::State::registered) return {};

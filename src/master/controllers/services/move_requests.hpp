@@ -2,7 +2,6 @@
 // a service's volumes. The engine then carries out the moves in it (volume_moves.cpp).
 #pragma once
 
-#include <chrono>
 #include <string>
 
 #include "api/model/service_volumes.hpp"
@@ -22,9 +21,6 @@ AgentId home_agent(const ServiceVolumes&, std::uint32_t instance);
 VolumeMove new_move(const ClusterState&, const ServiceVolumes&, std::uint32_t instance,
                     std::string to);
 
-inline constexpr Duration volume_answer_wait = std::chrono::seconds(5);
-// True for errors after which the same request to an agent may succeed.
-bool may_pass_in_move(Errc);
 // Says why an agent cannot take part in a move; empty if it can.
 std::string absence_of(const ClusterState&, const std::string& id);
 

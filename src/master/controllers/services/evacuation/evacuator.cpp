@@ -99,26 +99,9 @@ void Evacuator::on_answer(Time now, const VolumeRequest& asked,
                           const Result<wire::VolumeProgress>& answer) {
   const auto source = sources_.find(agent_of_evacuation(asked.service));
   if (source == sources_.end()) return;
-  const wire::ChangeVolume& change = asked.change;
   for (auto& [key, live] : source->second.sets) {
-    const auto found = live.requests[change.action].find(change.name);
-    if (found == live.requests[change.action].end()) continue;
-    LiveSet::Request& request = found->second;
-    if (request.change != change || request.agent != asked.agent) continue;
-    wake(source->first, now);
-    request.is_open = false;
-    // No task has created this volume yet, so there is nothing to mark.
-    const bool is_unused = !answer && answer.error().code == Errc::not_found &&
-                           change.action >= wire::VolumeAction::supersede;
-    request.is_done = answer ? answer->is_done : is_unused;
-    if (answer || is_unused) continue;
-    const Error& error = answer.error();
-    request.trouble_since = std::min(request.trouble_since, now);
-    request.retry_at = now + tuning_.refusal_interval;
-    if (may_pass_in_move(error.code) && now < request.trouble_since + tuning_.copy_trouble_max)
-      continue;
-    live.failure = Error{error.code, "agent " + asked.agent.value() + " failed at " + change.name +
-                                         ": " + Error{error.code, error.context}.message()};
+    if (live.machine.on_response(now, {asked.agent, asked.change}, answer))
+      wake(source->first, now);
   }
 }
 

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "api/admin/moves/move_machine.hpp"
 #include "api/model/volume_set.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "cluster/logger.hpp"
@@ -24,21 +25,8 @@ struct VolumeRequest;
 
 // Says how far the present step of a set is. Another leader repeats the step.
 struct LiveSet {
-  struct Request {
-    wire::ChangeVolume change{};
-    AgentId agent{};
-    bool is_open = false;
-    bool is_done = false;
-    Time retry_at{};
-    Time trouble_since = time_never;
-  };
-  std::uint64_t number = 0;
-  VolumeSetStep step = VolumeSetStep::waiting;
-  std::map<wire::VolumeAction, std::map<std::string, Request>> requests{};  // Then by volume.
-  std::optional<Error> failure{};  // A request has failed for good, or for too long.
-  std::uint32_t copies = 1;        // Counts the one that is under way.
-  Time copy_began{};
-  // These outlast the steps.
+  admin::MoveMachine machine{};
+  Time search_at{};  // No target is looked for before.
   std::map<AgentId, Time> avoided_until{};
   Duration pause{};
 };

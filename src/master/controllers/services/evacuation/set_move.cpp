@@ -1,5 +1,6 @@
 #include "master/controllers/services/evacuation/set_move.hpp"
 
+#include <array>
 #include <cstddef>
 #include <optional>
 #include <set>
@@ -15,43 +16,39 @@
 namespace cluster::services {
 namespace {
 
-constexpr std::ptrdiff_t copying_sets_max = 4;   // For each source.
-constexpr std::ptrdiff_t open_requests_max = 8;  // For each set.
+constexpr std::ptrdiff_t copying_sets_max = 4;  // For each source.
+// The stored form of each `admin::MovePhase`.
+constexpr std::array set_steps{VolumeSetStep::copying,    VolumeSetStep::stopping,
+                               VolumeSetStep::finishing,  VolumeSetStep::arriving,
+                               VolumeSetStep::switching,  VolumeSetStep::retiring,
+                               VolumeSetStep::discarding, VolumeSetStep::waiting};
+static_assert(set_steps.size() == static_cast<std::size_t>(admin::MovePhase::ended) + 1);
 
-class SetMove {
+class SetMove final : private admin::MoveOwner {
  public:
   SetMove(EvacuationRound& round, VolumeSet& set, const SurveyedSet* surveyed, LiveSet& live)
       : round_(round), facts_(round.facts), set_(set), surveyed_(surveyed), live_(live) {}
 
   bool advance() {
-    if (live_.number != set_.number || live_.step != set_.step) {
-      live_ = {.number = set_.number,
-               .step = set_.step,
-               .copy_began = facts_.at.now,
-               .avoided_until = std::move(live_.avoided_until),
-               .pause = live_.pause};
-    }
     if (surveyed_ != nullptr && set_.step <= Step::copying) set_.demand = surveyed_->set.demand;
-    if (std::string problem = why_over(); !problem.empty()) {
-      fail(std::move(problem));
+    const Step stored = set_.step;
+    if (stored == Step::waiting) {
+      begin();
       return false;
     }
-    switch (set_.step) {
-      case Step::waiting: begin(); break;
-      case Step::discarding: discard(); break;
-      case Step::copying: copy(); break;
-      case Step::stopping: stop(); break;
-      case Step::finishing: finish(); break;
-      case Step::arriving: arrive(); break;
-      case Step::switching: relocate(); break;
-      case Step::retiring: return retire();
+    const Time retry_at = live_.machine.advance(*this, facts_.tuning.move_limits(), facts_.at.now);
+    round_.next = std::min(round_.next, retry_at);
+    const std::optional<Error>& failure = live_.machine.failure();
+    if (failure && set_.step == stored && set_.is_committed()) {
+      set_.problem = failure->context;
+      if (stored == Step::arriving) set_.problem += "; if it is lost, use `cluster agents gone`";
     }
-    return false;
+    return has_left_;
   }
 
  private:
   using Step = VolumeSetStep;
-  using Action = wire::VolumeAction;
+  using Phase = admin::MovePhase;
 
   AgentId target() const { return AgentId(set_.to); }
   bool is_gone(const AgentId& id) const {
@@ -62,15 +59,29 @@ class SetMove {
     return tasks_of_set(facts_.state, round_.from, set_);
   }
 
-  // Says why the move has to be given up; empty if it goes on.
-  std::string why_over() const {
-    if (set_.step < Step::copying || set_.step > Step::arriving) return {};
-    if (set_.is_committed()) {
-      if (is_gone(target())) return absence_of(facts_.state, set_.to);
-      const bool is_lost = live_.failure && (live_.failure->code == Errc::not_found ||
-                                             live_.failure->code == Errc::cancelled);
-      return is_lost ? live_.failure->context : "";
+  admin::Move describe() const override {
+    admin::Move move{
+        .number = set_.number,
+        .phase = static_cast<Phase>(std::ranges::find(set_steps, set_.step) - set_steps.begin()),
+        .commits_before_adoption = true,
+        .has_both_agents = absence_of(facts_.state, set_.to).empty() &&
+                           absence_of(facts_.state, round_.from.value()).empty(),
+        .obstacle = find_obstacle(),
+        .target_loss = is_gone(target()) ? absence_of(facts_.state, set_.to) : ""};
+    const AgentRecord* source = facts_.state.find(round_.from);
+    for (const std::string& name : set_.volumes) {
+      admin::MovedVolume volume{.name = name, .from = round_.from, .to = target()};
+      if (source != nullptr) volume.from_address = to_string(source->endpoint);
+      if (const auto known = set_.identities.find(name); known != set_.identities.end()) {
+        volume.identity = known->second;
+        volume.generation = known->second.generation;
+      }
+      move.volumes.push_back(std::move(volume));
     }
+    return move;
+  }
+
+  std::string find_obstacle() const {
     // The target would confirm steps that it took long ago, when the source had other data.
     if (std::min(set_.number, round_.revision) < registry::restored_at(facts_.state))
       return "the masters were restored from a backup";
@@ -82,18 +93,19 @@ class SetMove {
     if (facts_.state.find(target())->service != AgentRecord::Service::active)
       return "agent " + set_.to + " is not in service";
     if (surveyed_ == nullptr) return "a job uses it together with further volumes";
-    return live_.failure ? live_.failure->context : surveyed_->obstacle;
+    return surveyed_->obstacle;
   }
 
-  void enter(Step step) {
+  void store(Step step) {
     set_.step = step;
     set_.problem.clear();
   }
 
-  void fail(std::string problem) {
+  void give_up(std::string problem) override {
     round_.logger.warning("volumes not moved", "what", title_of(set_), "from", round_.from, "why",
                           problem);
-    if (live_.failure) {
+    live_.search_at = {};
+    if (live_.machine.failure()) {
       const Duration first = facts_.tuning.move_pause;
       live_.pause = std::clamp(2 * live_.pause, first, 32 * first);
       live_.avoided_until[target()] = facts_.at.now + live_.pause;
@@ -107,7 +119,7 @@ class SetMove {
     if (!is_leaving(*facts_.state.find(round_.from)) || is_queued()) return;
     if (set_.volumes.empty() && set_.external.empty() && surveyed_->members.empty() &&
         tasks().empty())
-      return enter(Step::switching);  // The next task of an idle group may start anywhere.
+      return store(Step::switching);  // The next task of an idle group may start anywhere.
     Result<std::optional<VolumeSet>> forgotten = std::optional<VolumeSet>();
     if (!is_being_replaced()) forgotten = find_forgotten_move(facts_, round_.from, set_);
     if (forgotten && *forgotten) {
@@ -144,9 +156,8 @@ class SetMove {
 
   // A search reads all agents and reservations, so a fruitless one delays the copy for a moment.
   void choose_target() {
-    if (facts_.at.now < live_.copy_began)
-      return round_.wake_after(live_.copy_began - facts_.at.now);
-    live_.copy_began = facts_.at.now + facts_.tuning.refusal_interval;
+    if (facts_.at.now < live_.search_at) return round_.wake_after(live_.search_at - facts_.at.now);
+    live_.search_at = facts_.at.now + facts_.tuning.refusal_interval;
     std::set<AgentId> avoided;
     for (const auto& [agent, until] : live_.avoided_until) {
       if (until > facts_.at.now) avoided.insert(agent);
@@ -161,7 +172,7 @@ class SetMove {
     const std::uint64_t latest = reports == nullptr ? 0 : reports->of(found.agent)->last_move;
     set_.number = std::max({facts_.state.applied().value(), set_.number + 1, latest + 1});
     set_.to = found.agent.value();
-    enter(Step::copying);
+    store(Step::copying);
   }
 
   SetTarget find_target(const std::set<AgentId>& avoided = {}) const {
@@ -169,33 +180,23 @@ class SetMove {
                            surveyed_->members, avoided);
   }
 
-  // If the source has died, the unfinished copy may be all that is left, so it is kept.
-  void discard() {
-    const bool can_discard = absence_of(facts_.state, set_.to).empty() && !live_.failure &&
-                             absence_of(facts_.state, round_.from.value()).empty();
-    if (can_discard && !has_done(Action::discard)) return;
-    if (can_discard && !set_.identities.empty() && !has_done(Action::supersede)) return;
-    set_.identities.clear();
-    set_.step = Step::waiting;
-    set_.to.clear();
+  bool prepare(Phase phase) override {
+    if (phase == Phase::finishing && !tasks().empty()) {
+      give_up("a task has started meanwhile");
+      return false;
+    }
+    has_left_ = phase == Phase::retiring && (is_gone(round_.from) || is_gone(target()));
+    return !has_left_;
   }
 
-  void copy() {
-    if (!has_done(Action::fetch) || !has_both_reports()) return;
-    if (!can_spare_set(facts_, round_.users, round_.planned, round_.from, set_)) {
-      set_.problem = "too few other instances of a service that uses it are ready";
-      return round_.wake_after(facts_.tuning.silence_interval);
-    }
-    // The tasks will stand still for what they have written since the last copy began.
-    if (facts_.at.now - live_.copy_began > facts_.tuning.copy_short && !tasks().empty() &&
-        live_.copies < facts_.tuning.copies_max) {
-      live_.requests.clear();
-      live_.copies += 1;
-      live_.copy_began = facts_.at.now;
-      return round_.wake_after({});
-    }
-    SetTarget found = find_target();
-    found.agent.empty() ? fail(std::move(found.problem)) : enter(Step::stopping);
+  admin::StopPermission may_stop() override {
+    using enum admin::StopPermission;
+    if (!has_both_reports()) return not_yet;
+    if (can_spare_set(facts_, round_.users, round_.planned, round_.from, set_))
+      return tasks().empty() ? at_once : after_small_pass;
+    set_.problem = "too few other instances of a service that uses it are ready";
+    round_.wake_after(facts_.tuning.silence_interval);
+    return not_yet;
   }
 
   // Returns true if no task is left. Otherwise it kills the next ones.
@@ -206,44 +207,53 @@ class SetMove {
     return open.empty();
   }
 
-  void stop() {
-    if (!has_stopped()) return;
-    if (facts_.news.may_have_strays && facts_.news.may_have_strays(round_.from))
-      return round_.wake_after(facts_.tuning.silence_interval);
-    enter(Step::finishing);
+  bool stop_tasks() override {
+    if (!has_stopped()) return false;
+    if (!facts_.news.may_have_strays || !facts_.news.may_have_strays(round_.from)) return true;
+    round_.wake_after(facts_.tuning.silence_interval);
+    return false;
   }
 
-  void finish() {
-    if (!tasks().empty()) return fail("a task has started meanwhile");
-    if (!has_done(Action::fetch_rest) || !has_both_reports()) return;
-    if (is_occupied(facts_, round_.planned, set_, target()))
-      return fail("agent " + set_.to + " has got another volume of the same name");
-    set_.identities = next_identities(facts_, round_.users, round_.from, set_);
-    enter(Step::arriving);
-  }
-
-  void arrive() {
-    if (has_done(Action::adopt) && has_done(Action::identify)) return enter(Step::switching);
-    if (!live_.failure) return;
-    set_.problem = live_.failure->context + "; if it is lost, use `cluster agents gone`";
-  }
-
-  void relocate() {
-    if (!has_stopped()) return;  // A forgotten move has skipped the step `stopping`.
+  bool switch_homes() override {
+    if (!has_stopped()) return false;  // A forgotten move has skipped the step `stopping`.
     auto change = next_relocation(facts_, round_.users, round_.from, set_);
     if (change) {
       if (!std::exchange(round_.has_relocated, true)) round_.propose(*std::move(change));
-      return;
+      return false;
     }
     round_.logger.info("volumes moved", "what", title_of(set_), "from", round_.from, "to", set_.to);
-    enter(Step::retiring);
+    return true;
+  }
+
+  bool enter(Phase phase) override {
+    if (phase == Phase::stopping) {
+      SetTarget found = find_target();  // Other tasks may have taken the room meanwhile.
+      found.agent.empty() ? give_up(std::move(found.problem)) : store(Step::stopping);
+    } else if (phase == Phase::adopting) {
+      commit();
+    } else if (phase != Phase::ended) {
+      store(set_steps.at(static_cast<std::size_t>(phase)));
+    } else if (set_.step == Step::retiring) {
+      has_left_ = are_marks_reported();
+    } else {
+      set_.identities.clear();
+      set_.step = Step::waiting;
+      set_.to.clear();
+    }
+    return false;
+  }
+
+  void commit() {
+    if (!has_both_reports()) return;
+    if (is_occupied(facts_, round_.planned, set_, target()))
+      return give_up("agent " + set_.to + " has got another volume of the same name");
+    set_.identities = next_identities(facts_, round_.users, round_.from, set_);
+    store(Step::arriving);
   }
 
   // The set stays until the report shows the marks, so that it is not listed again.
-  bool retire() {
-    if (is_gone(round_.from) || is_gone(target())) return true;
-    if (live_.failure) set_.problem = live_.failure->context;
-    return has_done(Action::supersede) && facts_.has_reported(round_.from) &&
+  bool are_marks_reported() const {
+    return facts_.has_reported(round_.from) &&
            std::ranges::none_of(set_.identities, [&](const auto& one) {
              const VolumeCopy* copy = facts_.copy_on(round_.from, one.first);
              return copy != nullptr && copy->exists && copy->identity.superseded_by == 0 &&
@@ -255,47 +265,13 @@ class SetMove {
     return facts_.has_reported(round_.from) && facts_.has_reported(target());
   }
 
-  // Returns true if this was done with all volumes. Otherwise it sends the requests that are due.
-  bool has_done(Action action) {
-    auto& requests = live_.requests[action];
-    auto open = std::ranges::count_if(requests, [](const auto& one) { return one.second.is_open; });
-    bool is_done = true;
-    for (const std::string& volume : set_.volumes) {
-      LiveSet::Request& request = requests[volume];
-      is_done = is_done && request.is_done;
-      if (request.is_done || request.is_open || open >= open_requests_max) continue;
-      if (facts_.at.now < request.retry_at) {
-        round_.wake_after(request.retry_at - facts_.at.now);
-        continue;
-      }
-      ++open;
-      request.is_open = true;
-      request.agent = set_.step == Step::retiring ? round_.from : target();
-      request.change = request_for(action, volume);
-      round_.effects.volume_requests.push_back(
-          {.service = document_of_evacuation(round_.from),
-           .agent = request.agent,
-           .endpoint = facts_.state.find(request.agent)->endpoint,
-           .change = request.change});
+  void send(const std::vector<admin::MoveRequest>& requests) override {
+    for (const auto& [agent, change] : requests) {
+      round_.effects.volume_requests.push_back({.service = document_of_evacuation(round_.from),
+                                                .agent = agent,
+                                                .endpoint = facts_.state.find(agent)->endpoint,
+                                                .change = change});
     }
-    return is_done;
-  }
-
-  wire::ChangeVolume request_for(Action action, const std::string& volume) const {
-    const auto known = set_.identities.find(volume);
-    const VolumeIdentity identity =
-        known == set_.identities.end() ? VolumeIdentity() : known->second;
-    // Copies that a failed move has adopted have no generation yet, so the first one replaces them.
-    if (action == Action::supersede)
-      return {volume, action, set_.step == Step::retiring ? identity.generation : 1};
-    if (action == Action::identify) return {volume, action, set_.number, to_json(identity)};
-    const AgentRecord* source = facts_.state.find(round_.from);
-    return {.name = volume,
-            .action = action,
-            .move = set_.number,
-            .other = source == nullptr ? "" : to_string(source->endpoint),
-            .wait = volume_answer_wait,
-            .other_agent = round_.from.value()};
   }
 
   EvacuationRound& round_;
@@ -303,6 +279,7 @@ class SetMove {
   VolumeSet& set_;
   const SurveyedSet* const surveyed_;
   LiveSet& live_;
+  bool has_left_ = false;
 };
 
 }  // namespace

@@ -1,8 +1,5 @@
-// Moves one volume set through the steps of `VolumeSetStep`. Pure.
-//
-// No write is lost, for the reasons in volume_moves.cpp: the last copy begins only when no task of
-// the set runs or can start. Unlike there, the move is committed before the target adopts its
-// copies. Any task may mount these names, so a cancelled move must not leave a usable copy behind.
+// Finds a target for one volume set, and stores the phases of its `admin::MoveMachine` as
+// `VolumeSetStep`. Any task may mount these names, so the move commits before the adoption. Pure.
 #pragma once
 
 #include <algorithm>
