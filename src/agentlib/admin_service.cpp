@@ -147,6 +147,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     return control->probe ? Need{.task = {}, .is_met = true} : of_command(control->session);
   }
   if (const auto* start = body.get_if<wire::StartVolumeOperation>()) {
+    if (start->kind == wire::VolumeOperationKind::send_changes && start->parts.size() == 1)
+      return {.right = Right::agents, .task = {}, .volume = start->parts.front().volume};
     if (start->kind != wire::VolumeOperationKind::restore_dump) return {Right::agents, {}};
     return {Right::exec, {start->framework, start->task}};
   }

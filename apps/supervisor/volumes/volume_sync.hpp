@@ -1,5 +1,6 @@
-// Brings the copy of a persistent volume up to date with the machine's rsync, for moves and
-// snapshots. Tasks may write to the volume meanwhile, except during the last copy.
+// Brings the copy of a persistent volume up to date with the machine's rsync, for moves from or
+// to older agents, and for the snapshots of older clients. Tasks may write to the volume meanwhile,
+// except during the last copy.
 //
 // rsync skips files whose size and modification time have not changed, which misses some changes.
 // So the sender first sends the stamps of its files (file_stamps.hpp), and the receiver resets the

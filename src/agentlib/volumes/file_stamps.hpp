@@ -1,5 +1,5 @@
-// Tells the receiver of a move what rsync does not: which files have changed although their size
-// and modification time have not, and which have no holes.
+// Tells a copier which files have changed, even if their size and modification time have not, and
+// which have no holes.
 //
 // The supervisor uses this too, so it depends only on the standard library and the system.
 #pragma once

@@ -9,14 +9,12 @@
 #include <filesystem>
 #include <utility>
 
-#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "api/model/volume_names.hpp"
-#include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -74,9 +72,9 @@ bool is_volume_copy(wire::ExecKind kind) {
 VolumeCopies::VolumeCopies(runtime::Host& host, TaskCommands& commands, TaskMonitor& monitor,
                            VolumeCopyOptions options)
     : host_(host),
-      commands_(commands),
       monitor_(monitor),
       options_(std::move(options)),
+      fetches_(host, commands, *options_.holds, options_.ask, path_of("")),
       arrivals_(host, *this),
       operations_(std::make_unique<VolumeOperations>(host, monitor, *options_.holds,
                                                      options_.directory, options_.supervisor)) {}
@@ -99,11 +97,8 @@ void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
   }
   const std::string& volume = start.arguments[0];
   const std::string option = start.arguments.size() > 1 ? start.arguments[1] : "";
-  if (start.kind == Kind::serve_volume && !exists(volume) &&
-      why_volume_is_missing(path_of(""), volume).empty()) {
-    if (!monitor_.users_of(volume).empty())
-      return on_ready(Error{Errc::overloaded, "a task is creating it"});
-    return on_ready(Error{volume_is_unused, "no task has had the volume " + volume});
+  if (start.kind == Kind::serve_volume) {
+    if (auto found = operations_->check_source(volume); !found) return on_ready(found.error());
   }
   if (exists(volume) == (start.kind == Kind::create_volume)) {
     return on_ready(
@@ -219,6 +214,7 @@ void VolumeCopies::read_note(const std::string& volume,
 }
 
 void VolumeCopies::write_note(const std::string& volume, ArrivalNote note, Done done) {
+  fetches_.close(volume);  // A note begins or ends the passes of a move.
   run_aside(
       [directory = path_of(""), volume, note] {
         const Result<void> safe = protect_from_move(directory, volume, note.move);
@@ -229,44 +225,10 @@ void VolumeCopies::write_note(const std::string& volume, ArrivalNote note, Done 
 
 void VolumeCopies::copy(const std::string& volume, const admin::AgentTarget& from, bool is_last,
                         Done done) {
-  Transfer& transfer = transfers_[volume];
-  transfer.done = std::move(done);
-  const std::string name = name_of_incoming(volume);
-  TaskEntry own{.session = system_random(),
-                .way = exec_fetch_volume,
-                .arguments = {path_of(name)},
-                .is_check = true,
-                .hold = options_.holds->take(name)};
-  if (!own.hold) {  // The command of an earlier copy is still ending.
-    return host_.post(
-        lifeline_.guard([this, volume] { end_transfer(volume, busy_volume(volume)); }));
-  }
-  wire::StartExec other{.session = system_random(),
-                        .kind = wire::ExecKind::serve_volume,
-                        .arguments = {volume},
-                        .wants_stamps = true};
-  if (is_last) {
-    own.arguments.emplace_back(last_copy_word);
-    other.arguments.emplace_back("alone");
-  }
-  transfer.bridge = std::make_unique<ExecBridge>(
-      host_, commands_, options_.ask, std::move(own), from, std::move(other),
-      [this, volume](Result<void> result) { end_transfer(volume, std::move(result)); });
+  fetches_.pass(volume, from, is_last, std::move(done));
 }
 
-void VolumeCopies::cancel_copy(const std::string& volume) {
-  const auto found = transfers_.find(volume);
-  if (found == transfers_.end() || !found->second.bridge) return;
-  found->second.bridge.reset();
-  host_.post(lifeline_.guard([this, volume] {
-    end_transfer(volume, Error{Errc::cancelled, "it was cancelled"});
-  }));
-}
-
-void VolumeCopies::end_transfer(const std::string& volume, Result<void> result) {
-  const Done done = std::move(transfers_.extract(volume).mapped().done);
-  done(std::move(result));
-}
+void VolumeCopies::cancel_copy(const std::string& volume) { fetches_.cancel(volume); }
 
 void VolumeCopies::find_copy(const std::string& volume, Done done) {
   run_aside(

@@ -1,19 +1,18 @@
-// Copies of an agent's persistent volumes: both ends of moves, and the archives and snapshots of
-// clients that do not know `VolumeOperations`. Each is made by a command of the supervisor
-// (exec_link.hpp), while tasks are kept away as far as it needs that.
+// Copies of an agent's persistent volumes: the disk on which moves arrive, and the requests of
+// older agents and clients. A command of the supervisor serves each of those (exec_link.hpp), while
+// tasks are kept away as far as it needs that.
 //
 // Node thread only.
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/volumes/arrivals.hpp"
-#include "agentlib/volumes/exec_bridge.hpp"
+#include "agentlib/volumes/volume_fetches.hpp"
 
 namespace cluster::agentlib {
 
@@ -47,11 +46,6 @@ class VolumeCopies final : private ArrivalDisk {
   VolumeOperations& operations() { return *operations_; }
 
  private:
-  struct Transfer {
-    std::unique_ptr<ExecBridge> bridge;
-    Done done;
-  };
-
   std::string path_of(const std::string& volume) const;
   bool exists(const std::string& volume) const;
   void prepare_local_copies(const wire::StartExec&, OnReady);
@@ -61,7 +55,6 @@ class VolumeCopies final : private ArrivalDisk {
   OnReady after(std::function<Result<void>()> work, OnReady on_ready);
   // Runs `work` on the thread for long work, and then `done` on this one.
   void run_aside(std::function<Result<void>()> work, Done done);
-  void end_transfer(const std::string& volume, Result<void>);
 
   void read_note(const std::string&, std::function<void(Result<ArrivalNote>)>) override;
   void write_note(const std::string&, ArrivalNote, Done) override;
@@ -72,10 +65,9 @@ class VolumeCopies final : private ArrivalDisk {
   void remove_copy(const std::string&, Done) override;
 
   runtime::Host& host_;
-  TaskCommands& commands_;
   TaskMonitor& monitor_;
   const VolumeCopyOptions options_;
-  std::map<std::string, Transfer> transfers_;  // By volume.
+  VolumeFetches fetches_;
   VolumeArrivals arrivals_;
   std::unique_ptr<VolumeOperations> operations_;
   runtime::Lifeline lifeline_;

@@ -10,9 +10,6 @@ namespace cluster::calls {
 namespace {
 
 constexpr Duration migration_trouble_max = std::chrono::seconds(30);
-constexpr Duration migration_readiness_max = std::chrono::minutes(10);
-constexpr std::uint64_t small_difference = 4u << 20;
-constexpr int migration_passes_max = 8;
 
 bool is_lasting_failure(Errc code) {
   return code == Errc::invalid_argument || code == Errc::permission || code == Errc::unsupported ||
@@ -87,12 +84,9 @@ Result<bool> MigrationCoordinator::advance() {
                                 std::string(word_of(state)));
     return true;
   }
-  if (has_target_started()) return finish();
   if (is_paired() && target_.state() == discarded)
     return Error{Errc::fenced, "an abort of the migration has begun; repeat that"};
-  if (state == copying) return copy();
-  if (state == draining) return drain();
-  return state == stopping ? release() : start();
+  return continue_move();
 }
 
 Result<bool> MigrationCoordinator::begin() {
@@ -109,108 +103,6 @@ Result<bool> MigrationCoordinator::begin() {
   if (order_.options.until == MigrationStep::plan) return true;
   return enter(source_, MigrationState::copying,
                {.id = host_.new_id(), .peer = target_.cluster, .is_return = is_return_});
-}
-
-Result<bool> MigrationCoordinator::copy() {
-  reaches(MigrationStep::copy, "copying while the project runs");
-  const auto report = describe(source_);
-  if (!report) return report.error();
-  Result<void> done = install(*report);
-  if (done) done = copy_until_small();
-  if (!done) return done.error();
-  if (order_.options.until == MigrationStep::copy) return true;
-  // A long copy leaves time for a deployment, which could not be finished afterwards.
-  const auto later = describe(source_);
-  done = later ? accept(*later) : later.error();
-  if (!done) return done.error();
-  return enter(source_, MigrationState::draining);
-}
-
-Result<bool> MigrationCoordinator::drain() {
-  if (!reaches(MigrationStep::drain, "schedules and changes are suspended")) return true;
-  const auto report = describe(source_);
-  if (!report) return report.error();
-  if (!report->batch.empty())
-    return wait("job " + report->batch + " has not ended; `cluster kill` stops it");
-  Result<void> done = install(*report);
-  if (done) done = copy_records(report->contents);
-  if (done && order_.options.until == MigrationStep::drain) return true;
-  if (done) done = copy_until_small();
-  if (!done) return done.error();
-  return enter(source_, MigrationState::stopping);
-}
-
-Result<bool> MigrationCoordinator::release() {
-  if (!reaches(MigrationStep::stop, "stopping the services in the source")) return true;
-  const auto report = describe(source_);
-  if (!report) return report.error();
-  if (!report->task.empty()) return wait("task " + report->task + " has not ended");
-  if (!reaches(MigrationStep::sync, "copying the last difference")) return true;
-  for (const MigratedVolume& volume : target_.record.volumes) {
-    if (is_paired() && !order_.options.force &&
-        std::ranges::count(report->contents.volumes, volume.name, &MigratedVolume::name) == 0)
-      return Error{Errc::invalid_argument, "the source has lost the volume " + volume.name};
-  }
-  if (auto installed = install(*report); !installed) return installed.error();
-  if (auto copied = pass(true); !copied) return copied.error();
-  // These come last, because a write that an API has admitted before the fence may be late.
-  if (auto copied = copy_records(report->contents); !copied) return copied.error();
-  if (!reaches(MigrationStep::release, "the source gives up the project")) return true;
-  return enter(source_, MigrationState::released,
-               {.contents = {.checksum = report->contents.checksum}});
-}
-
-Result<bool> MigrationCoordinator::start() {
-  if (!reaches(MigrationStep::start, "starting the project in the target")) return true;
-  if (!is_paired()) {
-    return Error{Errc::fenced,
-                 "the target has no record of this migration; a forced abort restarts the source "
-                 "on its own data"};
-  }
-  if (target_.record.checksum != source_.record.checksum) {  // A late installation was interrupted.
-    const auto report = describe(source_);
-    if (!report) return report.error();
-    if (report->contents.checksum != source_.record.checksum)
-      return Error{Errc::fenced, "the project has changed since its release; abort the migration"};
-    if (auto installed = install(*report); !installed) return installed.error();
-    return false;
-  }
-  for (const MigratedVolume& volume : target_.record.volumes) {
-    Result<void> done = change_volume(
-        target_, volume.to, {volume.name, wire::VolumeAction::adopt, target_.record.move});
-    // Other volumes get their roles from their instances' claims.
-    if (done && volume.generation == 0 && !volume.role.empty())
-      done = change_volume(target_, volume.to,
-                           {volume.name, wire::VolumeAction::assign, 0, volume.role});
-    if (!done) return done.error();
-  }
-  return enter(target_, MigrationState::starting);
-}
-
-Result<bool> MigrationCoordinator::finish() {
-  using enum MigrationState;
-  // Only masters that were restored from a backup have not released it yet.
-  if (source_.state() < released) return enter(source_, migrated);
-  if (!reaches(MigrationStep::finish, "waiting until its services are ready")) return true;
-  if (source_.state() == released) {
-    const auto unready = is_paired() ? target_.site->find_unready_service() : std::string();
-    if (!unready) return unready.error();
-    return unready->empty() ? enter(source_, migrated) : wait(*unready, migration_readiness_max);
-  }
-  if (!is_paired() || target_.state() == arrived) {
-    say("project " + order_.project + " has migrated to cluster " + target_.cluster +
-        "; `cluster projects remove --volumes " + order_.project + "` in cluster " +
-        source_.cluster + " deletes the old data");
-    return true;
-  }
-  // Stale volumes refuse tasks even if the source's masters are restored from an older backup.
-  for (const MigratedVolume& volume : source_.record.volumes) {
-    if (volume.generation == 0) continue;
-    const auto marked = change_volume(
-        source_, volume.from, {volume.name, wire::VolumeAction::supersede, volume.generation + 1});
-    if (!marked) say("the old copy is not marked as stale: " + marked.error().context, true);
-  }
-  return enter(target_, arrived);
 }
 
 // The report must have been made after the target's record was read.
@@ -260,18 +152,6 @@ Result<void> MigrationCoordinator::pull_images(const std::vector<wire::PlannedIm
       if (auto accepted = accept({.risks = {why}}); !accepted && !needs_login) return accepted;
     }
     pulled_.insert(what);
-  }
-  return {};
-}
-
-Result<void> MigrationCoordinator::copy_until_small() {
-  std::uint64_t before = UINT64_MAX;
-  for (int count = 0; count < migration_passes_max; ++count) {
-    const auto changed = pass(false);
-    if (!changed) return changed.error();
-    // The first pass may take long even if it finds nothing, because it compares everything.
-    if (count > 0 && (*changed <= small_difference || *changed > before / 4 * 3)) break;
-    before = *changed;
   }
   return {};
 }

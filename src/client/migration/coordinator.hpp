@@ -70,14 +70,12 @@ class MigrationCoordinator {
   // coordinator.cpp
   Result<bool> advance();
   Result<bool> begin();
-  Result<bool> copy();
-  Result<bool> drain();
-  Result<bool> release();
-  Result<bool> start();
-  Result<bool> finish();
   Result<void> install(const wire::ProjectReport&);
   Result<void> pull_images(const std::vector<wire::PlannedImage>&);
-  Result<void> copy_until_small();
+
+  // coordinator_move.cpp
+  class ProjectMove;
+  Result<bool> continue_move();
 
   // coordinator_abort.cpp
   Result<bool> abort();
@@ -97,7 +95,7 @@ class MigrationCoordinator {
   Result<wire::ProjectReport> plan(const wire::ProjectContents&);
   Result<void> accept(const wire::ProjectReport&);
   Result<bool> enter(Side&, MigrationState, wire::ChangeMigration details = {});
-  Result<void> change_volume(Side&, const std::string& agent, wire::ChangeVolume);
+  Result<void> change_volume(Side&, const std::string& agent, const wire::ChangeVolume&);
   Result<std::uint64_t> pass(bool is_last);  // Returns the number of changed bytes.
   // A discarded target loses its records instead.
   Result<void> copy_records(const wire::ProjectContents&);

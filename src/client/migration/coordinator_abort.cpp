@@ -79,12 +79,8 @@ Result<bool> MigrationCoordinator::clean_up() {
   if (!is_paired() || target_.record.is_purged) return true;
   if (target_.state() == MigrationState::receiving)
     return enter(target_, MigrationState::discarded);
-  for (const MigratedVolume& volume : target_.record.volumes) {
-    if (target_.record.has_started) break;
-    const auto removed = change_volume(
-        target_, volume.to, {volume.name, wire::VolumeAction::discard, target_.record.move});
-    if (!removed && removed.error().code == Errc::already_exists) return removed.error();
-    if (!removed) say("an unfinished copy stays in the target: " + removed.error().context, true);
+  if (!target_.record.has_started) {
+    if (auto removed = continue_move(); !removed) return removed;
   }
   // After a release, agents may have adopted volumes, for which the project's name stays reserved.
   if (target_.record.is_new && !target_.record.has_started && source_.record.checksum.empty()) {

@@ -118,8 +118,7 @@ Result<bool> MigrationCoordinator::enter(Side& side, MigrationState state,
 }
 
 Result<void> MigrationCoordinator::change_volume(Side& side, const std::string& agent,
-                                                 wire::ChangeVolume request) {
-  request.wait = std::chrono::seconds(5);
+                                                 const wire::ChangeVolume& request) {
   for (;;) {
     const auto response = side.site->ask_agent(agent, request);
     if (!response) {
@@ -132,7 +131,6 @@ Result<void> MigrationCoordinator::change_volume(Side& side, const std::string& 
 }
 
 Result<std::uint64_t> MigrationCoordinator::pass(bool is_last) {
-  if (target_.record.volumes.empty()) return std::uint64_t{0};
   const Time began = host_.now();
   const auto totals = source_.site->send_volumes(target_.record, is_last);
   if (!totals) return totals.error();

@@ -7,7 +7,7 @@
 
 #include "agentlib/volumes/operations/operation_channel.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
-#include "agentlib/volumes/operations/tree_mirror.hpp"
+#include "agentlib/volumes/sync/tree_mirror.hpp"
 #include "base/files/whole_file.hpp"
 #include "support.hpp"
 #include "tests/catch.hpp"

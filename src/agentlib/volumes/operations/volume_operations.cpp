@@ -1,12 +1,16 @@
 #include "agentlib/volumes/operations/volume_operations.hpp"
 
+#include <unistd.h>
+
 #include <future>
 #include <optional>
 #include <set>
 #include <thread>
 
 #include "agentlib/model.hpp"
+#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/volumes/arrivals.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -74,7 +78,8 @@ bool VolumeOperations::serve(runtime::SessionId session, const wire::AdminBody& 
   } else if (const auto* next = body.get_if<wire::StepVolumeOperation>()) {
     step(session, *next, answer);
   } else if (const auto* control = body.get_if<wire::ControlExec>(); control && control->probe) {
-    answer(wire::AdminBody(wire::Done{}));
+    answer(control->session == wire::probe_of_moves ? wire::AdminBody(wire::VolumeOperationStatus{})
+                                                    : wire::AdminBody(wire::Done{}));
   } else {
     return false;
   }
@@ -91,10 +96,22 @@ void VolumeOperations::on_close(runtime::SessionId session) {
   }
 }
 
+Result<void> VolumeOperations::check_source(const std::string& volume) const {
+  const std::string path = directory_ + "/volumes/" + volume;
+  if (::access(path.c_str(), F_OK) == 0) return {};
+  if (!why_volume_is_missing(directory_ + "/volumes", volume).empty())
+    return Error{Errc::not_found, "the agent has no directory " + path};
+  if (!monitor_.users_of(volume).empty()) return Error{Errc::overloaded, "a task is creating it"};
+  return Error{volume_is_unused, "no task has had the volume " + volume};
+}
+
 Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
                                                 const wire::StartVolumeOperation& request) {
   if (std::string problem = problem_of_operation(request); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
+  }
+  if (request.kind == wire::VolumeOperationKind::send_changes) {
+    if (auto found = check_source(request.parts.front().volume); !found) return found.error();
   }
   const bool adds_data = request.kind == wire::VolumeOperationKind::copy ||
                          request.kind == wire::VolumeOperationKind::restore;
@@ -116,8 +133,10 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
                                     logger = host_.logger().with_part("volumes")] {
     Result<void> result = VolumeProcedure(request, channel, options).run();
     if (!result) {
-      logger.warning("a snapshot, backup or restore has failed", "of", request.parts.front().volume,
-                     "why", result.error().context);
+      const bool is_transfer = request.move != 0;
+      logger.warning(
+          is_transfer ? "a transfer has ended early" : "a snapshot, backup or restore has failed",
+          "of", request.parts.front().volume, "why", result.error().context);
     }
     channel.end(std::move(result));
   });

@@ -30,6 +30,8 @@ class VolumeOperations {
   // Returns false for other requests. Only the session that has started an operation can step it.
   bool serve(runtime::SessionId, const wire::AdminBody&, const Answer&);
   void on_close(runtime::SessionId);
+  // Fails unless there are files to send; with `volume_is_unused` if none are expected.
+  Result<void> check_source(const std::string& volume) const;
 
  private:
   struct Operation;

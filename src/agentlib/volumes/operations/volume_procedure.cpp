@@ -177,7 +177,7 @@ Result<void> VolumeProcedure::open_staging() {
 
 Result<void> VolumeProcedure::take_snapshots() {
   if (auto opened = open_staging(); !opened) return opened;
-  std::vector<TreeMirror> mirrors;
+  std::deque<TreeMirror> mirrors;
   std::uint64_t needed = 0;
   for (std::size_t i = 0; i < sources_.size(); ++i) {
     mirrors.emplace_back(path_of(sources_[i]), staging_ + "/" + targets_[i]);
@@ -202,7 +202,7 @@ Result<void> VolumeProcedure::take_snapshots() {
   return done;
 }
 
-Result<void> VolumeProcedure::finish_snapshots(std::vector<TreeMirror>& mirrors,
+Result<void> VolumeProcedure::finish_snapshots(std::deque<TreeMirror>& mirrors,
                                                const std::vector<std::string>& runs) {
   Command pause;
   Result<void> done;

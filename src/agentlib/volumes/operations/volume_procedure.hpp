@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,7 +13,7 @@
 #include "agentlib/preparation/volume_holds.hpp"
 #include "agentlib/volumes/operations/blocking_command.hpp"
 #include "agentlib/volumes/operations/operation_channel.hpp"
-#include "agentlib/volumes/operations/tree_mirror.hpp"
+#include "agentlib/volumes/sync/tree_mirror.hpp"
 
 namespace cluster::agentlib {
 
@@ -57,7 +58,7 @@ class VolumeProcedure {
   Result<void> check_targets();
   Result<void> open_staging();
   Result<void> take_snapshots();
-  Result<void> finish_snapshots(std::vector<TreeMirror>&, const std::vector<std::string>& runs);
+  Result<void> finish_snapshots(std::deque<TreeMirror>&, const std::vector<std::string>& runs);
   Result<void> send_archive(const std::string& path);
   Result<void> unpack(const wire::VolumePart&);
   // Passes the part's data to `write`, and then verifies its size and checksum.

@@ -1,5 +1,6 @@
-// The two ends of a volume's copy to another cluster. The receiver fills the copy of a move
-// (arrivals.hpp), so the requests of moves adopt or discard it, and late requests have no effect.
+// The sender of moves and migrations, and the receiver to which a client carries a migration. That
+// fills the copy of a move (arrivals.hpp), so the requests of moves adopt or discard it, and late
+// requests have no effect.
 #include <unistd.h>
 
 #include <algorithm>
@@ -45,7 +46,6 @@ Error ended_transfer() { return {Errc::conflict, "this copy of the volume was gi
 }  // namespace
 
 Result<void> VolumeProcedure::send_changes() {
-  if (auto found = check_sources(); !found) return found;
   channel_.report(wire::VolumePhase::started);
   const std::string path = path_of(sources_.front());
   SyncWriter out([this](Bytes message) { return channel_.send(std::move(message)); });

@@ -1,11 +1,14 @@
 #include "agentlib/volumes/sync/sync_receiver.hpp"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <ratio>
 #include <utility>
 
 #include "base/random.hpp"
@@ -13,8 +16,12 @@
 
 namespace cluster::agentlib {
 
-SyncReceiver::SyncReceiver(std::string copy, std::uint64_t volume_size, MayWrite may_write)
-    : copy_(std::move(copy)), may_write_(std::move(may_write)) {
+SyncReceiver::SyncReceiver(std::string copy, std::uint64_t volume_size, MayWrite may_write,
+                           SyncReceiverOptions options)
+    : copy_(std::move(copy)),
+      may_write_(std::move(may_write)),
+      wants_specials_(options.wants_specials),
+      block_size_(options.block_size_min) {
   constexpr std::uint64_t blocks_max = 4u << 20;
   while (block_size_ < sync_chunk_size && volume_size / block_size_ > blocks_max) block_size_ *= 2;
   ByteWriter key;
@@ -24,40 +31,37 @@ SyncReceiver::SyncReceiver(std::string copy, std::uint64_t volume_size, MayWrite
 
 Result<void> SyncReceiver::list(SyncWriter& out) {
   Result<void> done = outcome(::mkdir(copy_.c_str(), 0700) == 0 || errno == EEXIST, "");
-  if (done) done = out.add({.kind = SyncKind::key, .number = block_size_, .data = key_});
-  if (done) done = list_directory("", out);
+  if (done)
+    done = out.add({.kind = SyncKind::key,
+                    .path = wants_specials_ ? sync_specials_word : ByteView(),
+                    .number = block_size_,
+                    .data = key_});
+  if (done)
+    done = walk_tree(copy_, {[&](WalkedEntry& found) { return list_entry(found, out); },
+                             [this](const std::string& path) { return outcome(false, path); }});
   return done ? out.finish() : done;
 }
 
 // Directories stay private and writable until the last pass gives them their metadata.
-Result<void> SyncReceiver::list_directory(const std::string& path, SyncWriter& out) {
-  ::chmod((copy_ + path).c_str(), 0700);
-  const OwnedFile directory(::open((copy_ + path).c_str(), mirror_read_flags | O_DIRECTORY));
-  const auto names = directory ? entry_names_of(directory.get()) : std::nullopt;
-  if (!names) return outcome(false, path);
-  directories_.insert(path);
-  Result<void> done = out.add({.kind = SyncKind::directory, .path = path});
-  for (auto name = names->begin(); done && name != names->end(); ++name) {
-    const std::string entry = path + "/" + *name;
-    struct stat info {};
-    if (::lstat((copy_ + entry).c_str(), &info) != 0) return outcome(false, entry);
-    if (S_ISDIR(info.st_mode)) {
-      done = list_directory(entry, out);
-    } else if (S_ISREG(info.st_mode) &&
-               (info.st_nlink == 1 || listed_links_.insert(info.st_ino).second)) {
-      done = list_file(entry, info.st_size, out);
-    } else {
-      done = out.add({.kind = SyncKind::link, .path = entry});
-    }
-  }
-  return done;
+Result<void> SyncReceiver::list_entry(WalkedEntry& found, SyncWriter& out) {
+  const struct stat& info = found.info;
+  const bool is_directory = S_ISDIR(info.st_mode);
+  if (!is_directory && found.path.empty()) return system_error("update " + copy_, ENOTDIR);
+  const bool is_first_name =
+      S_ISREG(info.st_mode) && (info.st_nlink == 1 || listed_links_.insert(info.st_ino).second);
+  if (!is_directory && !is_first_name) return out.add({.kind = SyncKind::link, .path = found.path});
+  ::fchmodat(found.parent, found.name.c_str(), is_directory ? 0700 : 0600, 0);
+  if (!found.open()) return outcome(false, found.path);
+  if (!is_directory) return list_file(found, out);
+  directories_.insert(found.path);
+  return out.add({.kind = SyncKind::directory, .path = found.path});
 }
 
-Result<void> SyncReceiver::list_file(const std::string& path, off_t size, SyncWriter& out) {
+Result<void> SyncReceiver::list_file(const WalkedEntry& found, SyncWriter& out) {
   constexpr auto chunk = static_cast<off_t>(sync_chunk_size);
-  ::chmod((copy_ + path).c_str(), 0600);
-  const OwnedFile file(::open((copy_ + path).c_str(), mirror_read_flags));
-  if (!file) return outcome(false, path);
+  const std::string& path = found.path;
+  const OwnedFile& file = found.file;
+  const off_t size = found.info.st_size;
   Result<void> done = out.add({.kind = SyncKind::file, .path = path});
   std::string buffer;
   for (off_t offset = 0; done && (offset = end_of_hole(file.get(), offset, size)) < size;
@@ -84,16 +88,8 @@ Result<void> SyncReceiver::apply(ByteView message) {
 }
 
 Result<void> SyncReceiver::apply_record(const SyncRecord& record) {
-  if (record.kind == SyncKind::data) {
-    if (::lseek(file_.get(), static_cast<off_t>(record.number), SEEK_SET) < 0)
-      return outcome(false, "");
-    // Larger writes create larger units in the page cache, in which small changes are slow.
-    constexpr std::size_t piece = 64u << 10;
-    Result<void> done;
-    for (std::size_t at = 0; done && at < record.data.size(); at += piece)
-      done = write_whole(file_.get(), record.data.substr(at, piece));
-    return done;
-  }
+  if (record.kind == SyncKind::data)
+    return write_data(static_cast<off_t>(record.number), record.data);
   const std::string path(record.path);
   const std::string full = copy_ + path;
   const std::string other(record.data);
@@ -107,9 +103,11 @@ Result<void> SyncReceiver::apply_record(const SyncRecord& record) {
     case SyncKind::file: return open_file(path, record);
     case SyncKind::symlink: return outcome(::symlink(other.c_str(), full.c_str()) == 0, path);
     case SyncKind::fifo: return outcome(::mkfifo(full.c_str(), 0600) == 0, path);
-    case SyncKind::link:
-      if (!is_file(other)) break;
-      return outcome(::link((copy_ + other).c_str(), full.c_str()) == 0, path);
+    case SyncKind::socket: return outcome(::mknod(full.c_str(), S_IFSOCK | 0600, 0) == 0, path);
+    case SyncKind::link:  // This does not follow a symbolic link.
+      if (!is_inside(other)) break;
+      return outcome(::linkat(AT_FDCWD, (copy_ + other).c_str(), AT_FDCWD, full.c_str(), 0) == 0,
+                     path);
     case SyncKind::rename:
       if (!is_file(other)) break;
       return outcome(std::rename((copy_ + other).c_str(), full.c_str()) == 0, path);
@@ -119,12 +117,48 @@ Result<void> SyncReceiver::apply_record(const SyncRecord& record) {
       directories_.erase(directories_.lower_bound(path + "/"),
                          directories_.lower_bound(path + "0"));
       return outcome(remove_mirrored(full), path);
-    case SyncKind::metadata: return set_metadata(path, record.data);
+    case SyncKind::metadata: return set_metadata(path, record);
     case SyncKind::key:
     case SyncKind::hashes:
     case SyncKind::data: break;
   }
   return damaged_sync_stream();
+}
+
+Result<bool> SyncReceiver::clone(const SyncRecord& record, int file) {
+  if (!may_clone_) return false;
+  const auto opened =
+      apply_record({.kind = SyncKind::file, .path = record.path, .number = record.number});
+  if (!opened) return opened.error();
+  if (::ioctl(file_.get(), FICLONE, file) == 0) return true;
+  // After these, some of the blocks may have changed.
+  if (errno == ENOSPC || errno == EDQUOT || errno == EIO || errno == ENOMEM || errno == EINTR)
+    return outcome(false, std::string(record.path)).error();
+  may_clone_ = errno != EOPNOTSUPP;
+  return false;
+}
+
+Result<void> SyncReceiver::write_data(off_t offset, ByteView data) const {
+  // Larger writes create larger units in the page cache, in which small changes are slow.
+  constexpr std::size_t piece_max = 64u << 10;
+  const auto has_hole_at = [&](std::size_t at) {
+    return is_sparse_ && has_only_zeros(data.substr(at, sync_page_size));
+  };
+  while (!data.empty()) {
+    const bool is_hole = has_hole_at(0);
+    std::size_t size = sync_page_size;
+    while (size < std::min(data.size(), piece_max) && has_hole_at(size) == is_hole)
+      size += sync_page_size;
+    const ByteView piece = data.substr(0, size);
+    if (!is_hole || ::fallocate(file_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset,
+                                std::ssize(piece)) != 0) {
+      if (::lseek(file_.get(), offset, SEEK_SET) < 0) return outcome(false, "");
+      if (auto written = write_whole(file_.get(), piece); !written) return written;
+    }
+    offset += std::ssize(piece);
+    data.remove_prefix(piece.size());
+  }
+  return {};
 }
 
 Result<void> SyncReceiver::open_file(const std::string& path, const SyncRecord& record) {
@@ -137,22 +171,25 @@ Result<void> SyncReceiver::open_file(const std::string& path, const SyncRecord& 
   if (!file_ || ::ftruncate(file_.get(), size) != 0 || ::fstat(file_.get(), &info) != 0)
     return outcome(false, path);
   const off_t missing = size - info.st_blocks * S_BLKSIZE;
-  if (record.data.empty() || missing <= 0) return {};
+  is_sparse_ = record.data.empty();
+  if (is_sparse_ || missing <= 0) return {};
   // Databases count on the space that they have allocated.
   if (auto allowed = may_write_(static_cast<std::uint64_t>(missing)); !allowed) return allowed;
   return outcome(::fallocate(file_.get(), 0, 0, size) == 0 || errno == EOPNOTSUPP, path);
 }
 
-Result<void> SyncReceiver::set_metadata(const std::string& path, ByteView encoded) const {
+Result<void> SyncReceiver::set_metadata(const std::string& path, const SyncRecord& record) const {
   const std::string full = copy_ + path;
   struct stat info {};
   if (::lstat(full.c_str(), &info) != 0) return outcome(false, path);
-  const auto attributes = decode_metadata(encoded, info);
+  const auto attributes = decode_metadata(record.data, info);
   if (!attributes) return attributes.error();
-  if (S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) {
-    const OwnedFile file(::open(full.c_str(), mirror_read_flags));
-    if (!file || !set_portable_attributes(file.get(), *attributes)) return outcome(false, path);
+  if (record.number != 0) {
+    const auto accessed = static_cast<std::int64_t>(record.number);
+    info.st_atim = {.tv_sec = accessed / std::nano::den, .tv_nsec = accessed % std::nano::den};
   }
+  if (!S_ISLNK(info.st_mode) && !set_portable_attributes(full, *attributes))
+    return outcome(false, path);
   return outcome(mirror_metadata(info, full), path);
 }
 

@@ -8,26 +8,35 @@
 #include <string>
 
 #include "agentlib/volumes/sync/sync_stream.hpp"
+#include "agentlib/volumes/sync/tree_walk.hpp"
 #include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
+
+struct SyncReceiverOptions {
+  std::uint64_t block_size_min = sync_block_size_min;
+  bool wants_specials = false;  // See `sync_specials_word`.
+};
 
 class SyncReceiver {
  public:
   // Is asked before space is allocated. An error ends the work.
   using MayWrite = std::function<Result<void>(std::uint64_t bytes)>;
   // A larger `volume_size` selects larger blocks, which limits the sender's memory.
-  SyncReceiver(std::string copy, std::uint64_t volume_size, MayWrite);
+  SyncReceiver(std::string copy, std::uint64_t volume_size, MayWrite, SyncReceiverOptions = {});
 
   Result<void> list(SyncWriter&);  // Call it first. It creates the directory if necessary.
   Result<void> apply(ByteView message);
+  // These two are for a sender on this machine: see `SyncSink`.
+  Result<void> apply_record(const SyncRecord&);
+  Result<bool> clone(const SyncRecord&, int file);
 
  private:
-  Result<void> list_directory(const std::string& path, SyncWriter&);
-  Result<void> list_file(const std::string& path, off_t size, SyncWriter&);
-  Result<void> apply_record(const SyncRecord&);
+  Result<void> list_entry(WalkedEntry&, SyncWriter&);
+  Result<void> list_file(const WalkedEntry&, SyncWriter&);
+  Result<void> write_data(off_t offset, ByteView data) const;
   Result<void> open_file(const std::string& path, const SyncRecord&);
-  Result<void> set_metadata(const std::string& path, ByteView encoded) const;
+  Result<void> set_metadata(const std::string& path, const SyncRecord&) const;
   bool is_inside(const std::string& path) const;
   bool is_file(const std::string& path) const;
   Result<void> outcome(bool is_done, const std::string& path) const;  // Describes errno.
@@ -35,10 +44,13 @@ class SyncReceiver {
   const std::string copy_;
   const MayWrite may_write_;
   std::string key_;
-  std::uint64_t block_size_ = sync_block_size_min;
+  const bool wants_specials_;
+  std::uint64_t block_size_;
   std::set<std::string> directories_;  // No link is on the way to these.
   std::set<ino_t> listed_links_;
   OwnedFile file_;
+  bool is_sparse_ = false;  // Zeros become holes in `file_`.
+  bool may_clone_ = true;
   Decompressor decompressor_;
 };
 

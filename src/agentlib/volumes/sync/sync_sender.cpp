@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cerrno>
 #include <climits>
+#include <ratio>
 #include <thread>
 
 #include "agentlib/volumes/file_stamps.hpp"
@@ -20,13 +21,16 @@ namespace {
 constexpr std::size_t sync_batch_chunks = 32;
 constexpr unsigned sync_threads_max = 4;
 
-bool has_only_zeros(ByteView block) {
-  return block.front() == '\0' && block.substr(1) == block.substr(0, block.size() - 1);
+// Returns the nanoseconds of the last access; 0 if a record cannot hold them.
+std::uint64_t access_time_of(const struct stat& info) {
+  const auto seconds = static_cast<std::uint64_t>(info.st_atim.tv_sec);
+  if (seconds > UINT32_MAX) return 0;
+  return seconds * std::nano::den + static_cast<std::uint64_t>(info.st_atim.tv_nsec);
 }
 
 }  // namespace
 
-SyncSender::SyncSender(std::string source, SyncWriter& out, std::function<Result<void>()> check)
+SyncSender::SyncSender(std::string source, SyncSink& out, std::function<Result<void>()> check)
     : source_(std::move(source)),
       out_(out),
       check_(std::move(check)),
@@ -36,10 +40,11 @@ Result<void> SyncSender::learn(ByteView message) {
   Decompressor decompressor;
   return read_sync_message(message, decompressor, [this](const SyncRecord& record) -> Result<void> {
     if (record.kind == SyncKind::key) {
-      if (record.data.size() != net::block_hash_key_size || record.number < sync_block_size_min ||
+      if (record.data.size() != net::block_hash_key_size || record.number < sync_page_size ||
           sync_chunk_size % record.number != 0)
         return damaged_sync_stream();
       key_ = record.data;
+      sends_specials_ = record.path == sync_specials_word;
       block_size_ = record.number;
     } else if (record.kind == SyncKind::hashes) {
       entries_[listed_file_].hashes[static_cast<off_t>(record.number)] = record.data;
@@ -60,7 +65,9 @@ Result<void> SyncSender::pass(bool is_last) {
   const OwnedFile root(::open(source_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!root || (!is_last && ::syncfs(root.get()) != 0))
     return system_error("read " + source_, errno);
-  Result<void> done = send_directory(root.get(), "", 0);
+  // The volume itself may be a link.
+  Result<void> done = walk_tree(source_ + "/", {std::bind_front(&SyncSender::send_entry, this),
+                                                std::bind_front(&SyncSender::on_unreadable, this)});
   // Removals come late, because a missing file may turn up under another name.
   std::vector<std::string> missing;
   for (const auto& [path, entry] : entries_) {
@@ -71,76 +78,94 @@ Result<void> SyncSender::pass(bool is_last) {
   }
   for (auto one = entries_.rbegin(); done && is_last && one != entries_.rend(); ++one) {
     if (one->second.kind == SyncKind::directory)
-      done =
-          out_.add({.kind = SyncKind::metadata, .path = one->first, .data = one->second.metadata});
+      done = out_.add({.kind = SyncKind::metadata,
+                       .path = one->first,
+                       .number = one->second.accessed,
+                       .data = one->second.metadata});
   }
   return done ? out_.finish() : done;
 }
 
-Result<void> SyncSender::send_directory(int directory, const std::string& path, int depth) {
-  if (depth > mirror_depth_max) return system_error("read " + source_ + path, ENAMETOOLONG);
-  struct stat info {};
-  const auto names = entry_names_of(directory);
-  if (!names || ::fstat(directory, &info) != 0) return on_unreadable(path);
-  Result<void> done;
-  if (!entries_.contains(path) || entries_[path].kind != SyncKind::directory) {
-    done = remove(path);
-    if (done) done = out_.add({.kind = SyncKind::directory, .path = path});
-  }
-  entries_[path] = {.kind = SyncKind::directory,
-                    .pass = pass_,
-                    .metadata = encode_metadata(info, portable_attributes(directory))};
-  for (auto name = names->begin(); done && name != names->end(); ++name) {
-    done = check_();
-    if (done) done = send_entry(directory, *name, path + "/" + *name, depth);
-  }
-  return done;
-}
-
-Result<void> SyncSender::send_entry(int directory, const std::string& name, const std::string& path,
-                                    int depth) {
-  struct stat info {};
-  if (::fstatat(directory, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
-    return on_unreadable(path);
-  const auto known = entries_.find(path);
+Result<void> SyncSender::send_entry(WalkedEntry& found) {
+  if (auto wanted = check_(); !wanted) return wanted;
+  const struct stat& info = found.info;
+  const auto known = entries_.find(found.path);
   if (known != entries_.end() && known->second.version != 0 && info.st_nlink == 1 &&
       known->second.version == stamp_of(info, horizon_).version) {
     known->second.pass = pass_;
     return {};
   }
-  if (S_ISFIFO(info.st_mode)) return send_special({.kind = SyncKind::fifo, .path = path}, info);
-  if (S_ISLNK(info.st_mode)) {
-    std::string target(PATH_MAX, '\0');
-    const ssize_t size = ::readlinkat(directory, name.c_str(), target.data(), target.size());
-    if (size < 0) return on_unreadable(path);
-    target.resize(static_cast<std::size_t>(size));
-    return send_special({.kind = SyncKind::symlink, .path = path, .data = target}, info);
-  }
-  if (!S_ISDIR(info.st_mode) && !S_ISREG(info.st_mode)) return {};
-  const OwnedFile file(::openat(directory, name.c_str(), mirror_read_flags));
-  if (!file || ::fstat(file.get(), &info) != 0) return on_unreadable(path);
-  if (S_ISDIR(info.st_mode)) return send_directory(file.get(), path, depth + 1);
-  return S_ISREG(info.st_mode) ? send_file(file.get(), info, path) : Result<void>();
+  if ((S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) && !found.open())
+    return on_unreadable(found.path);
+  if (S_ISDIR(info.st_mode)) return send_directory(found);
+  // Each pass links a further name again, because its file may have become another one.
+  if (const std::string* first = find_first_name(info))
+    return replace({.kind = SyncKind::link, .path = found.path, .data = *first});
+  return S_ISREG(info.st_mode) ? send_file(found.file.get(), info, found.path)
+                               : send_special(found);
 }
 
-Result<void> SyncSender::send_special(const SyncRecord& record, const struct stat& info) {
+Result<void> SyncSender::send_directory(const WalkedEntry& found) {
+  const std::string& path = found.path;
+  Result<void> done;
+  if (!entries_.contains(path) || entries_[path].kind != SyncKind::directory)
+    done = replace({.kind = SyncKind::directory, .path = path});
+  entries_[path] = {.kind = SyncKind::directory,
+                    .pass = pass_,
+                    .metadata = encode_metadata(found.info, portable_attributes(found.file.get())),
+                    .accessed = access_time_of(found.info)};
+  return done;
+}
+
+Result<void> SyncSender::send_special(const WalkedEntry& found) {
+  const struct stat& info = found.info;
+  SyncRecord record{.kind = S_ISFIFO(info.st_mode) ? SyncKind::fifo : SyncKind::socket,
+                    .path = found.path};
+  std::string target(PATH_MAX, '\0');
+  FileAttributes attributes;
+  if (S_ISLNK(info.st_mode)) {
+    const ssize_t size =
+        ::readlinkat(found.parent, found.name.c_str(), target.data(), target.size());
+    if (size < 0) return on_unreadable(found.path);
+    record.kind = SyncKind::symlink;
+    record.data = ByteView(target).substr(0, static_cast<std::size_t>(size));
+  } else if (S_ISFIFO(info.st_mode) || (S_ISSOCK(info.st_mode) && sends_specials_)) {
+    // Opening it would wake its writer.
+    attributes =
+        portable_attributes("/proc/self/fd/" + std::to_string(found.parent) + "/" + found.name);
+  } else {
+    return {};
+  }
+  if (auto done = replace(record); !done) return done;
+  Entry& entry = entries_[found.path];
+  entry.version = stamp_of(info, horizon_).version;
+  if (sends_specials_) {
+    entry.inode = {info.st_dev, info.st_ino};
+    paths_[entry.inode] = found.path;
+  }
+  return out_.add({.kind = SyncKind::metadata,
+                   .path = found.path,
+                   .number = access_time_of(info),
+                   .data = encode_metadata(info, attributes)});
+}
+
+const std::string* SyncSender::find_first_name(const struct stat& info) const {
+  const auto first = info.st_nlink > 1 ? paths_.find({info.st_dev, info.st_ino}) : paths_.end();
+  const auto sent = first == paths_.end() ? entries_.end() : entries_.find(first->second);
+  const bool is_sent =
+      sent != entries_.end() && sent->second.pass == pass_ && sent->second.inode == first->first;
+  return is_sent ? &sent->first : nullptr;
+}
+
+Result<void> SyncSender::replace(const SyncRecord& record) {
   const std::string path(record.path);
-  Result<void> done = remove(path);
-  if (done) done = out_.add(record);
+  const Result<void> removed = remove(path);
   entries_[path] = {.kind = record.kind, .pass = pass_};
-  // Each pass links a further name again, because its file may have become another one.
-  if (!done || record.kind == SyncKind::link) return done;
-  entries_[path].version = stamp_of(info, horizon_).version;
-  return out_.add({.kind = SyncKind::metadata, .path = path, .data = encode_metadata(info, {})});
+  return removed ? out_.add(record) : removed;
 }
 
 Result<void> SyncSender::send_file(int file, const struct stat& info, const std::string& path) {
   const Inode inode{info.st_dev, info.st_ino};
-  if (const auto first = paths_.find(inode); info.st_nlink > 1 && first != paths_.end()) {
-    const auto sent = entries_.find(first->second);
-    if (sent != entries_.end() && sent->second.pass == pass_ && sent->second.inode == inode)
-      return send_special({.kind = SyncKind::link, .path = path, .data = sent->first}, info);
-  }
   Result<void> done;
   if (entries_.contains(path) && entries_[path].kind != SyncKind::file) done = remove(path);
   if (done) done = follow_rename(inode, path);
@@ -151,14 +176,16 @@ Result<void> SyncSender::send_file(int file, const struct stat& info, const std:
   entry.inode = inode;
   if (!done || (std::exchange(entry.version, stamp.version) == stamp.version && stamp.version != 0))
     return done;
-  done = out_.add({.kind = SyncKind::file,
-                   .path = path,
-                   .number = static_cast<std::uint64_t>(info.st_size),
-                   .data = stamp.is_allocated ? "allocated" : ""});
-  if (done) done = send_blocks(file, info.st_size, entry);
+  done = send_contents(file,
+                       {.kind = SyncKind::file,
+                        .path = path,
+                        .number = static_cast<std::uint64_t>(info.st_size),
+                        .data = stamp.is_allocated ? "allocated" : ""},
+                       entry);
   if (!done) return done;
   return out_.add({.kind = SyncKind::metadata,
                    .path = path,
+                   .number = access_time_of(info),
                    .data = encode_metadata(info, portable_attributes(file))});
 }
 
@@ -168,10 +195,24 @@ Result<void> SyncSender::follow_rename(const Inode& inode, const std::string& pa
   const std::string before = std::exchange(paths_[inode], path);
   const auto known = entries_.find(before);
   if (before == path || known == entries_.end() || known->second.inode != inode ||
-      known->second.pass == pass_)
+      known->second.pass == pass_ || known->second.kind != SyncKind::file)
     return {};
   entries_[path] = std::move(entries_.extract(known).mapped());
   return out_.add({.kind = SyncKind::rename, .path = path, .data = before});
+}
+
+Result<void> SyncSender::send_contents(int file, const SyncRecord& record, Entry& entry) {
+  const Result<bool> is_clone = out_.clone(record, file);
+  if (!is_clone) return is_clone.error();
+  const bool was_clone = std::exchange(entry.is_clone, *is_clone);
+  if (*is_clone) {
+    entry.hashes.clear();
+    return {};
+  }
+  Result<void> done;
+  if (was_clone) done = out_.add({.kind = SyncKind::file, .path = record.path});  // Empties it.
+  if (done) done = out_.add(record);
+  return done ? send_blocks(file, static_cast<off_t>(record.number), entry) : done;
 }
 
 Result<void> SyncSender::send_blocks(int file, off_t size, Entry& entry) {

@@ -1,5 +1,5 @@
 // Sends what a `SyncReceiver` lacks of a directory. Tasks may change the directory meanwhile, so no
-// link in it is followed. Devices and sockets are left out. All methods block.
+// link in it is followed. Devices are left out. All methods block.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,14 @@
 #include <vector>
 
 #include "agentlib/volumes/sync/sync_stream.hpp"
+#include "agentlib/volumes/sync/tree_walk.hpp"
 
 namespace cluster::agentlib {
 
 class SyncSender {
  public:
   // `check` is called often, and an error ends the pass. `out` must outlive this object.
-  SyncSender(std::string source, SyncWriter& out, std::function<Result<void>()> check);
+  SyncSender(std::string source, SyncSink& out, std::function<Result<void>()> check);
 
   Result<void> learn(ByteView message);  // Call it for each message of the receiver's list.
   // The source must not change during the last pass. After a failure, this object is useless.
@@ -37,7 +38,10 @@ class SyncSender {
     Inode inode{};
     std::uint64_t version = 0;              // See `FileStamp`.
     std::map<off_t, std::string> hashes{};  // By the offsets of chunks.
-    std::string metadata{};                 // Only directories keep it, for the last pass.
+    bool is_clone = false;                  // Its blocks are unknown.
+    // Only directories keep these, for the last pass.
+    std::string metadata{};
+    std::uint64_t accessed = 0;
   };
   struct Chunk {
     off_t offset = 0;
@@ -47,12 +51,15 @@ class SyncSender {
     Result<void> result{};
   };
 
-  Result<void> send_directory(int directory, const std::string& path, int depth);
-  Result<void> send_entry(int directory, const std::string& name, const std::string& path,
-                          int depth);
-  Result<void> send_special(const SyncRecord&, const struct stat& info);
+  Result<void> send_entry(WalkedEntry&);
+  Result<void> send_directory(const WalkedEntry&);
+  Result<void> send_special(const WalkedEntry&);
+  // Returns the name under which this pass has sent the file already, or null.
+  const std::string* find_first_name(const struct stat& info) const;
+  Result<void> replace(const SyncRecord&);
   Result<void> send_file(int file, const struct stat& info, const std::string& path);
   Result<void> follow_rename(const Inode&, const std::string& path);
+  Result<void> send_contents(int file, const SyncRecord&, Entry&);
   Result<void> send_blocks(int file, off_t size, Entry&);
   // Compares `chunks` while it sends the changes of `earlier` ones.
   Result<void> compare_and_send(int file, std::span<Chunk> chunks, std::span<const Chunk> earlier);
@@ -63,10 +70,11 @@ class SyncSender {
   Result<void> on_unreadable(const std::string& path) const;
 
   const std::string source_;
-  SyncWriter& out_;
+  SyncSink& out_;
   const std::function<Result<void>()> check_;
   std::string key_;
   std::size_t block_size_ = 0;
+  bool sends_specials_ = false;
   std::map<std::string, Entry> entries_;
   std::map<Inode, std::string> paths_;  // The latest path of each file.
   std::vector<std::string> buffers_;    // Each thread has one.

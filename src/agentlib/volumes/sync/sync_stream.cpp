@@ -42,7 +42,7 @@ Result<void> read_sync_message(ByteView message, Decompressor& decompressor,
   for (ByteReader reader(message); !reader.at_end();) {
     const SyncRecord record{static_cast<SyncKind>(reader.byte()), reader.text(), reader.number(),
                             reader.text()};
-    if (!reader.is_sound() || record.kind > SyncKind::metadata || record.number > INT64_MAX / 2)
+    if (!reader.is_sound() || record.kind > SyncKind::socket || record.number > INT64_MAX / 2)
       return damaged_sync_stream();
     if (auto taken = take(record); !taken) return taken;
   }

@@ -1,4 +1,4 @@
-// The stream by which a volume is copied to another cluster, in passes (docs/PROTOCOL.md).
+// The stream by which a volume is copied, in passes (docs/PROTOCOL.md).
 //
 // The receiver first lists what it has, with a hash for each block. The sender keeps that list up
 // to date, so a pass reads only changed files at the sender, and nothing at the receiver. The list
@@ -12,7 +12,7 @@
 #include <functional>
 #include <string>
 
-#include "agentlib/volumes/operations/tree_files.hpp"
+#include "agentlib/volumes/sync/tree_files.hpp"
 #include "api/wire/sync_words.hpp"
 #include "base/bytes/byte_codec.hpp"
 #include "base/bytes/compression.hpp"
@@ -21,8 +21,11 @@
 
 namespace cluster::agentlib {
 
-inline constexpr std::uint64_t sync_chunk_size = 1u << 20;  // A multiple of every block size.
-inline constexpr std::uint64_t sync_block_size_min = 8u << 10;
+inline constexpr std::uint64_t sync_chunk_size = 1u << 20;      // A multiple of every block size.
+inline constexpr std::uint64_t sync_block_size_min = 8u << 10;  // Older senders need this much.
+inline constexpr std::uint64_t sync_page_size = 4u << 10;       // The smallest block, and hole.
+// With this as the `path` of its key, the receiver asks for sockets, and for `link` to any file.
+inline constexpr ByteView sync_specials_word = "specials";
 
 enum class SyncKind : std::uint8_t {
   key = 0,        // Begins the list: `data` is the key of the hashes, and `number` the block size.
@@ -35,7 +38,8 @@ enum class SyncKind : std::uint8_t {
   fifo = 7,
   rename = 8,  // The file `data` gets this path.
   remove = 9,
-  metadata = 10,  // `data` is from `encode_metadata`.
+  metadata = 10,  // `data` is from `encode_metadata`. `number` is the access time in ns, or 0.
+  socket = 11,
 };
 
 struct SyncRecord {
@@ -45,14 +49,25 @@ struct SyncRecord {
   ByteView data{};
 };
 
+// Takes the records of a sender.
+class SyncSink {
+ public:
+  virtual ~SyncSink() = default;
+
+  virtual Result<void> add(const SyncRecord&) = 0;
+  // Lets the file of this record share the blocks of `file`. False: its data has to be sent.
+  virtual Result<bool> clone(const SyncRecord&, int /*file*/) { return false; }
+  virtual Result<void> finish() = 0;  // Ends a pass.
+};
+
 // Collects records into compressed messages. Errors of `send` are returned.
-class SyncWriter {
+class SyncWriter final : public SyncSink {
  public:
   using Send = std::function<Result<void>(Bytes)>;
   explicit SyncWriter(Send send);
 
-  Result<void> add(const SyncRecord&);
-  Result<void> finish();  // Sends the rest, and the empty message.
+  Result<void> add(const SyncRecord&) override;
+  Result<void> finish() override;  // Sends the rest, and the empty message.
 
  private:
   Result<void> flush();

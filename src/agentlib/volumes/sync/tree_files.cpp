@@ -1,12 +1,13 @@
-#include "agentlib/volumes/operations/tree_files.hpp"
+#include "agentlib/volumes/sync/tree_files.hpp"
 
-#include <dirent.h>
+#include <fcntl.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <climits>
+#include <tuple>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
@@ -18,10 +19,31 @@ bool is_portable_attribute(const std::string& name) {
   return name.starts_with("user.") || name.starts_with("system.posix_acl_");
 }
 
+template <class File, class List, class Get>
+FileAttributes read_portable_attributes(File file, List list, Get get) {
+  FileAttributes attributes;
+  if (list(file, nullptr, 0) <= 0) return attributes;
+  std::string names(XATTR_LIST_MAX, '\0');
+  std::string value(XATTR_SIZE_MAX, '\0');
+  const ssize_t end = list(file, names.data(), names.size());
+  for (ssize_t at = 0; at < end;) {
+    const std::string name = names.c_str() + at;
+    at += std::ssize(name) + 1;
+    if (!is_portable_attribute(name)) continue;
+    const ssize_t size = get(file, name.c_str(), value.data(), value.size());
+    if (size >= 0) attributes[name] = value.substr(0, static_cast<std::size_t>(size));
+  }
+  return attributes;
+}
+
 // A rootless agent replaces the ids that it does not have by its own.
 bool mirror_owner(const struct stat& info, const std::string& to) {
   if (::lchown(to.c_str(), info.st_uid, info.st_gid) == 0) return true;
-  if (!has_subordinate_ids()) return ::geteuid() != 0;
+  if (!has_subordinate_ids()) {
+    if (::geteuid() == 0) return false;
+    std::ignore = ::lchown(to.c_str(), ::geteuid(), info.st_gid);  // It may be in that group.
+    return true;
+  }
   return errno == EINVAL && (::lchown(to.c_str(), info.st_uid, ::getegid()) == 0 ||
                              ::lchown(to.c_str(), ::geteuid(), info.st_gid) == 0 ||
                              ::lchown(to.c_str(), ::geteuid(), ::getegid()) == 0);
@@ -29,43 +51,23 @@ bool mirror_owner(const struct stat& info, const std::string& to) {
 
 }  // namespace
 
-std::optional<std::set<std::string>> entry_names_of(int directory) {
-  DIR* stream = ::fdopendir(::fcntl(directory, F_DUPFD_CLOEXEC, 0));
-  if (stream == nullptr) return std::nullopt;
-  std::set<std::string> names;
-  for (errno = 0; const dirent* entry = ::readdir(stream); errno = 0) names.insert(entry->d_name);
-  const int code = errno;
-  ::closedir(stream);
-  names.erase(".");
-  names.erase("..");
-  errno = code;
-  return code == 0 ? std::optional(std::move(names)) : std::nullopt;
-}
-
 FileAttributes portable_attributes(int file) {
-  FileAttributes attributes;
-  if (::flistxattr(file, nullptr, 0) <= 0) return attributes;
-  std::string names(XATTR_LIST_MAX, '\0');
-  std::string value(XATTR_SIZE_MAX, '\0');
-  const ssize_t end = ::flistxattr(file, names.data(), names.size());
-  for (ssize_t at = 0; at < end;) {
-    const std::string name = names.c_str() + at;
-    at += std::ssize(name) + 1;
-    if (!is_portable_attribute(name)) continue;
-    const ssize_t size = ::fgetxattr(file, name.c_str(), value.data(), value.size());
-    if (size >= 0) attributes[name] = value.substr(0, static_cast<std::size_t>(size));
-  }
-  return attributes;
+  return read_portable_attributes(file, ::flistxattr, ::fgetxattr);
 }
 
-bool set_portable_attributes(int file, const FileAttributes& wanted) {
-  for (const auto& [name, value] : portable_attributes(file)) {
-    if (!wanted.contains(name) && ::fremovexattr(file, name.c_str()) != 0) return false;
+FileAttributes portable_attributes(const std::string& path) {
+  return read_portable_attributes(path.c_str(), ::llistxattr, ::lgetxattr);
+}
+
+bool set_portable_attributes(const std::string& path, const FileAttributes& wanted) {
+  for (const auto& [name, value] : portable_attributes(path)) {
+    if (!wanted.contains(name) && ::lremovexattr(path.c_str(), name.c_str()) != 0) return false;
   }
   // ACLs come last, because they may take away the permission to set the others.
   return std::all_of(wanted.rbegin(), wanted.rend(), [&](const auto& one) {
     return !is_portable_attribute(one.first) ||
-           ::fsetxattr(file, one.first.c_str(), one.second.data(), one.second.size(), 0) == 0 ||
+           ::lsetxattr(path.c_str(), one.first.c_str(), one.second.data(), one.second.size(), 0) ==
+               0 ||
            (errno == EINVAL && has_subordinate_ids());  // The ACL names another account.
   });
 }
@@ -93,6 +95,10 @@ bool read_padded(int file, off_t offset, std::string& buffer) {
     done += count == 0 ? rest : static_cast<std::size_t>(count);
   }
   return true;
+}
+
+bool has_only_zeros(std::string_view block) {
+  return block.front() == '\0' && block.substr(1) == block.substr(0, block.size() - 1);
 }
 
 bool remove_mirrored(const std::string& path) {

@@ -1,0 +1,122 @@
+#include "agentlib/volumes/sync/sync_pull.hpp"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "agentlib/files/file_access.hpp"
+#include "agentlib/volumes/operations/staging.hpp"
+#include "api/admin/client.hpp"
+#include "api/model/volume_names.hpp"
+#include "api/wire/exec_messages.hpp"
+#include "base/check.hpp"
+#include "base/random.hpp"
+
+namespace cluster::agentlib {
+
+SyncPull::SyncPull(Ask ask, std::string volume, std::string copy)
+    : ask_(std::move(ask)),
+      volume_(std::move(volume)),
+      copy_(std::move(copy)),
+      operation_(system_random()) {}
+
+SyncPull::~SyncPull() {
+  if (is_started_)
+    send(wire::StepVolumeOperation{.operation = operation_, .step = wire::VolumeStep::close});
+}
+
+Result<bool> SyncPull::connect() {
+  if (receiver_) return true;
+  const auto probed =
+      await(send(wire::ControlExec{.session = wire::probe_of_moves, .probe = true}));
+  if (!probed) {
+    // The oldest agents take the probe for a message to an unknown command.
+    const Errc code = probed.error().code;
+    if (code != Errc::not_found && code != Errc::permission) return probed.error();
+  }
+  if (!probed || !probed->is<wire::VolumeOperationStatus>()) return false;
+  is_started_ = true;
+  // A sender needs some number of a move, but does not use it.
+  const auto started =
+      await(send(wire::StartVolumeOperation{.operation = operation_,
+                                            .kind = wire::VolumeOperationKind::send_changes,
+                                            .parts = {{.volume = volume_}},
+                                            .move = 1}));
+  if (!started) return started.error();
+  const auto measured = step(wire::VolumeStep::read);
+  if (!measured) return measured.error();
+  ::unlink(name_of_trust_mark(copy_).c_str());
+  receiver_.emplace(
+      copy_, measured->disk_bytes, [this](std::uint64_t) { return check(); },
+      SyncReceiverOptions{.wants_specials = true});
+  SyncWriter list([this](Bytes message) { return write(std::move(message)); });
+  if (auto listed = with_file_access([&] { return receiver_->list(list); }); !listed)
+    return listed.error();
+  return true;
+}
+
+Result<void> SyncPull::pass(bool is_last) {
+  CLUSTER_CHECK(receiver_.has_value(), "a pull is connected before its first pass", volume_);
+  if (auto begun = write(Bytes(is_last ? sync_last_word : sync_pass_word)); !begun) return begun;
+  // The next message travels while this one is written. The totals follow the empty one.
+  Response next;
+  for (;;) {
+    const auto message = step(wire::VolumeStep::read, {}, std::exchange(next, {}));
+    if (!message) return message.error();
+    next = send(wire::StepVolumeOperation{.operation = operation_, .step = wire::VolumeStep::read});
+    if (message->data.empty()) break;
+    const auto apply = [&] { return receiver_->apply(message->data.view()); };
+    if (auto applied = with_file_access(apply, IdView::portable); !applied) return applied;
+  }
+  const auto totals = step(wire::VolumeStep::read, {}, std::move(next));
+  return totals ? sync_staging(copy_) : totals.error();
+}
+
+void SyncPull::keep_alive(OnResponse on_response) const {
+  if (is_started_) ask_(wire::StepVolumeOperation{.operation = operation_}, std::move(on_response));
+}
+
+SyncPull::Response SyncPull::send(wire::AdminBody request) const {
+  // The response shares the promise, so that a dropped request does not break it.
+  Response response = std::make_shared<Response::element_type>();
+  ask_(std::move(request),
+       [response](Result<wire::AdminBody> body) { response->set_value(std::move(body)); });
+  return response;
+}
+
+Result<wire::AdminBody> SyncPull::await(const Response& response) const {
+  auto future = response->get_future();
+  do {
+    if (auto wanted = check(); !wanted) return wanted.error();
+  } while (future.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready);
+  return future.get();
+}
+
+Result<wire::VolumeOperationStatus> SyncPull::step(wire::VolumeStep kind, Bytes data,
+                                                   Response sent) const {
+  const wire::StepVolumeOperation request{
+      .operation = operation_, .step = kind, .data = std::move(data)};
+  for (;;) {
+    auto status = admin::expect<wire::VolumeOperationStatus>(
+        await(sent ? std::exchange(sent, {}) : send(request)));
+    if (status && status->is_done) return status;
+    if (status) continue;
+    // The source has lost the operation, or is stopping, so another attempt may succeed.
+    const Error& error = status.error();
+    const bool is_interrupted = error.code == Errc::not_found || error.code == Errc::cancelled;
+    return is_interrupted && check() ? Error{Errc::unreachable, error.context} : error;
+  }
+}
+
+Result<void> SyncPull::write(Bytes message) const {
+  const auto written = step(wire::VolumeStep::write, std::move(message));
+  return written ? Result<void>() : written.error();
+}
+
+Result<void> SyncPull::check() const {
+  return stop_.stop_requested() ? Error{Errc::cancelled, "it was cancelled"} : Result<void>();
+}
+
+}  // namespace cluster::agentlib
