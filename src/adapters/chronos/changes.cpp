@@ -24,10 +24,8 @@ bool is_definition(const HttpRequest& request, const RequestPath& path) {
 }
 
 std::optional<ScheduleRecord> find_schedule(const ClusterState& state, const std::string& name) {
-  const DocumentRecord* document = state.documents().get(document_of_schedule(name));
-  if (document == nullptr) return std::nullopt;
-  auto record = parse_schedule_record(document->value.view());
-  return record ? std::optional(*std::move(record)) : std::nullopt;
+  const auto record = documents::schedules.find(state, name);
+  return record ? std::optional(*record) : std::nullopt;
 }
 
 wire::AdminBody change_of(const std::string& schedule, ScheduleAction action) {

@@ -140,12 +140,9 @@ std::vector<ListedJob> list_jobs(const operators::View& view,
                                  const registry::CallerRights& rights) {
   std::vector<ListedJob> jobs;
   std::map<std::string, std::size_t, std::less<>> places;  // By the schedule's name.
-  for (const auto& [document, value] : view.state.documents) {
-    const auto schedule = schedule_of_document(document);
-    if (!schedule) continue;
-    const auto record = parse_schedule_record(value.value.view());
-    if (!record || !rights.allows(Right::view, registry::object_of(*record))) continue;
-    places.emplace(*schedule, jobs.size());
+  for (const auto& record : documents::schedules.all(view.state)) {
+    if (!rights.allows(Right::view, registry::object_of(*record))) continue;
+    places.emplace(record.key(), jobs.size());
     jobs.push_back(listed(*record));
   }
   for (ListedJob& job : jobs) {

@@ -139,16 +139,14 @@ class ApiHost final : public gateway::HttpApi {
 
   void follow_setting(Listener& listener) {
     const std::string name = listener.status.name;
-    const DocumentRecord* document =
-        parts_->registry.state().documents().get(document_of_api(name));
-    if (listener.revision == (document == nullptr ? 0 : document->revision)) return;
+    const auto setting = documents::apis.find(parts_->registry.state(), name);
+    if (listener.revision == setting.revision()) return;
     disable(listener);
-    if (document == nullptr) return;
-    listener.revision = document->revision;
-    const auto setting = parse_api_setting(document->value.view());
+    if (!setting.exists()) return;
+    listener.revision = setting.revision();
     if (!setting)
       return master_->logger().error("an API cannot start", "api", name, "why",
-                                     setting.error().context);
+                                     setting.result().error().context);
     listener.status.port = setting->port;
     listener.enabled.reset(new EnabledApi{*master_, *listener.api, name, *setting});
   }

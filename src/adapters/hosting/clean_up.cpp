@@ -17,8 +17,8 @@ namespace {
 bool is_orphaned(const ClusterState& state, const std::string& api, const std::string& name,
                  const std::string& space) {
   if (name == default_project) return false;
-  if (state.documents().get(document_of_project(name)) == nullptr) return true;
-  const auto project = registry::find_project(state.tables(), name);
+  const auto project = documents::projects.find(state, name);
+  if (!project.exists()) return true;
   return project && records_namespace(api, *project) != space;
 }
 

@@ -12,11 +12,9 @@
 namespace cluster::marathon {
 
 void MarathonApi::respond_subscriptions(const Call& call) const {
-  const DocumentRecord* document = parts_.registry.state().documents().get(callbacks_document);
+  const auto callbacks = documents::marathon_callbacks.find(parts_.registry.state());
   Json urls = Json::array();
-  if (document != nullptr) {
-    for (const Callback& one : read_callbacks(document->value.view())) urls.push_back(one.url);
-  }
+  for (const Callback& one : callbacks.or_empty()) urls.push_back(one.url);
   call.reply->respond(answer({{"callbackUrls", std::move(urls)}}));
 }
 

@@ -210,11 +210,9 @@ void MarathonEvents::begin() {
 
 void MarathonEvents::read_callbacks() {
   const ClusterState& state = parts_.registry.state();
-  const DocumentRecord* document = state.documents().get(callbacks_document);
-  const auto callbacks = document == nullptr ? std::vector<Callback>()
-                                             : marathon::read_callbacks(document->value.view());
+  const auto callbacks = documents::marathon_callbacks.find(state);
   const bool had_listeners = has_listeners();
-  callbacks_.set(callbacks, [&](const Callback& callback) {
+  callbacks_.set(callbacks.or_empty(), [&](const Callback& callback) {
     return registry::AccessControl(state).rights_of(
         {.name = callback.principal, .groups = callback.groups});
   });

@@ -199,13 +199,10 @@ Reading::Reading(const operators::View& view, const registry::CallerRights& righ
     (row.record.is_stopping ? leaving_ : apps_).push_back(std::move(app));
   }
   std::ranges::sort(apps_, {}, &App::id);
-  for (const auto& [name, document] : view.state.documents) {
-    if (name != groups_document) continue;
-    stored_groups_ = read_groups(document.value.view());
-    std::erase_if(stored_groups_, [&](const auto& group) {
-      return !rights.allows(Right::view, object_of_group(group.first));
-    });
-  }
+  stored_groups_ = documents::marathon_groups.find(view.state).or_empty();
+  std::erase_if(stored_groups_, [&](const auto& group) {
+    return !rights.allows(Right::view, object_of_group(group.first));
+  });
 }
 
 bool Reading::has_group(std::string_view id) const {

@@ -9,6 +9,7 @@
 
 #include "adapters/marathon/reading.hpp"
 #include "api/model/access.hpp"
+#include "api/model/document_kind.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::marathon {
@@ -45,3 +46,11 @@ Result<std::string> add_callback(std::string_view text, const Callback&);
 Result<std::string> remove_callback(std::string_view text, const std::string& url);
 
 }  // namespace cluster::marathon
+
+// These two are written as texts, by the functions above.
+namespace cluster::documents {
+inline constexpr DocumentKind<marathon::GroupDependencies> marathon_groups{
+    .prefix = marathon::groups_document, .decode = decode_leniently<marathon::read_groups>};
+inline constexpr DocumentKind<std::vector<marathon::Callback>> marathon_callbacks{
+    .prefix = marathon::callbacks_document, .decode = decode_leniently<marathon::read_callbacks>};
+}  // namespace cluster::documents

@@ -41,11 +41,9 @@ std::string metadata_text(const TaskMetadata& metadata) {
   return printed({{"labels", metadata.labels}, {"portDefinitions", ports}});
 }
 
-TaskMetadata stored_metadata(std::string_view service_record, const JobId& job) {
-  const auto service = parse_service_record(service_record);
-  if (!service) return {};
-  const auto version = std::ranges::find(service->versions, job.value(), &ServiceVersion::job);
-  if (version == service->versions.end()) return {};
+TaskMetadata stored_metadata(const ServiceRecord& service, const JobId& job) {
+  const auto version = std::ranges::find(service.versions, job.value(), &ServiceVersion::job);
+  if (version == service.versions.end()) return {};
   for (const auto& [name, text] : version->settings.notes) {
     if (name == app_note || name == pod_note) return read_metadata(text);
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/service.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::marathon {
@@ -30,6 +31,6 @@ struct TaskMetadata {
 TaskMetadata read_metadata(std::string_view definition);
 std::string metadata_text(const TaskMetadata&);
 // Reads the version with this job from the stored record of a service.
-TaskMetadata stored_metadata(std::string_view service_record, const JobId&);
+TaskMetadata stored_metadata(const ServiceRecord&, const JobId&);
 
 }  // namespace cluster::marathon

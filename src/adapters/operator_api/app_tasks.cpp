@@ -51,7 +51,7 @@ AppVersion app_version_of(const JobSpec& job, const DocumentRecord* service) {
   const StageSpec& stage = job.stages.front();
   AppVersion app = app_version_of(stage.command, stage.settings.network);
   if (service != nullptr && !stage.command.environment.contains(marathon::metadata_variable)) {
-    app.metadata = marathon::stored_metadata(service->value.view(), job.id);
+    app.metadata = marathon::stored_metadata(documents::services.read(service).or_empty(), job.id);
   }
   return app;
 }

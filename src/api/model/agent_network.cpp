@@ -60,6 +60,13 @@ std::optional<SubnetAddress> parse_subnet_address(std::string_view text) {
 
 std::uint32_t first_free_subnet(const AgentNetwork& wanted,
                                 const std::vector<SubnetAddress>& taken) {
+return search_free_subnet(wanted, [&](const SubnetAddress& subnet) {
+const auto found = std::ranges::find_if(taken, [&](const SubnetAddress& one) { return one.overlaps(subnet); });
+return found == taken.end() ? std::nullopt : std::optional(*found);
+});
+}
+
+std::uint32_t search_free_subnet(const AgentNetwork& wanted, const SubnetOverlapSearch& find_overlap) {
   CLUSTER_CHECK(wanted.subnet != 0 && problem_of(wanted).empty(), "the request was validated");
   const SubnetAddress range{.address = wanted.subnet, .bits = wanted.range_bits};
   const std::uint32_t size = subnet_of(wanted).size();
@@ -67,14 +74,12 @@ std::uint32_t first_free_subnet(const AgentNetwork& wanted,
     return (std::clamp(address, range.first(), range.last()) - range.first()) / size;
   };
   const std::uint32_t count = range.size() / size;
-  std::vector<bool> is_taken(count);
-  for (const SubnetAddress& one : taken) {
-    if (!one.overlaps(range)) continue;
-    for (auto i = index_of(one.first()); i <= index_of(one.last()); ++i) is_taken[i] = true;
-  }
   for (std::uint32_t step = 0; step < count; ++step) {
     const std::uint32_t index = (index_of(wanted.subnet) + step) % count;
-    if (!is_taken[index]) return range.first() + index * size;
+    const SubnetAddress subnet{.address = range.first() + index * size, .bits = wanted.subnet_bits};
+const auto taken = find_overlap(subnet);
+if (!taken) return subnet.address;
+step += index_of(taken->last()) - index;
   }
   return 0;
 }

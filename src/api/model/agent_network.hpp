@@ -9,6 +9,7 @@
 
 #include "cluster/fields.hpp"
 #include "cluster/task.hpp"
+#include <functional>
 
 namespace cluster {
 
@@ -76,6 +77,9 @@ inline SubnetAddress subnet_of(const AgentNetwork& network) {
 // nothing in `taken`; 0 if there is none.
 std::uint32_t first_free_subnet(const AgentNetwork& wanted,
                                 const std::vector<SubnetAddress>& taken);
+// The same with a function that returns a taken subnet that overlaps the given one, if any.
+using SubnetOverlapSearch = std::function<std::optional<SubnetAddress>(const SubnetAddress&)>;
+std::uint32_t search_free_subnet(const AgentNetwork& wanted, const SubnetOverlapSearch&);
 
 // None: the task is not on the task network.
 std::optional<SubnetAddress> address_of_task(const TaskSpec&);

@@ -54,19 +54,6 @@ std::string document_of_booking(std::string_view name);
 // Returns the booking that a document stores; none if it stores something else.
 std::optional<std::string> booking_of_document(std::string_view document);
 
-// Returns all that can be read. `documents` are those of a state or of a view.
-template <class Documents>
-std::vector<BookingRecord> bookings_in(const Documents& documents) {
-  std::vector<BookingRecord> all;
-  for (const auto& [name, document] : documents) {
-    if (!booking_of_document(name)) continue;
-    if (auto booking = parse_booking_record(document.value.view())) {
-      all.push_back(*std::move(booking));
-    }
-  }
-  return all;
-}
-
 // "reserved for training from 2026-01-30T20:00:00Z until 2026-02-01T00:00:00Z"
 std::string text_of(const BookingRecord&);
 
@@ -74,6 +61,14 @@ namespace documents {
 inline constexpr DocumentKind<BookingRecord> bookings{
     .prefix = "reservation/", .decode = parse_booking_record, .encode = to_json};
 }  // namespace documents
+
+// Returns all that can be read.
+template <class Source>
+std::vector<BookingRecord> bookings_in(const Source& source) {
+  std::vector<BookingRecord> all;
+  for (const auto& booking : documents::bookings.all(source)) all.push_back(*booking);
+  return all;
+}
 
 }  // namespace cluster
 

@@ -2,7 +2,7 @@
 // record, in the namespace `documents`. master/state/document_index.hpp adds indexes.
 //
 // A document is decoded on first use, once per revision. The state, its views and its copies share
-// the result. A `source` is a `ClusterState`, its tables or a `ClusterView`.
+// the result. A `source` is a `ClusterState`, its tables, a `ClusterView`, or the documents of one.
 #pragma once
 
 #include <cstdint>
@@ -70,9 +70,28 @@ template <class Source>
 const auto& document_table(const Source& source) {
   if constexpr (requires { source.documents(); }) {
     return source.documents();
-  } else {
+  } else if constexpr (requires { source.documents; }) {
     return source.documents;
+  } else {
+    return source;
   }
+}
+
+// Returns the rows whose names begin with `prefix`, in order. Markers and blobs need no kind.
+template <class Source>
+std::vector<const DocumentRecord*> documents_under(const Source& source, std::string_view prefix) {
+  const auto& table = document_table(source);
+  std::vector<const DocumentRecord*> found;
+  for (auto at = table.lower_bound(std::string(prefix));
+       at != table.end() && at->first.starts_with(prefix); ++at)
+    found.push_back(&at->second);
+  return found;
+}
+
+// Makes a decoder of a function that accepts any text.
+template <auto Read>
+Result<decltype(Read(std::string_view()))> decode_leniently(std::string_view text) {
+  return Read(text);
 }
 
 // Declare a kind as `inline constexpr`, because its address identifies it.
@@ -122,13 +141,15 @@ struct DocumentKind {
   // Returns the rows whose keys begin with `start`, in order, without decoding them.
   template <class Source>
   std::vector<const DocumentRecord*> rows(const Source& source, std::string_view start = {}) const {
-    const auto& table = document_table(source);
-    const std::string first = name_of(start);
-    std::vector<const DocumentRecord*> found;
-    for (auto at = table.lower_bound(first); at != table.end() && at->first.starts_with(first);
-         ++at) {
-      if (has_name(at->first)) found.push_back(&at->second);
-    }
+    auto found = documents_under(source, name_of(start));
+    std::erase_if(found, [this](const DocumentRecord* row) { return !has_name(row->name); });
+    return found;
+  }
+
+  template <class Source>
+  std::vector<std::string> keys(const Source& source) const {
+    std::vector<std::string> found;
+    for (const DocumentRecord* row : rows(source)) found.push_back(row->name.substr(prefix.size()));
     return found;
   }
 

@@ -17,22 +17,6 @@ struct ClaimHolder {
 };
 using ClaimHolders = std::map<std::string, ClaimHolder>;
 
-// Returns the wildcards and shorter paths from which this key would take requests. "/" and "*.org"
-// are only fallbacks, because their owner could otherwise lock out everybody else.
-std::vector<std::string> wider_claim_keys(const std::string& key) {
-  std::vector<std::string> keys;
-  if (key.starts_with("host:")) {
-    for (std::size_t dot = key.find('.'); dot != key.rfind('.'); dot = key.find('.', dot + 1)) {
-      keys.push_back("host:*" + key.substr(dot));
-    }
-  } else if (key.starts_with("path:")) {
-    for (std::size_t end = key.find('/') + 1; end + 1 < key.size(); ++end) {
-      if (key[end] == '/') keys.push_back(key.substr(0, end + 1));
-    }
-  }
-  return keys;
-}
-
 const RouteClaim* winner_over(const RouteClaim& claim, const ClaimHolders& holders) {
   std::uint64_t since = claim.seniority;
   if (const auto same = holders.find(claim.key); same != holders.end()) {
@@ -73,6 +57,20 @@ std::vector<std::string> claim_keys(const ExposeSettings& route) {
   std::vector<std::string> keys;
   keys.reserve(route.hosts.size());
   for (const std::string& host : route.hosts) keys.push_back("host:" + lower_case(host));
+  return keys;
+}
+
+std::vector<std::string> wider_claim_keys(const std::string& key) {
+  std::vector<std::string> keys;
+  if (key.starts_with("host:")) {
+    for (std::size_t dot = key.find('.'); dot != key.rfind('.'); dot = key.find('.', dot + 1)) {
+      keys.push_back("host:*" + key.substr(dot));
+    }
+  } else if (key.starts_with("path:")) {
+    for (std::size_t end = key.find('/') + 1; end + 1 < key.size(); ++end) {
+      if (key[end] == '/') keys.push_back(key.substr(0, end + 1));
+    }
+  }
   return keys;
 }
 

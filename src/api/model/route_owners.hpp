@@ -20,6 +20,9 @@ std::string route_prefix(std::string_view path);
 
 // Returns one key for each host of the route, in their order, or a single one if it has no host.
 std::vector<std::string> claim_keys(const ExposeSettings&);
+// Returns the wildcards and shorter paths from which this key would take requests. "/" and "*.org"
+// are only fallbacks, because their owner could otherwise lock out everybody else.
+std::vector<std::string> wider_claim_keys(const std::string& key);
 std::string claim_text(const std::string& key);  // "host shop.example.org"
 
 struct RouteClaim {

@@ -23,7 +23,6 @@ bool is_called(const JobSpec& job, const std::string& name) {
 void JobNames::add(const JobQueueKey& job, const JobSpec& spec) {
   Entry entry{.names = names_of(spec), .apart = {}};
   for (const StageSpec& stage : spec.stages) {
-    if (!stage.settings.colocate.empty()) colocated_.insert(job);
     for (const PlacementRule& rule : stage.settings.placement) {
       const bool is_apart = rule.rule == PlacementOperator::apart && rule.weight == 0;
       if (is_apart) entry.apart.insert(rule.value);
@@ -37,7 +36,6 @@ void JobNames::add(const JobQueueKey& job, const JobSpec& spec) {
 void JobNames::remove(const JobQueueKey& job) {
   const auto entry = jobs_.extract(job);
   if (!entry) return;
-  colocated_.erase(job);
   forget(names_, entry.mapped().names, job);
   forget(apart_, entry.mapped().apart, job);
 }

@@ -33,8 +33,6 @@ class JobNames {
   const std::set<JobQueueKey>& called(const std::string& name) const;
   // Returns the jobs with tasks that must run apart from those of this one.
   std::set<JobQueueKey> apart_from(const JobSpec&) const;
-  // Returns the jobs with a stage in a co-location group.
-  const std::set<JobQueueKey>& colocated() const { return colocated_; }
 
  private:
   using Index = std::map<std::string, std::set<JobQueueKey>, std::less<>>;
@@ -48,7 +46,6 @@ class JobNames {
   std::map<JobQueueKey, Entry> jobs_;
   Index names_;
   Index apart_;
-  std::set<JobQueueKey> colocated_;
 };
 
 }  // namespace cluster::jobs

@@ -78,7 +78,7 @@ StopCause cause_in_service(const ClusterState& state, const ServiceRecord& servi
 // The controller of a service kills a wanted instance so that it starts in another place.
 StopCause cause_of_relocation(const ClusterState& state, const JobRecord& job,
                               std::uint32_t index) {
-  const ServiceVolumes volumes = registry::find_service_volumes(state, job.spec.service);
+  const ServiceVolumes& volumes = registry::find_service_volumes(state, job.spec.service);
   const bool has_other_copy = std::ranges::any_of(volumes.homes, [&](const VolumeHome& home) {
     return home.instance == index && (home.must_stop || is_disputed(home));
   });
@@ -137,12 +137,11 @@ StopCause Annotator::cause_of_kill(const ClusterState& state, const TaskRecord& 
 
 const StopCause& Annotator::cause_of_retirement(const ClusterState& state, const JobRecord& job,
                                                 WallTime retired_at) {
-  const DocumentRecord* document = state.documents().get(document_of_service(job.spec.service));
-  const std::tuple key(job.spec.id, retired_at, document == nullptr ? 0 : document->revision);
+  const auto service = documents::services.find(state, job.spec.service);
+  const std::tuple key(job.spec.id, retired_at, service.revision());
   if (std::exchange(retirement_, key) == key) return retirement_cause_;
   retirement_cause_ = {.reason = "scaled_down", .message = "its job needs fewer instances"};
-  if (document == nullptr) return retirement_cause_;
-  if (const auto service = parse_service_record(document->value.view())) {
+  if (service) {
     retirement_cause_ = cause_in_service(state, *service, job, retired_at);
   }
   return retirement_cause_;

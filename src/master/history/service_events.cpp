@@ -14,14 +14,6 @@ namespace {
 
 std::string version_name(std::uint32_t number) { return "version " + std::to_string(number); }
 
-// Returns an empty record if there is no such service.
-ServiceRecord stored_service(const ClusterState& state, const std::string& document) {
-  const DocumentRecord* known = state.documents().get(document);
-  if (known == nullptr) return {};
-  auto record = parse_service_record(known->value.view());
-  return record ? *std::move(record) : ServiceRecord();
-}
-
 struct ServiceComparison {
   const ClusterState& state;
   const ServiceRecord& before;
@@ -113,7 +105,8 @@ std::vector<EventFacts> service_events(const ClusterState& state, const SetDocum
   if (!service_of_document(command.name)) return {};
   const auto after = parse_service_record(command.value.view());
   if (!after) return {};
-  const ServiceRecord before = stored_service(state, command.name);
+  const ServiceRecord& before =
+      documents::services.read(state.documents().get(command.name)).or_empty();
   ServiceComparison comparison{state, before, *after, command.jobs, at};
   comparison.compare_deployments();
   comparison.compare_scale();

@@ -14,41 +14,29 @@
 namespace cluster::jobs {
 namespace {
 
-struct StoredGroups {
-  ColocationRecord record{};
-  std::uint64_t revision = 0;
-};
+std::string_view key_of_groups(std::string_view project) { return project.empty() ? default_project : project; }
 
-std::string document_of_groups(const std::string& project) {
-  return colocation_documents + (project.empty() ? std::string(default_project) : project);
+// Returns null if only newer versions understand the document.
+const ColocationRecord* read_groups(const ClusterState& state, std::string_view project) {
+const auto stored = documents::colocations.find(state, key_of_groups(project));
+return stored.is_foreign() ? nullptr : &stored.or_empty();
 }
 
-// Returns none if only newer versions understand the document.
-std::optional<StoredGroups> read_groups(const ClusterState& state, const std::string& project) {
-  const DocumentRecord* document = state.documents().get(document_of_groups(project));
-  if (document == nullptr) return StoredGroups();
-  auto record = parse_colocation_record(document->value.view());
-  if (!record || !record->newer.empty()) return std::nullopt;
-  return StoredGroups{.record = *std::move(record), .revision = document->revision};
+std::optional<SetDocument> update_groups(const ClusterState& state, std::string_view project, const auto& change) {
+return documents::colocations.update(state, key_of_groups(project), change);
 }
 
-// The scheduler asks for every mount, and few have an entry, so it rarely parses the document.
-std::optional<StoredGroups> groups_naming(const ClusterState& state, const std::string& volume) {
-  const std::string project(project_of_name(volume));
-  const DocumentRecord* document = state.documents().get(document_of_groups(project));
-  if (document == nullptr || document->value.view().find(volume) == ByteView::npos)
-    return std::nullopt;
-  return read_groups(state, project);
-}
+std::string group_term(const std::string& project, const std::string& group) { return project + '/' + group; }
 
-SetDocument store_groups(const std::string& project, const ColocationRecord& record,
-                         std::uint64_t revision) {
-  return {.name = document_of_groups(project),
-          .value = Bytes(to_json(record)),
-          .replaces = revision,
-          .jobs = {},
-          .at = {}};
+IndexTerms group_terms(const JobRecord& job) {
+IndexTerms terms;
+for (const StageSpec& stage : job.spec.stages) {
+if (!is_terminal(job.state) && !stage.settings.colocate.empty())
+terms.push_back(group_term(stage.settings.project, stage.settings.colocate));
 }
+return terms;
+}
+constexpr TableIndex<JobRecord> jobs_by_group{"jobs by co-location group", group_terms};
 
 // Returns an empty id if there is no entry, or its agent is gone.
 AgentId recorded_agent(const ClusterState& state, const std::map<std::string, std::string>& agents,
@@ -60,15 +48,8 @@ AgentId recorded_agent(const ClusterState& state, const std::map<std::string, st
   return AgentId(found->second);
 }
 
-std::set<std::string> groups_in_use(const ClusterState& state, const std::string& project) {
-  std::set<std::string> used;
-  for (const auto& [id, job] : state.jobs()) {
-    for (const StageSpec& stage : job.spec.stages) {
-      if (!is_terminal(job.state) && stage.settings.project == project)
-        used.insert(stage.settings.colocate);
-    }
-  }
-  return used;
+bool is_group_in_use(const ClusterState& state, const std::string& project, const std::string& group) {
+return state.jobs().terms(jobs_by_group).contains(group_term(project, group));
 }
 
 // Returns the agent of the group "temporary.NAME.on.AGENT", unless that is unknown or gone.
@@ -93,7 +74,7 @@ AgentId agent_of_volume(const ClusterState& state, const ColocationRecord& recor
 
 std::optional<GroupHome> find_group_home(const ClusterState& state, const TaskSettings& settings) {
   if (settings.colocate.empty()) return std::nullopt;
-  const auto stored = read_groups(state, settings.project);
+  const ColocationRecord* stored = read_groups(state, settings.project);
   if (!stored)
     return GroupHome{
         .problem =
@@ -101,7 +82,7 @@ std::optional<GroupHome> find_group_home(const ClusterState& state, const TaskSe
   AgentId home;
   std::string reason;  // The volume that is there.
   for (const VolumeMount& volume : settings.volumes) {
-    const AgentId agent = agent_of_volume(state, stored->record, volume);
+    const AgentId agent = agent_of_volume(state, *stored, volume);
     if (agent.empty()) continue;
     if (!home.empty() && home != agent) {
       return GroupHome{.problem = "its volume " + reason + " is on agent " + home.value() +
@@ -111,34 +92,43 @@ std::optional<GroupHome> find_group_home(const ClusterState& state, const TaskSe
     home = agent;
     reason = volume.source;
   }
-  if (home.empty()) home = recorded_agent(state, stored->record.groups, settings.colocate);
+  if (home.empty()) home = recorded_agent(state, stored->groups, settings.colocate);
   if (home.empty()) home = initial_agent(state, settings.colocate);
   if (home.empty()) return std::nullopt;
   return GroupHome{.agent = std::move(home)};
 }
 
-std::optional<SetDocument> record_group_home(const ClusterState& state,
-                                             const TaskSettings& settings, const AgentId& agent) {
-  if (settings.colocate.empty()) return std::nullopt;
-  const auto stored = read_groups(state, settings.project);
-  if (!stored) return std::nullopt;
-  // Entries are never overwritten, so that members on different agents cannot take turns for ever.
-  ColocationRecord next = stored->record;
-  const auto add = [&](std::map<std::string, std::string>& agents, const std::string& key) {
-    if (recorded_agent(state, agents, key).empty()) agents[key] = agent.value();
-  };
-  add(next.groups, settings.colocate);
-  for (const VolumeMount& volume : settings.volumes) {
-    if (is_on_agent_disk(volume)) add(next.volumes, volume.source);
-  }
-  if (next == stored->record) return std::nullopt;
-  if (settings.colocate.starts_with(temporary_group_prefix)) {
-    const std::set<std::string> used = groups_in_use(state, settings.project);
-    std::erase_if(next.groups, [&](const auto& group) {
-      return group.first.starts_with(temporary_group_prefix) && !used.contains(group.first);
-    });
-  }
-  return store_groups(settings.project, next, stored->revision);
+bool has_groups(const ClusterState& state) { return !state.jobs().terms(jobs_by_group).empty(); }
+
+std::vector<const JobRecord*> jobs_in_group(const ClusterState& state, const std::string& project, const std::string& group) {
+return state.jobs().lookup(jobs_by_group, group_term(project, group));
+}
+
+bool lacks_group_home(const ClusterState& state, const TaskSettings& settings) {
+if (settings.colocate.empty()) return false;
+const ColocationRecord* stored = read_groups(state, settings.project);
+if (!stored) return false;
+return recorded_agent(state, stored->groups, settings.colocate).empty() ||
+std::ranges::any_of(settings.volumes, [&](const VolumeMount& volume) {
+return is_on_agent_disk(volume) && recorded_agent(state, stored->volumes, volume.source).empty(); });
+}
+
+std::optional<SetDocument> record_group_home(const ClusterState& state, const TaskSettings& settings, const AgentId& agent) {
+if (!lacks_group_home(state, settings)) return std::nullopt;
+// Entries are never overwritten, so that members on different agents cannot take turns for ever.
+const auto add = [&](std::map<std::string, std::string>& agents, const std::string& key) {
+if (recorded_agent(state, agents, key).empty()) agents[key] = agent.value();
+};
+return update_groups(state, settings.project, [&](ColocationRecord& next) {
+add(next.groups, settings.colocate);
+for (const VolumeMount& volume : settings.volumes) {
+if (is_on_agent_disk(volume)) add(next.volumes, volume.source);
+}
+if (!settings.colocate.starts_with(temporary_group_prefix)) return;
+std::erase_if(next.groups, [&](const auto& group) {
+return group.first.starts_with(temporary_group_prefix) && !is_group_in_use(state, settings.project, group.first);
+});
+});
 }
 
 bool is_on_agent_disk(const VolumeMount& volume) {
@@ -146,15 +136,15 @@ bool is_on_agent_disk(const VolumeMount& volume) {
 }
 
 AgentId find_volume_agent(const ClusterState& state, const std::string& volume) {
-  const auto stored = groups_naming(state, volume);
-  return stored ? recorded_agent(state, stored->record.volumes, volume) : AgentId();
+  const ColocationRecord* stored = read_groups(state, project_of_name(volume));
+  return stored ? recorded_agent(state, stored->volumes, volume) : AgentId();
 }
 
 AgentId find_main_volume_agent(const ClusterState& state, const std::string& project) {
-  const auto stored = read_groups(state, project);
-  if (!stored || stored->record.volumes.empty()) return {};
+  const ColocationRecord* stored = read_groups(state, project);
+  if (!stored || stored->volumes.empty()) return {};
   std::map<std::string, std::size_t> counts;
-  for (const auto& [volume, agent] : stored->record.volumes) ++counts[agent];
+  for (const auto& [volume, agent] : stored->volumes) ++counts[agent];
   return AgentId(
       std::ranges::max_element(counts, {}, [](const auto& one) { return one.second; })->first);
 }
@@ -163,63 +153,45 @@ std::optional<SetDocument> record_volume_agents(const ClusterState& state,
                                                 const std::string& project,
                                                 const std::map<std::string, AgentId>& volumes) {
   if (volumes.empty()) return std::nullopt;
-  const auto stored = read_groups(state, project);
-  if (!stored) return std::nullopt;
-  ColocationRecord next = stored->record;
-  for (const auto& [volume, agent] : volumes) next.volumes[volume] = agent.value();
-  if (next == stored->record) return std::nullopt;
-  return store_groups(project, next, stored->revision);
+return update_groups(state, project, [&](ColocationRecord& next) {
+for (const auto& [volume, agent] : volumes) next.volumes[volume] = agent.value();
+});
 }
 
 std::optional<SetDocument> forget_group_volume(const ClusterState& state, const std::string& volume,
                                                const std::string& agent) {
   const std::string project(project_of_name(volume));
-  auto stored = read_groups(state, project);
-  if (!stored) return std::nullopt;
-  ColocationRecord& next = stored->record;
   const auto is_there = [&](const auto& entry) { return entry.second == agent; };
-  const auto found = next.volumes.find(volume);
-  const bool was_followed = std::erase_if(next.followed, [&](const auto& entry) {
-                              return entry.first == volume && entry.second.agent == agent;
-                            }) > 0;
-  if (found == next.volumes.end() || !is_there(*found)) {
-    if (!was_followed) return std::nullopt;
-    return store_groups(project, next, stored->revision);
-  }
-  next.volumes.erase(found);
-  if (std::ranges::none_of(next.volumes, is_there)) {
-    const std::set<std::string> used = groups_in_use(state, project);
-    std::erase_if(next.groups, [&](const auto& group) {
-      return is_there(group) && !used.contains(group.first);
-    });
-  }
-  return store_groups(project, next, stored->revision);
+return update_groups(state, project, [&](ColocationRecord& next) {
+std::erase_if(next.followed, [&](const auto& entry) { return entry.first == volume && entry.second.agent == agent; });
+const auto found = next.volumes.find(volume);
+if (found == next.volumes.end() || !is_there(*found)) return;
+next.volumes.erase(found);
+if (std::ranges::any_of(next.volumes, is_there)) return;
+std::erase_if(next.groups, [&](const auto& group) { return is_there(group) && !is_group_in_use(state, project, group.first); });
+});
 }
 
 std::map<std::string, ColocationRecord> colocations_on(const ClusterState& state,
                                                        const AgentId& agent) {
-  const std::string prefix = colocation_documents;
   const auto is_elsewhere = [&](const auto& entry) { return entry.second != agent.value(); };
   std::map<std::string, ColocationRecord> found;
-  for (auto at = state.documents().lower_bound(prefix);
-       at != state.documents().end() && at->first.starts_with(prefix); ++at) {
-    const std::string project = at->first.substr(prefix.size());
-    auto stored = read_groups(state, project);
-    if (!stored) continue;
-    ColocationRecord& record = stored->record;
+  for (const auto& stored : documents::colocations.all(state)) {
+if (stored.is_foreign()) continue;
+ColocationRecord record = *stored;
     std::erase_if(record.groups, is_elsewhere);
     std::erase_if(record.volumes, is_elsewhere);
     std::erase_if(record.followed,
                   [&](const auto& one) { return one.second.agent != agent.value(); });
-    if (record != ColocationRecord()) found[project] = std::move(record);
+    if (record != ColocationRecord()) found[stored.key()] = std::move(record);
   }
   return found;
 }
 
 std::optional<FollowedVolume> find_followed(const ClusterState& state, const std::string& volume) {
-  const auto stored = groups_naming(state, volume);
-  if (!stored || !stored->record.followed.contains(volume)) return std::nullopt;
-  return stored->record.followed.at(volume);
+  const ColocationRecord* stored = read_groups(state, project_of_name(volume));
+  if (!stored || !stored->followed.contains(volume)) return std::nullopt;
+  return stored->followed.at(volume);
 }
 
 std::optional<SetDocument> follow_volumes(const ClusterState& state,
@@ -227,9 +199,7 @@ std::optional<SetDocument> follow_volumes(const ClusterState& state,
   std::set<std::string> projects;
   for (const auto& [name, place] : volumes) projects.emplace(project_of_name(name));
   for (const std::string& project : projects) {
-    const auto stored = read_groups(state, project);
-    if (!stored) continue;
-    ColocationRecord next = stored->record;
+    auto command = update_groups(state, project, [&](ColocationRecord& next) {
     std::erase_if(next.followed, [&](const auto& one) {
       const AgentRecord* agent = state.find(AgentId(one.second.agent));
       return agent == nullptr || agent->state == AgentRecord::State::gone;
@@ -237,17 +207,18 @@ std::optional<SetDocument> follow_volumes(const ClusterState& state,
     for (const auto& one : volumes) {
       if (project_of_name(one.first) == project) next.followed.insert(one);
     }
-    if (next != stored->record) return store_groups(project, next, stored->revision);
+    });
+if (command) return command;
   }
   return std::nullopt;
 }
 
 std::optional<SetDocument> relocate_groups(const ClusterState& state, const AgentId& from,
                                            const VolumeSet& set) {
-  for (const auto& [project, there] : colocations_on(state, from)) {
-    const auto stored = read_groups(state, project);
-    if (!stored) continue;
-    ColocationRecord next = stored->record;
+  for (const auto& entry : colocations_on(state, from)) {
+const std::string& project = entry.first;
+const ColocationRecord& there = entry.second;
+    auto command = update_groups(state, project, [&](ColocationRecord& next) {
     for (const std::string& volume : set.volumes) {
       if (there.volumes.contains(volume)) next.volumes[volume] = set.to;
       if (there.followed.contains(volume)) next.followed[volume].agent = set.to;
@@ -257,7 +228,8 @@ std::optional<SetDocument> relocate_groups(const ClusterState& state, const Agen
         next.groups[group] = set.to;
     }
     std::erase_if(next.groups, [](const auto& one) { return one.second.empty(); });
-    if (next != stored->record) return store_groups(project, next, stored->revision);
+    });
+if (command) return command;
   }
   return std::nullopt;
 }

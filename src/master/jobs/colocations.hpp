@@ -10,6 +10,7 @@
 #include "api/model/volume_set.hpp"
 #include "cluster/task_settings.hpp"
 #include "master/state/cluster_state.hpp"
+#include <vector>
 
 namespace cluster::jobs {
 
@@ -21,6 +22,12 @@ struct GroupHome {
 // Returns none if a task with these settings may run on any agent.
 std::optional<GroupHome> find_group_home(const ClusterState&, const TaskSettings&);
 
+bool has_groups(const ClusterState&);  // True if an unfinished job is in a group.
+// Returns the unfinished jobs with a stage in the group.
+std::vector<const JobRecord*> jobs_in_group(const ClusterState&, const std::string& project, const std::string& group);
+
+// True if `record_group_home` returns a command. This is much cheaper.
+bool lacks_group_home(const ClusterState&, const TaskSettings&);
 // Returns the command that must be applied before such a task is launched on `agent`, if any.
 std::optional<SetDocument> record_group_home(const ClusterState&, const TaskSettings&,
                                              const AgentId& agent);

@@ -24,7 +24,6 @@
 #include "master/jobs/holds.hpp"
 #include "master/jobs/homes.hpp"
 #include "master/jobs/instances.hpp"
-#include "master/jobs/pinned_images.hpp"
 #include "master/jobs/room_maker.hpp"
 #include "master/jobs/rooms.hpp"
 #include "master/jobs/stage_agents.hpp"
@@ -218,7 +217,6 @@ class JobCore {
   RoomMaker room_maker_;
   const Homes homes_;
   const GroupSizer groups_{registry_, instances_, homes_};
-  PinnedImages images_;
   TaskAddresses addresses_;
   VolumeReservations reservations_{registry_, homes_};
   Holds holds_;

@@ -151,10 +151,9 @@ std::uint64_t EvictionSearch::spare_instances(const JobRecord& job) {
   std::uint64_t wanted =
       static_cast<std::uint64_t>(std::ranges::count_if(job.tasks.front(), is_wanted));
   std::uint32_t healthy_min = DeploymentSettings().healthy_min;
-  if (const auto* document = state_.documents().get(document_of_service(job.spec.service))) {
-    const auto service = parse_service_record(document->value.view());
-    const ServiceVersion* version = service ? find_version(*service, job.spec.version) : nullptr;
-    if (service) wanted = service->instances;
+  if (const auto service = documents::services.find(state_, job.spec.service)) {
+const ServiceVersion* version = find_version(*service, job.spec.version);
+ wanted = service->instances;
     if (version != nullptr) healthy_min = version->settings.deployment.healthy_min;
   }
   const std::uint64_t kept = (wanted * healthy_min + 99) / 100;

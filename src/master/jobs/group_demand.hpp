@@ -50,15 +50,14 @@ class GroupSizer {
     const StageSpec& spec() const { return job->spec.stages[stage]; }
   };
 
-  Member member_of(const JobRecord&, const JobProgress&, std::size_t stage) const;
+  std::vector<Member> members_of(const GroupKey&) const;  // The oldest first.
+Member member_of(const JobRecord&, const JobProgress&, std::size_t stage) const;
   std::uint32_t coming_instances(const JobSpec&) const;
   GroupDemand sum_of(const std::vector<Member>&, const Resources& announced) const;
 
   const ClusterState& state_;
   const JobInstances& instances_;
   const Homes& homes_;
-  // Caches `coming_instances`, with the revision of the service's document.
-  mutable std::map<JobId, std::pair<std::uint64_t, std::uint32_t>> coming_;
 };
 
 }  // namespace cluster::jobs

@@ -13,11 +13,8 @@ namespace {
 // Returns an agent for each type that a pool may add.
 std::vector<AgentRecord> declared_machine_types(const ClusterState& state) {
   std::vector<AgentRecord> types;
-  const auto& all = state.documents();
-  for (auto at = all.lower_bound(std::string(PoolRecord::prefix));
-       at != all.end() && at->first.starts_with(PoolRecord::prefix); ++at) {
-    const auto pool = parse_pool_document<PoolRecord>(at->second.value.view());
-    if (!pool || pool->state != PoolState::active || pool->spec.machines_max == 0) continue;
+  for (const auto& pool : documents::pools.all(state)) {
+if ( pool->state != PoolState::active || pool->spec.machines_max == 0) continue;
     for (const PoolMachineType& type : pool->spec.types) {
       AgentRecord agent;
       agent.total = assumed_resources(type);
@@ -49,8 +46,7 @@ GroupRooms::GroupRooms(const ClusterState& state, Rooms& rooms, const RoomMaker&
       allocator_(allocator),
       groups_(std::move(groups)) {
   if (groups_.empty()) return;
-  const auto pool = state.documents().lower_bound(std::string(PoolRecord::prefix));
-  has_pools_ = pool != state.documents().end() && pool->first.starts_with(PoolRecord::prefix);
+  has_pools_ = !documents::pools.rows(state).empty();
   for (const auto& [key, group] : groups_) {
     if (group.home) promise(*group.home, group);
   }

@@ -7,9 +7,17 @@
 #include "api/rules/placement_rules.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/state/volume_sets.hpp"
+#include "master/state/document_index.hpp"
 
 namespace cluster::jobs {
 namespace {
+
+IndexTerms home_agent_terms(const ServiceVolumes& volumes) {
+IndexTerms terms;
+for (const VolumeHome& home : volumes.homes) terms.push_back(home.agent);
+return terms;
+}
+constexpr DocumentIndex<documents::volumes, home_agent_terms> volumes_by_agent{"volumes by agent"};
 
 // Returns the record of a volume whose instance starts on another agent without a move.
 VolumeHome relocated(VolumeHome home, const JobSpec& job) {
@@ -91,17 +99,18 @@ bool must_return(const JobSpec& job, const AgentRecord* agent) {
          PlacementRules::why_never(job, 0, *agent).empty();
 }
 
-const Homes::Stored& Homes::of(const std::string& service) const {
-  const DocumentRecord* document = state_.documents().get(document_of_volumes(service));
-  const std::uint64_t revision = document == nullptr ? 0 : document->revision;
-  Stored& known = known_[service];
-  if (known.revision == revision) return known;
-  known = {.revision = revision};
-  if (document == nullptr) return known;
-  auto volumes = parse_service_volumes(document->value.view());
-  known.is_readable = volumes && volumes->newer.empty();
-  if (known.is_readable) known.volumes = *std::move(volumes);
-  return known;
+Homes::Stored Homes::of(const std::string& service) const {
+static const ServiceVolumes none;
+const auto volumes = documents::volumes.find(state_, service);
+return {.volumes = volumes.is_foreign() ? none : volumes.or_empty(), .revision = volumes.revision(), .is_readable = !volumes.is_foreign()};
+}
+
+std::vector<std::string> Homes::services_on(const AgentId& agent) const {
+std::vector<std::string> names;
+for (const auto& volumes : volumes_by_agent.lookup(state_, agent.value())) {
+if (!volumes.is_foreign()) names.push_back(volumes.key());
+}
+return names;
 }
 
 std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance,
@@ -211,11 +220,7 @@ SetDocument Homes::add(const std::string& service, std::vector<VolumeHome> homes
   ServiceVolumes volumes = stored.volumes;
   volumes.service = service;
   for (VolumeHome& home : homes) set_home(volumes, std::move(home));
-  return {.name = document_of_volumes(service),
-          .value = Bytes(to_json(volumes)),
-          .replaces = stored.revision,
-          .jobs = {},
-          .at = {}};
+  return documents::volumes.write(service, volumes, stored.revision);
 }
 
 }  // namespace cluster::jobs

@@ -33,12 +33,14 @@ class Homes {
   explicit Homes(const ClusterState& state) : state_(state), evacuations_(state) {}
 
   struct Stored {
-    ServiceVolumes volumes{};
+    const ServiceVolumes& volumes;
     std::uint64_t revision = 0;  // That of the document; 0: there is none.
     bool is_readable = true;     // False: only newer versions understand it.
   };
   // Returns the volumes of a service as they are stored, valid until the state changes.
-  const Stored& of(const std::string& service) const;
+  Stored of(const std::string& service) const;
+// Returns the services that have a volume on the agent.
+std::vector<std::string> services_on(const AgentId&) const;
 
   // Returns the agent on which the instance has to run. An empty id: it must not run now, because
   // its volumes are moving or have a problem, or this version does not know where they are. None:
@@ -70,7 +72,6 @@ class Homes {
 
   const ClusterState& state_;
   Evacuations evacuations_;
-  mutable std::map<std::string, Stored> known_;  // As of their last revisions.
 };
 
 }  // namespace cluster::jobs

@@ -36,7 +36,7 @@ const JobTask* replaced_instance(const JobTasks& old, const ServiceRecord& servi
 LayerOwner owner_in_other_version(const ClusterState& state, const JobSpec& job,
                                   std::uint32_t index) {
   if (job.service.empty()) return {};
-  const ServiceRecord service = registry::find_service_record(state, job.service);
+  const ServiceRecord& service = registry::find_service_record(state, job.service);
   if (!is_deploying(service) || !passes_files_on(state, service)) return {};
   const ServiceDeployment& deployment = *service.deployment;
   if (job.version != deployment.to && job.version != deployment.from) return {};

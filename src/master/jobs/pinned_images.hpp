@@ -10,18 +10,9 @@
 
 namespace cluster::jobs {
 
-class PinnedImages {
- public:
   // `features` are those of the task's agent; null: they are unknown.
-  void apply(const ClusterState&, const JobSpec&, const std::vector<AgentFeature>* features,
+  void pin_images(const ClusterState&, const JobSpec&, const std::vector<AgentFeature>* features,
              TaskSpec&);
 
- private:
-  struct Known {
-    std::uint64_t revision = 0;  // That of the service's document.
-    ImagePins pins{};
-  };
-  std::map<JobId, Known> known_;
-};
 
 }  // namespace cluster::jobs

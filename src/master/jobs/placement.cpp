@@ -13,6 +13,7 @@
 #include "master/restored_volumes.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/quota_rules.hpp"
+#include "master/jobs/pinned_images.hpp"
 
 namespace cluster::jobs {
 
@@ -295,10 +296,13 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       without_address.push_back(rooms_.find(agent->id));
       continue;
     }
-    if (auto groups = record_group_home(registry_, spec.settings, agent->id)) {
-      // The commit begins another round. The timer covers a refusal.
-      if (round.groups.emplace(spec.settings.project, *std::move(groups)).second)
-        round.group_rooms.on_chosen(spec, agent->id);
+    if (lacks_group_home(registry_, spec.settings)) {
+// The commit begins another round. The timer covers a refusal.
+const std::string& project = spec.settings.project;
+if (auto groups = round.groups.contains(project) ? std::nullopt : record_group_home(registry_, spec.settings, agent->id)) {
+round.groups.emplace(project, *std::move(groups));
+round.group_rooms.on_chosen(spec, agent->id);
+}
       round.next = std::min(round.next, now + std::chrono::seconds(1));
       return std::nullopt;
     }
@@ -322,7 +326,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     TaskSpec task = task_of(record.spec, JobRef{stage.first.job, number, index, attempt});
     add_outputs(task, record, instances_.jobs().at(stage.first).stages[stage.second].after,
                 registry_, rooms_.features_of(agent->id));
-    images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
+    pin_images(registry_, record.spec, rooms_.features_of(agent->id), task);
     drop_optional_settings(task, rooms_.features_of(agent->id));
     task.resources = std::move(need);
     if (task.settings.mem_burst)

@@ -4,26 +4,10 @@
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
+#include "master/jobs/published_ports.hpp"
 
 namespace cluster::jobs {
 
-namespace {
-
-Resources all_published_ports(const ClusterState& state) {
-  Ranges ranges;
-  for (const auto& [id, job] : state.jobs()) {
-    if (job.state != JobState::active || !is_discoverable(job.spec)) continue;
-    for (const PublishedPort& port :
-         published_ports_of(job.spec.service, job.spec.stages.front().settings.network)) {
-      ranges.push_back({port.port, port.port + 1u});
-    }
-  }
-  Resources ports;
-  ports.set("ports", std::move(ranges));
-  return ports;
-}
-
-}  // namespace
 
 Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord& agent,
                                         bool has_address, Round& round) {

@@ -60,13 +60,11 @@ std::vector<RemoveDocument> UploadCollector::take_due(master::Timestamp at) {
     }
   }
   std::multimap<WallTime, const DocumentRecord*, std::greater<>> chunks;
-  const auto& documents = state_.documents();
-  for (auto one = documents.lower_bound(std::string(upload_documents));
-       one != documents.end() && one->first.starts_with(upload_documents); ++one) {
-    const WallTime until = used[one->first];
-    const WallTime stored_at = decode_stored_chunk(one->second.value.view()).stored_at;
+  for (const DocumentRecord* chunk : documents_under(state_, upload_documents)) {
+const WallTime until = used[chunk->name];
+const WallTime stored_at = decode_stored_chunk(chunk->value.view()).stored_at;
     const bool awaits_job = stored_at > until && stored_at > at.wall - upload_time_max;
-    chunks.emplace(awaits_job ? WallTime::max() : until, &one->second);
+    chunks.emplace(awaits_job ? WallTime::max() : until, chunk);
   }
   std::vector<RemoveDocument> removals;
   std::map<std::string_view, std::size_t> of_roles;
@@ -91,17 +89,14 @@ bool UploadCollector::has_chunks() const {
 }
 
 bool UploadCollector::read_schedules() {
-  const auto& documents = state_.documents();
-  std::erase_if(schedules_, [&](const auto& one) { return !documents.contains(one.first); });
-  const std::string prefix = document_of_schedule("");
+  std::erase_if(schedules_, [&](const auto& one) { return !state_.documents().contains(one.first); });
   std::size_t decoded = 0;
-  for (auto one = documents.lower_bound(prefix);
-       one != documents.end() && one->first.starts_with(prefix); ++one) {
-    Schedule& known = schedules_[one->first];
-    if (known.revision == one->second.revision) continue;
+  for (const DocumentRecord* row : documents::schedules.rows(state_)) {
+Schedule& known = schedules_[row->name];
+    if (known.revision == row->revision) continue;
     if (++decoded > collection_batch) return false;
-    known = {.revision = one->second.revision};
-    const auto record = parse_schedule_record(one->second.value.view());
+    known = {.revision = row->revision};
+    const auto record = documents::schedules.read(row);
     if (!record) continue;
     const auto encoded = from_base64(record->job);
     if (!encoded) continue;

@@ -8,9 +8,17 @@
 #include "master/jobs/colocations.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_reports.hpp"
+#include "master/state/document_index.hpp"
 
 namespace cluster::jobs {
 namespace {
+
+IndexTerms volume_name_terms(const ServiceVolumes& volumes) {
+IndexTerms terms;
+for (const VolumeHome& home : volumes.homes) terms.push_back(home.volume);
+return terms;
+}
+constexpr DocumentIndex<documents::volumes, volume_name_terms> volumes_by_name{"volumes by name"};
 
 bool is_usable_copy(const VolumeSearch& search, const AgentId& holder, const std::string& role) {
   const AgentRecord* agent = search.state.find(holder);
@@ -21,14 +29,8 @@ bool is_usable_copy(const VolumeSearch& search, const AgentId& holder, const std
 // Returns the agents to which instances of services return for this volume.
 std::set<AgentId> service_homes_of(const VolumeSearch& search, const std::string& volume) {
   std::set<AgentId> agents;
-  const std::string prefix = document_of_volumes(project_of_name(volume));
-  const auto& documents = search.state.documents();
-  for (auto at = documents.lower_bound(prefix);
-       at != documents.end() && at->first.starts_with(prefix); ++at) {
-    const ByteView text = at->second.value.view();
-    if (text.find(volume) == ByteView::npos) continue;
-    const auto known = parse_service_volumes(text);
-    if (!known) continue;
+  for (const auto& known : volumes_by_name.lookup(search.state, volume)) {
+if (!known.key().starts_with(project_of_name(volume))) continue;
     for (const VolumeHome& home : known->homes) {
       if (home.volume == volume && home.csi.driver.empty() &&
           is_usable_copy(search, AgentId(home.agent), home.role))
@@ -95,7 +97,7 @@ VolumeLocations locate_volumes(const VolumeSearch& search) {
     const AgentId recorded = find_volume_agent(search.state, volume);
     if (recorded && (recorded == search.home || !is_missing_at_home(search, volume))) continue;
     // A service's own record decides, also if its volume was given up.
-    const ServiceVolumes own = registry::find_service_volumes(search.state, search.job.service);
+    const ServiceVolumes& own = registry::find_service_volumes(search.state, search.job.service);
     if (is_lone(mount) && std::ranges::count(own.homes, volume, &VolumeHome::volume) > 0) continue;
     if (recorded) {
       result.problem = "its own volumes are on agent " + search.home.value() + ", but " + volume +

@@ -57,7 +57,7 @@ InstanceDemand demand_of(const ClusterState& state, const ServiceRecord& service
 std::vector<VolumeReservation> reservations_of(const ClusterState& state, const Homes& homes,
                                                const std::string& service) {
   const ServiceVolumes& volumes = homes.of(service).volumes;
-  const ServiceRecord record = registry::find_service_record(state, service);
+  const ServiceRecord& record = registry::find_service_record(state, service);
   std::map<std::uint32_t, std::vector<const VolumeHome*>> instances;
   for (const VolumeHome& home : volumes.homes) instances[home.instance].push_back(&home);
   std::vector<VolumeReservation> all;
@@ -116,9 +116,7 @@ std::vector<VolumeReservation> reservations_of_sets(const Homes& homes, const Ag
 
 VolumeReservations::VolumeReservations(const ClusterState& state, const Homes& homes)
     : state_(state), homes_(homes) {
-  for (const auto& [name, document] : state.documents()) {
-    if (const auto service = service_of_volumes(name)) services_.insert(*service);
-  }
+  for (std::string& name : documents::volumes.keys(state)) services_.insert(std::move(name));
   changed_ = services_;
   for (const auto& [agent, record] : homes.evacuations().all())
     changed_.insert(document_of_evacuation(agent));

@@ -24,9 +24,7 @@ AccessObject object_to_run(const JobSpec& job, const std::string& name) {
 }
 
 JobSpec job_of_stored_schedule(const ClusterState& state, const std::string& name) {
-  const DocumentRecord* document = state.documents().get(document_of_schedule(name));
-  if (document == nullptr) return {};
-  const auto schedule = parse_schedule_record(document->value.view());
+  const auto schedule = documents::schedules.find(state, name);
   return schedule ? registry::scheduled_job_of(*schedule) : JobSpec();
 }
 

@@ -340,11 +340,8 @@ View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
         return query.body.is<wire::GetServices>();
       });
   if (is_about_services && parts_.count_service) {
-    for (const auto& [name, document] : parts_.registry.state().documents()) {
-      if (const auto service = service_of_document(name)) {
-        view.services.emplace(*service, parts_.count_service(*service));
-      }
-    }
+    for (const std::string& service : documents::services.keys(parts_.registry.state()))
+      view.services.emplace(service, parts_.count_service(service));
   }
   if (!readers_.empty() || is_about_tasks) {
     for (const auto& [id, offer] : core.outstanding_offers().all()) {

@@ -30,7 +30,7 @@ bool has_its_volumes(const Parts& parts, const TaskRecord& task) {
   if (names.empty()) return true;
   // The controller of an ordered service, or a launch, may be assigning new ones right now.
   if (is_pinned(job->spec) || parts.tasks.launches_count() > 0) return false;
-  const ServiceVolumes volumes = registry::find_service_volumes(parts.state, job->spec.service);
+  const ServiceVolumes& volumes = registry::find_service_volumes(parts.state, job->spec.service);
   return std::ranges::all_of(names, [&](const std::string& name) {
     const VolumeHome* home = find_home(volumes, task.job->index, name);
     return home != nullptr && home->agent == task.agent.value() && !home->must_stop;

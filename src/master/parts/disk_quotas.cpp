@@ -15,16 +15,12 @@ namespace {
 
 std::vector<wire::DiskOwner> owners_of_held_images(const ClusterState& state) {
   std::vector<wire::DiskOwner> images;
-  ProjectRecord project;
-  const auto& all = state.documents();
-  for (auto at = all.lower_bound(std::string(held_image_documents));
-       at != all.end() && at->first.starts_with(held_image_documents); ++at) {
-    const std::string path = at->first.substr(held_image_documents.size());
+  for (const DocumentRecord* hold : documents_under(state, held_image_documents)) {
+    const std::string path = hold->name.substr(held_image_documents.size());
     const std::size_t slash = path.find('/');
-    if (const std::string name = path.substr(0, slash); name != project.name)
-      project = registry::find_project(state.tables(), name).value_or(ProjectRecord());
-    if (!project.role.empty() && at->second.value.view() == "id " + project.id)
-      images.push_back({path.substr(slash + 1), project.role});
+    const auto project = documents::projects.find(state, path.substr(0, slash));
+    if (project && !project->role.empty() && hold->value.view() == "id " + project->id)
+      images.push_back({path.substr(slash + 1), project->role});
   }
   return images;
 }
@@ -34,10 +30,8 @@ std::vector<wire::DiskOwner> owners_of_held_images(const ClusterState& state) {
 void DiskQuotas::start(Timestamp at) {
   for (const auto& [id, job] : parts_.state.jobs()) note_images(id);
   list_ = current_list();
-  for (const auto& [name, document] : parts_.state.documents()) {
-    if (name.starts_with(registry::disk_quota_documents))
-      unsettled_.insert(name.substr(name.find('/') + 1));
-  }
+  for (const DocumentRecord* row : documents_under(parts_.state, registry::disk_quota_documents))
+    unsettled_.insert(row->name.substr(row->name.find('/') + 1));
   if (list_.roles.empty()) return;
   for (const auto& [id, agent] : parts_.state.agents()) {
     if (agent.state == AgentRecord::State::registered) unreported_.insert(id);

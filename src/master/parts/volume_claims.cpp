@@ -75,7 +75,7 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
         is_tracked && std::ranges::count(volumes_of(job->spec, task.job->index), mount.source) > 0;
     const VolumeHome* home = has_home ? find_home(homes, task.job->index, mount.source) : nullptr;
     if (home != nullptr) {
-      const ServiceRecord service = registry::find_service_record(state, homes.service);
+      const ServiceRecord& service = registry::find_service_record(state, homes.service);
       claim = claim_of(*home, mount, claim.role, registry::roles_of_service(state, service));
       // The report of a newer copy may have arrived while the launch was being committed.
       if (home->agent != task.agent.value() ||

@@ -99,15 +99,10 @@ class Explainer {
   }
 
   std::optional<ServiceRecord> find_service(const std::string& name) const {
-    const std::string wanted = document_of_service(name);
-    for (const auto& [document, row] : facts_.state.documents) {
-      if (document != wanted) continue;
-      auto record = parse_service_record(row.value.view());
-      const bool is_seen =
-          record && facts_.rights.allows(Right::view, registry::object_of(facts_.state, *record));
-      if (is_seen) return *std::move(record);
-    }
-    return std::nullopt;
+    const auto record = documents::services.find(facts_.state, name);
+    const bool is_seen =
+        record && facts_.rights.allows(Right::view, registry::object_of(facts_.state, *record));
+    return is_seen ? std::optional(*record) : std::nullopt;
   }
 
   // Finds a job by its id, or the latest one by its name.
@@ -183,12 +178,7 @@ class Explainer {
   }
 
   ServiceVolumes find_volumes(const std::string& service) const {
-    const std::string wanted = document_of_volumes(service);
-    for (const auto& [name, document] : facts_.state.documents) {
-      if (name != wanted) continue;
-      if (auto known = parse_service_volumes(document.value.view())) return *std::move(known);
-    }
-    return {};
+    return documents::volumes.find(facts_.state, service).or_empty();
   }
 
   // Says why instances with volumes have failed. A full volume ends a task only after it has run
@@ -218,10 +208,8 @@ class Explainer {
   }
 
   void add_moves(const std::string& service, Explanation& answer) const {
-    for (const auto& [name, document] : facts_.state.documents) {
-      const auto record =
-          registry::read_evacuation(agent_of_evacuation(name) ? &document : nullptr);
-      if (!record) continue;
+    for (const auto& record : documents::evacuations.all(facts_.state)) {
+      if (record.is_foreign()) continue;
       for (const VolumeSet& set : record->sets) {
         if (std::ranges::count(set.demand.services, service) > 0)
           add_once(answer.reasons, progress_of(set));

@@ -287,11 +287,11 @@ void Simulation::note_waiting() {
 // Does what operators have to do. Returns true if a deployment goes on because of it.
 bool Simulation::continue_deployments() {
   std::vector<services::StoredService> waiting;
-  for (const auto& [name, document] : state_.documents()) {
-    const auto service = service_of_document(name);
-    auto stored = service ? services::find_service(state_, *service) : Error{Errc::not_found, ""};
-    const bool is_waiting = stored && is_deploying(stored->record) &&
-                            stored->record.deployment->waits_for == DeploymentWait::promotion;
+  for (const auto& service : documents::services.all(state_)) {
+    if (!is_deploying(*service)) continue;
+    auto stored = services::find_service(state_, service.key());
+    const bool is_waiting =
+        stored && stored->record.deployment->waits_for == DeploymentWait::promotion;
     if (is_waiting) waiting.push_back(*std::move(stored));
   }
   for (const services::StoredService& service : waiting) {
@@ -316,13 +316,11 @@ bool Simulation::is_busy() const {
   const bool is_draining = std::ranges::any_of(state_.agents(), [](const auto& item) {
     return item.second.service == AgentRecord::Service::draining;
   });
-  return is_draining || std::ranges::any_of(state_.documents(), [&](const auto& item) {
-           const auto name = service_of_document(item.first);
-           const auto service =
-               name ? services::find_service(state_, *name) : Error{Errc::not_found, ""};
-           return service && is_deploying(service->record) &&
-                  service->record.deployment->state != DeploymentState::paused &&
-                  service->record.deployment->state != DeploymentState::waiting;
+  return is_draining ||
+         std::ranges::any_of(documents::services.all(state_), [](const auto& service) {
+           return !service.is_foreign() && is_deploying(*service) &&
+                  service->deployment->state != DeploymentState::paused &&
+                  service->deployment->state != DeploymentState::waiting;
          });
 }
 

@@ -60,9 +60,8 @@ namespace {
 
 template <class Tables>
 std::optional<AccessObject> find_service(const Tables& tables, const std::string& name) {
-  const DocumentRecord* document = tables.documents.get(document_of_service(name));
-  if (document == nullptr) return std::nullopt;
-  const auto service = parse_service_record(document->value.view());
+  const auto service = documents::services.find(tables, name);
+if (!service.exists()) return std::nullopt;
   return service ? object_of(tables, *service) : object_of(JobId(name));
 }
 
@@ -88,10 +87,8 @@ AccessObject object_of_service(const ClusterState& state, const std::string& nam
 }
 
 AccessObject object_of_schedule(const ClusterState& state, const std::string& name) {
-  const DocumentRecord* document = state.documents().get(document_of_schedule(name));
-  const auto schedule = document == nullptr ? Result<ScheduleRecord>(ScheduleRecord())
-                                            : parse_schedule_record(document->value.view());
-  return document != nullptr && schedule ? object_of(*schedule)
+  const auto schedule = documents::schedules.find(state, name);
+return schedule ? object_of(*schedule)
                                          : object_in_project(state.tables(), name);
 }
 

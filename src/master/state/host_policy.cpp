@@ -47,9 +47,7 @@ std::vector<std::string> host_privileges_of_task(const ClusterState& state, cons
 }
 
 bool is_confined_service(const ClusterState& state, const std::string& name) {
-  const DocumentRecord* document = state.documents().get(document_of_service(name));
-  if (document == nullptr) return false;
-  const auto service = parse_service_record(document->value.view());
+  const auto service = documents::services.find(state, name);
   return service && std::ranges::any_of(service->versions, [&](const ServiceVersion& version) {
            const bool is_next = service->deployment && service->deployment->to == version.number;
            const JobRecord* job = state.find(JobId(version.job));

@@ -8,26 +8,21 @@
 
 #include "api/model/project.hpp"
 #include "master/state/cluster_state.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::registry {
 
 // Also finds a project that was removed and has kept its data.
 template <class Tables>
 std::optional<ProjectRecord> find_project(const Tables& tables, std::string_view name) {
-  const DocumentRecord* document = tables.documents.get(document_of_project(name));
-  if (document == nullptr) return std::nullopt;
-  auto project = parse_project_record(document->value.view());
-  return project ? std::optional(*std::move(project)) : std::nullopt;
+  const auto project = documents::projects.find(tables, name.empty() ? default_project : name);
+return project ? std::optional(*project) : std::nullopt;
 }
 
 template <class Tables>
 std::vector<ProjectRecord> all_projects(const Tables& tables) {
   std::vector<ProjectRecord> projects;
-  for (const auto& [name, document] : tables.documents) {
-    if (!project_of_document(name)) continue;
-    auto project = parse_project_record(document.value.view());
-    if (project) projects.push_back(*std::move(project));
-  }
+  for (const auto& project : documents::projects.all(tables)) projects.push_back(*project);
   return projects;
 }
 

@@ -16,19 +16,11 @@
 
 namespace cluster::registry {
 
-// These two return an empty record if there is none that can be read.
-inline ServiceVolumes find_service_volumes(const ClusterState& state, const std::string& service) {
-  const DocumentRecord* document = state.documents().get(document_of_volumes(service));
-  if (document == nullptr) return {};
-  auto volumes = parse_service_volumes(document->value.view());
-  return volumes ? *std::move(volumes) : ServiceVolumes();
-}
-inline ServiceRecord find_service_record(const ClusterState& state, const std::string& service) {
-  const DocumentRecord* document = state.documents().get(document_of_service(service));
-  if (document == nullptr) return {};
-  auto record = parse_service_record(document->value.view());
-  return record ? *std::move(record) : ServiceRecord();
-}
+// These two return an empty record if there is none that can be read. It is valid until the document changes.
+inline const ServiceVolumes& find_service_volumes(const ClusterState& state, const std::string& service) {
+return documents::volumes.find(state, service).or_empty(); }
+inline const ServiceRecord& find_service_record(const ClusterState& state, const std::string& service) {
+return documents::services.find(state, service).or_empty(); }
 
 // Returns the roles of all versions. Whoever has changed the role had the permissions for both.
 inline std::vector<std::string> roles_of_service(const ClusterState& state,
@@ -42,7 +34,7 @@ inline std::vector<std::string> roles_of_service(const ClusterState& state,
 }
 
 struct OwnedVolume {
-  ServiceVolumes volumes;  // All volumes of its service.
+  const ServiceVolumes& volumes;  // All volumes of its service.
   std::uint32_t instance = 0;
 };
 
@@ -51,11 +43,11 @@ inline std::optional<OwnedVolume> find_owned_volume(const ClusterState& state,
                                                     std::string_view name) {
   const auto owner = owner_of_volume(name);
   if (!owner) return std::nullopt;
-  ServiceVolumes known = find_service_volumes(state, *owner);
+  const ServiceVolumes& known = find_service_volumes(state, *owner);
   const auto home = std::ranges::find(known.homes, name, &VolumeHome::volume);
   if (home == known.homes.end()) return std::nullopt;
   const std::uint32_t instance = home->instance;
-  return OwnedVolume{std::move(known), instance};
+  return OwnedVolume{known, instance};
 }
 
 // Says which volume of the task belongs to an instance of another service; empty if none does. So

@@ -22,8 +22,7 @@ AccessObject object_of_volume(const ClusterState&, const std::string& name,
 template <class Tables>
 AccessObject object_of_volumes(const Tables& tables, const ServiceVolumes& volumes) {
   AccessObject object = object_in_project(tables, volumes.service);
-  if (const DocumentRecord* document = tables.documents.get(document_of_service(volumes.service))) {
-    const auto service = parse_service_record(document->value.view());
+  if (const auto service = documents::services.find(tables, volumes.service); service.exists()) {
     return service ? object_of(tables, *service) : object;
   }
   if (!object.role.empty() || volumes.homes.empty()) return object;

@@ -67,11 +67,10 @@ void ClusterIndex::add_apps() {
   auto& rows = framework_rows_.rows;
   const auto jobs = framework_position(rows, jobs_framework());
   if (jobs == rows.end() || jobs->record.id != jobs_framework()) return;
-  std::map<std::string, const DocumentRecord*> documents;
-  for (const auto& [name, document] : view_.state.documents) documents.emplace(name, &document);
   for (const auto& [id, job] : view_.state.jobs) {
     if (is_app(job.spec))
-      apps_.emplace(id, app_version_of(job.spec, documents[document_of_service(job.spec.service)]));
+      apps_.emplace(id, app_version_of(job.spec, view_.state.documents.get(
+                                                     document_of_service(job.spec.service))));
   }
   if (apps_.empty()) return;
   wire::FrameworkRow row;

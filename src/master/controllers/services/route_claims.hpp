@@ -10,7 +10,7 @@
 namespace cluster::services {
 
 struct RoutedService {
-  ServiceRecord record;
+  const ServiceRecord& record;  // Valid until its document changes.
   std::string owner;
 };
 // Returns the services that have a route in some version, by name.

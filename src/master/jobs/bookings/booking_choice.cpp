@@ -49,11 +49,8 @@ std::set<std::string> agents_with_homes(const ClusterState& state, const std::st
     if (rules::is_role_within(role_of(job.spec.stages.front()), role)) own.insert(job.spec.service);
   }
   std::set<std::string> agents;
-  for (const auto& [name, document] : state.documents()) {
-    const auto service = service_of_volumes(name);
-    if (!service || own.contains(*service)) continue;
-    const auto volumes = parse_service_volumes(document.value.view());
-    if (!volumes) continue;
+  for (const auto& volumes : documents::volumes.all(state)) {
+if (own.contains(volumes.key())) continue;
     for (const VolumeHome& home : volumes->homes) agents.insert(home.agent);
   }
   return agents;

@@ -20,9 +20,7 @@ constexpr std::chrono::seconds clock_interval{10};
 
 BookingKeeper::BookingKeeper(const ClusterState& state, Logger logger)
     : state_(state), logger_(std::move(logger)) {
-  for (const auto& [name, document] : state.documents()) {
-    if (auto booking = booking_of_document(name)) names_.insert(*std::move(booking));
-  }
+  for (std::string& name : documents::bookings.keys(state)) names_.insert(std::move(name));
 }
 
 void BookingKeeper::on(const std::vector<ClusterEvent>& events) {
@@ -72,12 +70,11 @@ void BookingKeeper::settle(master::Timestamp at, BookingEffects& effects) {
 
 void BookingKeeper::examine(const std::string& name, const std::vector<BookingRecord>& all,
                             master::Timestamp at, BookingEffects& effects) {
-  const DocumentRecord& document = *state_.documents().get(document_of_booking(name));
-  const auto stored = parse_booking_record(document.value.view());
-  if (!stored || !stored->newer.empty()) {
+  const auto stored = documents::bookings.find(state_, name);
+if (stored.is_foreign()) {
     logger_.warning(
         "reservation left as it is", "name", name, "why",
-        stored ? "a newer version manages it; start all masters with it" : stored.error().context);
+        stored ? "a newer version manages it; start all masters with it" : stored.result().error().context);
     return;
   }
   if (stored->state == BookingState::active) {
@@ -93,7 +90,7 @@ void BookingKeeper::examine(const std::string& name, const std::vector<BookingRe
   BookingRecord next = *stored;
   const bool has_end = next.until != WallTime();
   if (has_end && at.wall - shown_after_end >= next.until) {
-    return propose(RemoveDocument{.name = document.name, .replaces = document.revision});
+    return propose(RemoveDocument{.name = document_of_booking(name), .replaces = stored.revision()});
   }
   if (has_end && at.wall >= next.until) {
     next.state = BookingState::ended;
@@ -114,11 +111,7 @@ void BookingKeeper::examine(const std::string& name, const std::vector<BookingRe
     if (due > at.wall) next_ = std::min(next_, due);
   }
   if (next == *stored) return;
-  propose(SetDocument{.name = document.name,
-                      .value = Bytes(to_json(next)),
-                      .replaces = document.revision,
-                      .jobs = {},
-                      .at = at.wall});
+  propose(documents::bookings.write(name, next, stored.revision(), at.wall));
 }
 
 void BookingKeeper::end_others(const BookingRecord& booking, BookingEffects& effects) {

@@ -137,12 +137,11 @@ class ChangeReader::Rows {
   }
 
   void add(const ServiceName& name) {
-    const DocumentRecord* document = state_.documents().get(document_of_service(name.value()));
-    if (document == nullptr) {
+    const auto record = documents::services.find(state_, name.value());
+    if (!record.exists()) {
       return may_see(registry::object_in_project(state_.tables(), name.value())) ? remove(name)
                                                                                  : give_up();
     }
-    auto record = parse_service_record(document->value.view());
     if (!record) return;
     if (!may_see(registry::object_of(state_.tables(), *record))) {
       // The client has seen the service if an earlier version had another role.
@@ -152,7 +151,7 @@ class ChangeReader::Rows {
       });
       return was_seen ? remove(name) : void();
     }
-    wire::ServiceRow row{.record = *std::move(record), .revision = document->revision};
+    wire::ServiceRow row{.record = *record, .revision = record.revision()};
     row.standing = standing_of(state_.tables(), row.record);
     row.restarts = registry::restarts_of(state_.tables(), row.record);
     if (reader_.count_service_) row.counts = reader_.count_service_(name.value());
@@ -161,9 +160,7 @@ class ChangeReader::Rows {
 
   std::map<ServiceName, bool> services() const {
     std::map<ServiceName, bool> all;
-    for (const auto& [name, document] : state_.documents()) {
-      if (auto service = service_of_document(name)) all.emplace(*std::move(service), true);
-    }
+    for (std::string& name : documents::services.keys(state_)) all.emplace(std::move(name), true);
     return all;
   }
 

@@ -17,12 +17,10 @@ using jobfile::ComparedSpec;
 
 std::optional<ServiceRecord> visible_service(const ClusterView& view, const std::string& name,
                                              const registry::CallerRights& rights) {
-  const DocumentRecord* document = view.documents.get(document_of_service(name));
-  if (document == nullptr) return std::nullopt;
-  auto record = parse_service_record(document->value.view());
+  const auto record = documents::services.find(view, name);
   if (!record || !rights.allows(Right::view, registry::object_of(view, *record)))
     return std::nullopt;
-  return *std::move(record);
+  return *record;
 }
 
 // The number of instances belongs to the service, so all versions get the present one.
@@ -60,9 +58,7 @@ std::uint32_t replaced_version(const ServiceRecord& service, std::uint32_t numbe
 
 std::vector<SpecChange> planned_schedule_changes(const ClusterView& view, const ComparedSpec& next,
                                                  const registry::CallerRights& rights) {
-  const DocumentRecord* document = view.documents.get(document_of_schedule(next.job.name));
-  if (document == nullptr) return {};
-  const auto record = parse_schedule_record(document->value.view());
+  const auto record = documents::schedules.find(view, next.job.name);
   if (!record) return {};
   const AccessObject object = registry::object_of(*record);
   auto job = schedules::job_of(*record);

@@ -32,10 +32,8 @@ std::vector<PrivilegedWorkload> privileged_workloads(const ClusterView& state,
       add("service", job.spec.service, job.spec);
     }
   }
-  for (const auto& [name, document] : state.documents) {
-    if (!schedule_of_document(name)) continue;
-    const auto schedule = parse_schedule_record(document.value.view());
-    if (schedule && is_visible(*schedule))
+  for (const auto& schedule : documents::schedules.all(state)) {
+    if (is_visible(*schedule))
       add("schedule", schedule->name, registry::scheduled_job_of(*schedule));
   }
   for (const auto& [key, task] : state.tasks) {

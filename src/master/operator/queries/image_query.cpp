@@ -24,7 +24,6 @@ namespace {
 constexpr std::size_t image_peers_max = 32;
 
 bool is_image_hold(const View& view, std::string_view name, const DocumentRecord& document) {
-  if (!name.starts_with(held_image_documents)) return false;
   name = name.substr(0, name.rfind('/')).substr(held_image_documents.size());
   const auto project = registry::find_project(view.state, name);
   return name == default_project || (project && document.value.view() == "id " + project->id);
@@ -43,10 +42,12 @@ std::optional<std::set<std::string>> used_image_digests(const View& view) {
     }
   };
   for (const auto& [id, job] : view.state.jobs) add_job(job.spec);
-  for (const auto& [name, document] : view.state.documents) {
-    if (is_image_hold(view, name, document)) digests.insert(name.substr(name.rfind('/') + 1));
-    if (!schedule_of_document(name)) continue;
-    const auto schedule = parse_schedule_record(document.value.view());
+  for (const DocumentRecord* hold : documents_under(view.state, held_image_documents)) {
+    const std::string& name = hold->name;
+    if (is_image_hold(view, name, *hold)) digests.insert(name.substr(name.rfind('/') + 1));
+  }
+  for (const DocumentRecord* row : documents::schedules.rows(view.state)) {
+    const auto schedule = documents::schedules.read(row);
     const auto encoded = schedule ? from_base64(schedule->job) : std::nullopt;
     if (!encoded) return std::nullopt;
     const auto job = wire::decode_job_spec(ByteView(*encoded));

@@ -27,9 +27,10 @@ std::string shown_project_of(std::string_view name) {
   return std::string(project.empty() ? default_project : project);
 }
 
-bool may_view_schedule(const DocumentRecord& document, const registry::CallerRights& rights) {
+bool may_view_schedule(const View& view, const std::string& name,
+                       const registry::CallerRights& rights) {
   if (rights.allows(Right::view, {})) return true;
-  const auto schedule = parse_schedule_record(document.value.view());
+  const auto schedule = documents::schedules.find(view.state, name);
   return schedule && rights.allows(Right::view, registry::object_of(*schedule));
 }
 
@@ -51,10 +52,9 @@ wire::ProjectRows projects_having(const View& view, const std::string& name,
     if (answers_to(job.spec, name) && rights.allows(Right::view, registry::object_of(job.spec)))
       (is_terminal(job.state) ? ended : current).insert(shown_project_of(id.value()));
   }
-  for (const auto& [key, document] : view.state.documents) {
-    const auto schedule = schedule_of_document(key);
-    if (schedule && unqualified_name(*schedule) == name && may_view_schedule(document, rights))
-      current.insert(shown_project_of(*schedule));
+  for (const std::string& schedule : documents::schedules.keys(view.state)) {
+    if (unqualified_name(schedule) == name && may_view_schedule(view, schedule, rights))
+      current.insert(shown_project_of(schedule));
   }
   for (const auto& [id, framework] : view.state.frameworks) {
     if (view.state.tasks.get(TaskKey{id, TaskId(name)}) != nullptr &&
@@ -71,8 +71,7 @@ ProjectState state_of_project(const View& view, const ProjectRecord& project) {
   if (project.is_removed) return ProjectState::removed;
   if (registry::project_gate(view.state, project.name) == ProjectGate::open)
     return ProjectState::active;
-  const auto migration =
-      decode_migration(view.state.documents.get(migration_documents + project.name)->value.view());
+  const auto migration = documents::migrations.find(view.state, project.name);
   const bool is_over = migration && (migration->info.state == MigrationState::migrated ||
                                      migration->info.state == MigrationState::discarded);
   return is_over ? ProjectState::migrated : ProjectState::migrating;
@@ -112,14 +111,12 @@ wire::ProjectRows project_rows(const View& view, const wire::GetProjects& reques
       project.state = ProjectState::removing;
   };
   const bool sees_all = rights.allows(Right::view, {});
-  for (const auto& [key, document] : view.state.documents) {
-    if (const auto service = service_of_document(key)) {
-      add(*service, &ProjectInfo::services,
-          sees_all || rights.allows(Right::view, registry::object_of(view.state, JobId(*service))));
-    } else if (const auto schedule = schedule_of_document(key)) {
-      add(*schedule, &ProjectInfo::schedules, may_view_schedule(document, rights));
-    }
+  for (const std::string& service : documents::services.keys(view.state)) {
+    add(service, &ProjectInfo::services,
+        sees_all || rights.allows(Right::view, registry::object_of(view.state, JobId(service))));
   }
+  for (const std::string& schedule : documents::schedules.keys(view.state))
+    add(schedule, &ProjectInfo::schedules, may_view_schedule(view, schedule, rights));
   for (const auto& [id, job] : view.state.jobs) {
     if (is_terminal(job.state)) continue;
     add(id.value(), &ProjectInfo::jobs,
