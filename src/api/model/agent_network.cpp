@@ -60,13 +60,15 @@ std::optional<SubnetAddress> parse_subnet_address(std::string_view text) {
 
 std::uint32_t first_free_subnet(const AgentNetwork& wanted,
                                 const std::vector<SubnetAddress>& taken) {
-return search_free_subnet(wanted, [&](const SubnetAddress& subnet) {
-const auto found = std::ranges::find_if(taken, [&](const SubnetAddress& one) { return one.overlaps(subnet); });
-return found == taken.end() ? std::nullopt : std::optional(*found);
-});
+  return search_free_subnet(wanted, [&](const SubnetAddress& subnet) {
+    const auto found =
+        std::ranges::find_if(taken, [&](const SubnetAddress& one) { return one.overlaps(subnet); });
+    return found == taken.end() ? std::nullopt : std::optional(*found);
+  });
 }
 
-std::uint32_t search_free_subnet(const AgentNetwork& wanted, const SubnetOverlapSearch& find_overlap) {
+std::uint32_t search_free_subnet(const AgentNetwork& wanted,
+                                 const SubnetOverlapSearch& find_overlap) {
   CLUSTER_CHECK(wanted.subnet != 0 && problem_of(wanted).empty(), "the request was validated");
   const SubnetAddress range{.address = wanted.subnet, .bits = wanted.range_bits};
   const std::uint32_t size = subnet_of(wanted).size();
@@ -77,9 +79,9 @@ std::uint32_t search_free_subnet(const AgentNetwork& wanted, const SubnetOverlap
   for (std::uint32_t step = 0; step < count; ++step) {
     const std::uint32_t index = (index_of(wanted.subnet) + step) % count;
     const SubnetAddress subnet{.address = range.first() + index * size, .bits = wanted.subnet_bits};
-const auto taken = find_overlap(subnet);
-if (!taken) return subnet.address;
-step += index_of(taken->last()) - index;
+    const auto taken = find_overlap(subnet);
+    if (!taken) return subnet.address;
+    step += index_of(taken->last()) - index;
   }
   return 0;
 }

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include <functional>
 #include "cluster/fields.hpp"
 #include "cluster/task.hpp"
-#include <functional>
 
 namespace cluster {
 

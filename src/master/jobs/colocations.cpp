@@ -14,27 +14,32 @@
 namespace cluster::jobs {
 namespace {
 
-std::string_view key_of_groups(std::string_view project) { return project.empty() ? default_project : project; }
+std::string_view key_of_groups(std::string_view project) {
+  return project.empty() ? default_project : project;
+}
 
 // Returns null if only newer versions understand the document.
 const ColocationRecord* read_groups(const ClusterState& state, std::string_view project) {
-const auto stored = documents::colocations.find(state, key_of_groups(project));
-return stored.is_foreign() ? nullptr : &stored.or_empty();
+  const auto stored = documents::colocations.find(state, key_of_groups(project));
+  return stored.is_foreign() ? nullptr : &stored.or_empty();
 }
 
-std::optional<SetDocument> update_groups(const ClusterState& state, std::string_view project, const auto& change) {
-return documents::colocations.update(state, key_of_groups(project), change);
+std::optional<SetDocument> update_groups(const ClusterState& state, std::string_view project,
+                                         const auto& change) {
+  return documents::colocations.update(state, key_of_groups(project), change);
 }
 
-std::string group_term(const std::string& project, const std::string& group) { return project + '/' + group; }
+std::string group_term(const std::string& project, const std::string& group) {
+  return project + '/' + group;
+}
 
 IndexTerms group_terms(const JobRecord& job) {
-IndexTerms terms;
-for (const StageSpec& stage : job.spec.stages) {
-if (!is_terminal(job.state) && !stage.settings.colocate.empty())
-terms.push_back(group_term(stage.settings.project, stage.settings.colocate));
-}
-return terms;
+  IndexTerms terms;
+  for (const StageSpec& stage : job.spec.stages) {
+    if (!is_terminal(job.state) && !stage.settings.colocate.empty())
+      terms.push_back(group_term(stage.settings.project, stage.settings.colocate));
+  }
+  return terms;
 }
 constexpr TableIndex<JobRecord> jobs_by_group{"jobs by co-location group", group_terms};
 
@@ -48,8 +53,9 @@ AgentId recorded_agent(const ClusterState& state, const std::map<std::string, st
   return AgentId(found->second);
 }
 
-bool is_group_in_use(const ClusterState& state, const std::string& project, const std::string& group) {
-return state.jobs().terms(jobs_by_group).contains(group_term(project, group));
+bool is_group_in_use(const ClusterState& state, const std::string& project,
+                     const std::string& group) {
+  return state.jobs().terms(jobs_by_group).contains(group_term(project, group));
 }
 
 // Returns the agent of the group "temporary.NAME.on.AGENT", unless that is unknown or gone.
@@ -100,35 +106,40 @@ std::optional<GroupHome> find_group_home(const ClusterState& state, const TaskSe
 
 bool has_groups(const ClusterState& state) { return !state.jobs().terms(jobs_by_group).empty(); }
 
-std::vector<const JobRecord*> jobs_in_group(const ClusterState& state, const std::string& project, const std::string& group) {
-return state.jobs().lookup(jobs_by_group, group_term(project, group));
+std::vector<const JobRecord*> jobs_in_group(const ClusterState& state, const std::string& project,
+                                            const std::string& group) {
+  return state.jobs().lookup(jobs_by_group, group_term(project, group));
 }
 
 bool lacks_group_home(const ClusterState& state, const TaskSettings& settings) {
-if (settings.colocate.empty()) return false;
-const ColocationRecord* stored = read_groups(state, settings.project);
-if (!stored) return false;
-return recorded_agent(state, stored->groups, settings.colocate).empty() ||
-std::ranges::any_of(settings.volumes, [&](const VolumeMount& volume) {
-return is_on_agent_disk(volume) && recorded_agent(state, stored->volumes, volume.source).empty(); });
+  if (settings.colocate.empty()) return false;
+  const ColocationRecord* stored = read_groups(state, settings.project);
+  if (!stored) return false;
+  return recorded_agent(state, stored->groups, settings.colocate).empty() ||
+         std::ranges::any_of(settings.volumes, [&](const VolumeMount& volume) {
+           return is_on_agent_disk(volume) &&
+                  recorded_agent(state, stored->volumes, volume.source).empty();
+         });
 }
 
-std::optional<SetDocument> record_group_home(const ClusterState& state, const TaskSettings& settings, const AgentId& agent) {
-if (!lacks_group_home(state, settings)) return std::nullopt;
-// Entries are never overwritten, so that members on different agents cannot take turns for ever.
-const auto add = [&](std::map<std::string, std::string>& agents, const std::string& key) {
-if (recorded_agent(state, agents, key).empty()) agents[key] = agent.value();
-};
-return update_groups(state, settings.project, [&](ColocationRecord& next) {
-add(next.groups, settings.colocate);
-for (const VolumeMount& volume : settings.volumes) {
-if (is_on_agent_disk(volume)) add(next.volumes, volume.source);
-}
-if (!settings.colocate.starts_with(temporary_group_prefix)) return;
-std::erase_if(next.groups, [&](const auto& group) {
-return group.first.starts_with(temporary_group_prefix) && !is_group_in_use(state, settings.project, group.first);
-});
-});
+std::optional<SetDocument> record_group_home(const ClusterState& state,
+                                             const TaskSettings& settings, const AgentId& agent) {
+  if (!lacks_group_home(state, settings)) return std::nullopt;
+  // Entries are never overwritten, so that members on different agents cannot take turns for ever.
+  const auto add = [&](std::map<std::string, std::string>& agents, const std::string& key) {
+    if (recorded_agent(state, agents, key).empty()) agents[key] = agent.value();
+  };
+  return update_groups(state, settings.project, [&](ColocationRecord& next) {
+    add(next.groups, settings.colocate);
+    for (const VolumeMount& volume : settings.volumes) {
+      if (is_on_agent_disk(volume)) add(next.volumes, volume.source);
+    }
+    if (!settings.colocate.starts_with(temporary_group_prefix)) return;
+    std::erase_if(next.groups, [&](const auto& group) {
+      return group.first.starts_with(temporary_group_prefix) &&
+             !is_group_in_use(state, settings.project, group.first);
+    });
+  });
 }
 
 bool is_on_agent_disk(const VolumeMount& volume) {
@@ -153,23 +164,27 @@ std::optional<SetDocument> record_volume_agents(const ClusterState& state,
                                                 const std::string& project,
                                                 const std::map<std::string, AgentId>& volumes) {
   if (volumes.empty()) return std::nullopt;
-return update_groups(state, project, [&](ColocationRecord& next) {
-for (const auto& [volume, agent] : volumes) next.volumes[volume] = agent.value();
-});
+  return update_groups(state, project, [&](ColocationRecord& next) {
+    for (const auto& [volume, agent] : volumes) next.volumes[volume] = agent.value();
+  });
 }
 
 std::optional<SetDocument> forget_group_volume(const ClusterState& state, const std::string& volume,
                                                const std::string& agent) {
   const std::string project(project_of_name(volume));
   const auto is_there = [&](const auto& entry) { return entry.second == agent; };
-return update_groups(state, project, [&](ColocationRecord& next) {
-std::erase_if(next.followed, [&](const auto& entry) { return entry.first == volume && entry.second.agent == agent; });
-const auto found = next.volumes.find(volume);
-if (found == next.volumes.end() || !is_there(*found)) return;
-next.volumes.erase(found);
-if (std::ranges::any_of(next.volumes, is_there)) return;
-std::erase_if(next.groups, [&](const auto& group) { return is_there(group) && !is_group_in_use(state, project, group.first); });
-});
+  return update_groups(state, project, [&](ColocationRecord& next) {
+    std::erase_if(next.followed, [&](const auto& entry) {
+      return entry.first == volume && entry.second.agent == agent;
+    });
+    const auto found = next.volumes.find(volume);
+    if (found == next.volumes.end() || !is_there(*found)) return;
+    next.volumes.erase(found);
+    if (std::ranges::any_of(next.volumes, is_there)) return;
+    std::erase_if(next.groups, [&](const auto& group) {
+      return is_there(group) && !is_group_in_use(state, project, group.first);
+    });
+  });
 }
 
 std::map<std::string, ColocationRecord> colocations_on(const ClusterState& state,
@@ -177,8 +192,8 @@ std::map<std::string, ColocationRecord> colocations_on(const ClusterState& state
   const auto is_elsewhere = [&](const auto& entry) { return entry.second != agent.value(); };
   std::map<std::string, ColocationRecord> found;
   for (const auto& stored : documents::colocations.all(state)) {
-if (stored.is_foreign()) continue;
-ColocationRecord record = *stored;
+    if (stored.is_foreign()) continue;
+    ColocationRecord record = *stored;
     std::erase_if(record.groups, is_elsewhere);
     std::erase_if(record.volumes, is_elsewhere);
     std::erase_if(record.followed,
@@ -200,15 +215,15 @@ std::optional<SetDocument> follow_volumes(const ClusterState& state,
   for (const auto& [name, place] : volumes) projects.emplace(project_of_name(name));
   for (const std::string& project : projects) {
     auto command = update_groups(state, project, [&](ColocationRecord& next) {
-    std::erase_if(next.followed, [&](const auto& one) {
-      const AgentRecord* agent = state.find(AgentId(one.second.agent));
-      return agent == nullptr || agent->state == AgentRecord::State::gone;
+      std::erase_if(next.followed, [&](const auto& one) {
+        const AgentRecord* agent = state.find(AgentId(one.second.agent));
+        return agent == nullptr || agent->state == AgentRecord::State::gone;
+      });
+      for (const auto& one : volumes) {
+        if (project_of_name(one.first) == project) next.followed.insert(one);
+      }
     });
-    for (const auto& one : volumes) {
-      if (project_of_name(one.first) == project) next.followed.insert(one);
-    }
-    });
-if (command) return command;
+    if (command) return command;
   }
   return std::nullopt;
 }
@@ -216,20 +231,20 @@ if (command) return command;
 std::optional<SetDocument> relocate_groups(const ClusterState& state, const AgentId& from,
                                            const VolumeSet& set) {
   for (const auto& entry : colocations_on(state, from)) {
-const std::string& project = entry.first;
-const ColocationRecord& there = entry.second;
+    const std::string& project = entry.first;
+    const ColocationRecord& there = entry.second;
     auto command = update_groups(state, project, [&](ColocationRecord& next) {
-    for (const std::string& volume : set.volumes) {
-      if (there.volumes.contains(volume)) next.volumes[volume] = set.to;
-      if (there.followed.contains(volume)) next.followed[volume].agent = set.to;
-    }
-    for (const auto& [group, agent] : there.groups) {
-      if (std::ranges::count(set.groups, qualified_name(project, group)) > 0)
-        next.groups[group] = set.to;
-    }
-    std::erase_if(next.groups, [](const auto& one) { return one.second.empty(); });
+      for (const std::string& volume : set.volumes) {
+        if (there.volumes.contains(volume)) next.volumes[volume] = set.to;
+        if (there.followed.contains(volume)) next.followed[volume].agent = set.to;
+      }
+      for (const auto& [group, agent] : there.groups) {
+        if (std::ranges::count(set.groups, qualified_name(project, group)) > 0)
+          next.groups[group] = set.to;
+      }
+      std::erase_if(next.groups, [](const auto& one) { return one.second.empty(); });
     });
-if (command) return command;
+    if (command) return command;
   }
   return std::nullopt;
 }

@@ -6,11 +6,11 @@
 #include <optional>
 #include <string>
 
+#include <vector>
 #include "api/model/colocation.hpp"
 #include "api/model/volume_set.hpp"
 #include "cluster/task_settings.hpp"
 #include "master/state/cluster_state.hpp"
-#include <vector>
 
 namespace cluster::jobs {
 
@@ -24,7 +24,8 @@ std::optional<GroupHome> find_group_home(const ClusterState&, const TaskSettings
 
 bool has_groups(const ClusterState&);  // True if an unfinished job is in a group.
 // Returns the unfinished jobs with a stage in the group.
-std::vector<const JobRecord*> jobs_in_group(const ClusterState&, const std::string& project, const std::string& group);
+std::vector<const JobRecord*> jobs_in_group(const ClusterState&, const std::string& project,
+                                            const std::string& group);
 
 // True if `record_group_home` returns a command. This is much cheaper.
 bool lacks_group_home(const ClusterState&, const TaskSettings&);

@@ -12,6 +12,11 @@
 namespace cluster::jobs {
 namespace {
 
+IndexTerms evacuated_terms(const AgentRecord& agent) {
+  return registry::moves_volume_sets(&agent) ? IndexTerms{""} : IndexTerms();
+}
+constexpr TableIndex<AgentRecord> evacuated_agents{"evacuated agents", evacuated_terms};
+
 // Returns rules that forbid these agents. Each pattern names several, because rules are limited.
 void add_rules_against(const std::vector<std::string>& agents, std::vector<PlacementRule>& rules) {
   constexpr std::size_t pattern_size = 200;
@@ -51,33 +56,28 @@ TaskTies ties_of(const JobSpec& job, std::size_t stage, std::uint32_t instance) 
   return ties;
 }
 
-void Evacuations::refresh() const {
-  if (std::exchange(read_at_, state_.applied()) == state_.applied()) return;
-  std::map<AgentId, std::uint64_t> before = std::exchange(revisions_, {});
-  const auto& documents = state_.documents();
-  for (auto at = documents.lower_bound(std::string(evacuation_documents));
-       at != documents.end() && at->first.starts_with(evacuation_documents); ++at) {
-    const AgentId agent = agent_of_evacuation(at->first);
-    revisions_[agent] = at->second.revision;
-    if (before[agent] == at->second.revision) continue;
-    records_.erase(agent);
-    if (auto record = registry::read_evacuation(&at->second)) records_[agent] = *std::move(record);
+std::vector<std::pair<AgentId, const EvacuationRecord&>> Evacuations::all() const {
+  std::vector<std::pair<AgentId, const EvacuationRecord&>> records;
+  for (const auto& record : documents::evacuations.all(state_)) {
+    if (!record.is_foreign()) records.emplace_back(AgentId(record.key()), *record);
   }
-  std::erase_if(records_, [&](const auto& one) { return !revisions_.contains(one.first); });
-  unlisted_.clear();
-  for (const auto& [id, agent] : state_.agents()) {
-    if (registry::moves_volume_sets(&agent) && !records_.contains(id)) unlisted_.insert(id);
-  }
+  return records;
 }
 
-const std::map<AgentId, EvacuationRecord>& Evacuations::all() const {
-  refresh();
-  return records_;
+std::set<AgentId> Evacuations::unlisted() const {
+  std::set<AgentId> agents;
+  for (const AgentRecord* agent : state_.agents().lookup(evacuated_agents)) {
+    if (is_unlisted(agent->id)) agents.insert(agent->id);
+  }
+  return agents;
 }
 
-const std::set<AgentId>& Evacuations::unlisted() const {
-  refresh();
-  return unlisted_;
+bool Evacuations::is_unlisted(const AgentId& agent) const {
+  return registry::moves_volume_sets(state_.find(agent)) && find(agent) == nullptr;
+}
+
+const EvacuationRecord* Evacuations::find(const AgentId& agent) const {
+  return documents::evacuations.find(state_, agent.value()).understood();
 }
 
 bool Evacuations::keeps(const AgentId& agent, const TaskTies& ties) const {
@@ -85,8 +85,9 @@ bool Evacuations::keeps(const AgentId& agent, const TaskTies& ties) const {
 }
 
 const VolumeSet* Evacuations::find_keeping(const AgentId& agent, const TaskTies& ties) const {
-  if (!all().contains(agent) || !registry::moves_volume_sets(state_.find(agent))) return nullptr;
-  for (const VolumeSet& set : records_.at(agent).sets) {
+  const EvacuationRecord* record = find(agent);
+  if (record == nullptr || !registry::moves_volume_sets(state_.find(agent))) return nullptr;
+  for (const VolumeSet& set : record->sets) {
     if (set.step != VolumeSetStep::retiring && ties.touches(set)) return &set;
   }
   return nullptr;

@@ -30,10 +30,12 @@ class Evacuations {
   // `state` must outlive this object. Results are valid until it changes.
   explicit Evacuations(const ClusterState& state) : state_(state) {}
 
-  const std::map<AgentId, EvacuationRecord>& all() const;
+  // These two leave out what only newer versions understand.
+  std::vector<std::pair<AgentId, const EvacuationRecord&>> all() const;
+  const EvacuationRecord* find(const AgentId&) const;
   // Returns the agents that are evacuated, but whose volumes the leader has not listed yet.
-  const std::set<AgentId>& unlisted() const;
-  bool is_unlisted(const AgentId& agent) const { return unlisted().contains(agent); }
+  std::set<AgentId> unlisted() const;
+  bool is_unlisted(const AgentId&) const;
 
   // True if such a task or volume must not leave the agent by itself, because it moves with a set.
   bool keeps(const AgentId&, const TaskTies&) const;
@@ -45,13 +47,7 @@ class Evacuations {
   const VolumeSet* find_holding(const TaskTies&, const std::optional<AgentId>& home) const;
 
  private:
-  void refresh() const;
-
   const ClusterState& state_;
-  mutable std::optional<Position> read_at_;
-  mutable std::map<AgentId, std::uint64_t> revisions_;
-  mutable std::map<AgentId, EvacuationRecord> records_;
-  mutable std::set<AgentId> unlisted_;
 };
 
 Resources resources_of(const VolumeSet&);

@@ -152,8 +152,8 @@ std::uint64_t EvictionSearch::spare_instances(const JobRecord& job) {
       static_cast<std::uint64_t>(std::ranges::count_if(job.tasks.front(), is_wanted));
   std::uint32_t healthy_min = DeploymentSettings().healthy_min;
   if (const auto service = documents::services.find(state_, job.spec.service)) {
-const ServiceVersion* version = find_version(*service, job.spec.version);
- wanted = service->instances;
+    const ServiceVersion* version = find_version(*service, job.spec.version);
+    wanted = service->instances;
     if (version != nullptr) healthy_min = version->settings.deployment.healthy_min;
   }
   const std::uint64_t kept = (wanted * healthy_min + 99) / 100;

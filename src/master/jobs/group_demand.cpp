@@ -11,8 +11,8 @@
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/task.hpp"
 #include "master/state/disk_quota.hpp"
-#include "master/state/task_volumes.hpp"
 #include "master/state/document_index.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -22,63 +22,72 @@ constexpr std::chrono::minutes group_announcement_time{15};
 constexpr std::size_t group_ports_max = 65'536;
 
 std::string time_term(WallTime at) {
-return number_term(static_cast<std::uint64_t>(std::max(at, WallTime()).time_since_epoch().count()));
+  return number_term(
+      static_cast<std::uint64_t>(std::max(at, WallTime()).time_since_epoch().count()));
 }
 
 // Terms are the times of submission of jobs that announce members.
 IndexTerms announcement_terms(const JobRecord& job) {
-const bool announces = std::ranges::any_of(job.spec.stages, [](const StageSpec& stage) { return !stage.settings.colocate_resources.empty(); });
-if (!announces || is_terminal(job.state)) return {};
-return {time_term(job.submitted_at)};
+  const bool announces = std::ranges::any_of(job.spec.stages, [](const StageSpec& stage) {
+    return !stage.settings.colocate_resources.empty();
+  });
+  if (!announces || is_terminal(job.state)) return {};
+  return {time_term(job.submitted_at)};
 }
 constexpr TableIndex<JobRecord> announcing_jobs{"jobs that announce a group", announcement_terms};
 
 IndexTerms waiting_member_terms(const JobRecord& job) {
-bool waits = false;
-for (std::size_t i = 0; job.state == JobState::active && i < job.tasks.size(); ++i) {
-if (job.spec.stages[i].settings.colocate.empty()) continue;
-if (is_array(job.spec.stages[i])) return {""};  // It is too long to read at each change.
-job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
-waits |= task.state == JobTask::State::waiting && is_wanted(task); });
-}
-return waits ? IndexTerms{""} : IndexTerms();
+  bool waits = false;
+  for (std::size_t i = 0; job.state == JobState::active && i < job.tasks.size(); ++i) {
+    if (job.spec.stages[i].settings.colocate.empty()) continue;
+    if (is_array(job.spec.stages[i])) return {""};  // It is too long to read at each change.
+    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      waits |= task.state == JobTask::State::waiting && is_wanted(task);
+    });
+  }
+  return waits ? IndexTerms{""} : IndexTerms();
 }
 constexpr TableIndex<JobRecord> waiting_members{"waiting members of groups", waiting_member_terms};
 
-bool is_first_deployment(const ServiceRecord& service) { return service.current == 0 && is_deploying(service); }
+bool is_first_deployment(const ServiceRecord& service) {
+  return service.current == 0 && is_deploying(service);
+}
 
 IndexTerms first_job_terms(const ServiceRecord& service) {
-const ServiceVersion* version = find_version(service, intended_version(service));
-if (version == nullptr || !is_first_deployment(service)) return {};
-return {version->job};
+  const ServiceVersion* version = find_version(service, intended_version(service));
+  if (version == nullptr || !is_first_deployment(service)) return {};
+  return {version->job};
 }
-constexpr DocumentIndex<documents::services, first_job_terms> first_deployments{"first deployments by job"};
+constexpr DocumentIndex<documents::services, first_job_terms> first_deployments{
+    "first deployments by job"};
 
 // Returns all incomplete groups and a few others, without reading those that just run.
 std::set<GroupKey> unsettled_groups(const ClusterState& state, WallTime now) {
-std::set<GroupKey> groups;
-const auto add = [&](const JobRecord* job) {
-if (job == nullptr) return;
-for (const StageSpec& stage : job->spec.stages) {
-if (!stage.settings.colocate.empty()) groups.emplace(stage.settings.project, stage.settings.colocate);
-}
-};
-std::ranges::for_each(state.jobs().lookup(waiting_members), add);
-for (const auto& [job, names] : first_deployments.terms(state)) add(state.find(JobId(job)));
-const auto& announced = state.jobs().terms(announcing_jobs);
-for (auto at = announced.lower_bound(time_term(now - group_announcement_time)); at != announced.end(); ++at) {
-for (const JobId& job : at->second) add(state.find(job));
-}
-return groups;
+  std::set<GroupKey> groups;
+  const auto add = [&](const JobRecord* job) {
+    if (job == nullptr) return;
+    for (const StageSpec& stage : job->spec.stages) {
+      if (!stage.settings.colocate.empty())
+        groups.emplace(stage.settings.project, stage.settings.colocate);
+    }
+  };
+  std::ranges::for_each(state.jobs().lookup(waiting_members), add);
+  for (const auto& [job, names] : first_deployments.terms(state)) add(state.find(JobId(job)));
+  const auto& announced = state.jobs().terms(announcing_jobs);
+  for (auto at = announced.lower_bound(time_term(now - group_announcement_time));
+       at != announced.end(); ++at) {
+    for (const JobId& job : at->second) add(state.find(job));
+  }
+  return groups;
 }
 
 }  // namespace
 
 GroupDemands GroupSizer::incomplete_groups(WallTime now) const {
   GroupDemands all;
-if (!has_groups(state_)) return all;
-for (const GroupKey& key : unsettled_groups(state_, now)) {
-const std::vector<Member> members = members_of(key);
+  if (!has_groups(state_)) return all;
+  for (const GroupKey& key : unsettled_groups(state_, now)) {
+    const std::vector<Member> members = members_of(key);
     Resources announced;  // The latest job's value counts.
     for (const Member& one : members) {
       const std::string& text = one.spec().settings.colocate_resources;
@@ -93,20 +102,20 @@ const std::vector<Member> members = members_of(key);
 }
 
 std::vector<GroupSizer::Member> GroupSizer::members_of(const GroupKey& group) const {
-std::vector<const JobRecord*> records = jobs_in_group(state_, group.first, group.second);
-std::ranges::stable_sort(records, {}, &JobRecord::submitted_at);
-std::vector<Member> members;
-for (const JobRecord* job : records) {
-const auto known = instances_.jobs().find({job->submitted_at, job->spec.id});
-if (known == instances_.jobs().end() || !known->second.active) continue;
-for (std::size_t i = 0; i < known->second.stages.size(); ++i) {
-const TaskSettings& settings = job->spec.stages[i].settings;
-if (settings.project != group.first || settings.colocate != group.second) continue;
-const Member member = member_of(*job, known->second, i);
-if (member.tasks > 0) members.push_back(member);
-}
-}
-return members;
+  std::vector<const JobRecord*> records = jobs_in_group(state_, group.first, group.second);
+  std::ranges::stable_sort(records, {}, &JobRecord::submitted_at);
+  std::vector<Member> members;
+  for (const JobRecord* job : records) {
+    const auto known = instances_.jobs().find({job->submitted_at, job->spec.id});
+    if (known == instances_.jobs().end() || !known->second.active) continue;
+    for (std::size_t i = 0; i < known->second.stages.size(); ++i) {
+      const TaskSettings& settings = job->spec.stages[i].settings;
+      if (settings.project != group.first || settings.colocate != group.second) continue;
+      const Member member = member_of(*job, known->second, i);
+      if (member.tasks > 0) members.push_back(member);
+    }
+  }
+  return members;
 }
 
 GroupSizer::Member GroupSizer::member_of(const JobRecord& job, const JobProgress& progress,
@@ -128,7 +137,9 @@ GroupSizer::Member GroupSizer::member_of(const JobRecord& job, const JobProgress
 // A service has no instances yet while its first deployment waits for its dependencies.
 std::uint32_t GroupSizer::coming_instances(const JobSpec& job) const {
   const ServiceRecord& service = registry::find_service_record(state_, job.service);
-return is_first_deployment(service) && intended_version(service) == job.version ? service.instances : 0;
+  return is_first_deployment(service) && intended_version(service) == job.version
+             ? service.instances
+             : 0;
 }
 
 GroupDemand GroupSizer::sum_of(const std::vector<Member>& members,

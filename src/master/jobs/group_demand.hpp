@@ -51,7 +51,7 @@ class GroupSizer {
   };
 
   std::vector<Member> members_of(const GroupKey&) const;  // The oldest first.
-Member member_of(const JobRecord&, const JobProgress&, std::size_t stage) const;
+  Member member_of(const JobRecord&, const JobProgress&, std::size_t stage) const;
   std::uint32_t coming_instances(const JobSpec&) const;
   GroupDemand sum_of(const std::vector<Member>&, const Resources& announced) const;
 

@@ -14,7 +14,7 @@ namespace {
 std::vector<AgentRecord> declared_machine_types(const ClusterState& state) {
   std::vector<AgentRecord> types;
   for (const auto& pool : documents::pools.all(state)) {
-if ( pool->state != PoolState::active || pool->spec.machines_max == 0) continue;
+    if (pool->state != PoolState::active || pool->spec.machines_max == 0) continue;
     for (const PoolMachineType& type : pool->spec.types) {
       AgentRecord agent;
       agent.total = assumed_resources(type);

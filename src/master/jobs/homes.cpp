@@ -6,16 +6,16 @@
 #include "api/model/format.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/jobs/colocations.hpp"
-#include "master/state/volume_sets.hpp"
 #include "master/state/document_index.hpp"
+#include "master/state/volume_sets.hpp"
 
 namespace cluster::jobs {
 namespace {
 
 IndexTerms home_agent_terms(const ServiceVolumes& volumes) {
-IndexTerms terms;
-for (const VolumeHome& home : volumes.homes) terms.push_back(home.agent);
-return terms;
+  IndexTerms terms;
+  for (const VolumeHome& home : volumes.homes) terms.push_back(home.agent);
+  return terms;
 }
 constexpr DocumentIndex<documents::volumes, home_agent_terms> volumes_by_agent{"volumes by agent"};
 
@@ -100,17 +100,19 @@ bool must_return(const JobSpec& job, const AgentRecord* agent) {
 }
 
 Homes::Stored Homes::of(const std::string& service) const {
-static const ServiceVolumes none;
-const auto volumes = documents::volumes.find(state_, service);
-return {.volumes = volumes.is_foreign() ? none : volumes.or_empty(), .revision = volumes.revision(), .is_readable = !volumes.is_foreign()};
+  static const ServiceVolumes none;
+  const auto volumes = documents::volumes.find(state_, service);
+  return {.volumes = volumes.is_foreign() ? none : volumes.or_empty(),
+          .revision = volumes.revision(),
+          .is_readable = !volumes.is_foreign()};
 }
 
 std::vector<std::string> Homes::services_on(const AgentId& agent) const {
-std::vector<std::string> names;
-for (const auto& volumes : volumes_by_agent.lookup(state_, agent.value())) {
-if (!volumes.is_foreign()) names.push_back(volumes.key());
-}
-return names;
+  std::vector<std::string> names;
+  for (const auto& volumes : volumes_by_agent.lookup(state_, agent.value())) {
+    if (!volumes.is_foreign()) names.push_back(volumes.key());
+  }
+  return names;
 }
 
 std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance,

@@ -39,8 +39,8 @@ class Homes {
   };
   // Returns the volumes of a service as they are stored, valid until the state changes.
   Stored of(const std::string& service) const;
-// Returns the services that have a volume on the agent.
-std::vector<std::string> services_on(const AgentId&) const;
+  // Returns the services that have a volume on the agent.
+  std::vector<std::string> services_on(const AgentId&) const;
 
   // Returns the agent on which the instance has to run. An empty id: it must not run now, because
   // its volumes are moving or have a problem, or this version does not know where they are. None:

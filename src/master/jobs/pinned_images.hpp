@@ -10,9 +10,8 @@
 
 namespace cluster::jobs {
 
-  // `features` are those of the task's agent; null: they are unknown.
-  void pin_images(const ClusterState&, const JobSpec&, const std::vector<AgentFeature>* features,
-             TaskSpec&);
-
+// `features` are those of the task's agent; null: they are unknown.
+void pin_images(const ClusterState&, const JobSpec&, const std::vector<AgentFeature>* features,
+                TaskSpec&);
 
 }  // namespace cluster::jobs

@@ -7,13 +7,13 @@
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/kept_files.hpp"
+#include "master/jobs/pinned_images.hpp"
 #include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
 #include "master/jobs/volume_locations.hpp"
 #include "master/restored_volumes.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/quota_rules.hpp"
-#include "master/jobs/pinned_images.hpp"
 
 namespace cluster::jobs {
 
@@ -297,12 +297,14 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       continue;
     }
     if (lacks_group_home(registry_, spec.settings)) {
-// The commit begins another round. The timer covers a refusal.
-const std::string& project = spec.settings.project;
-if (auto groups = round.groups.contains(project) ? std::nullopt : record_group_home(registry_, spec.settings, agent->id)) {
-round.groups.emplace(project, *std::move(groups));
-round.group_rooms.on_chosen(spec, agent->id);
-}
+      // The commit begins another round. The timer covers a refusal.
+      const std::string& project = spec.settings.project;
+      if (auto groups = round.groups.contains(project)
+                            ? std::nullopt
+                            : record_group_home(registry_, spec.settings, agent->id)) {
+        round.groups.emplace(project, *std::move(groups));
+        round.group_rooms.on_chosen(spec, agent->id);
+      }
       round.next = std::min(round.next, now + std::chrono::seconds(1));
       return std::nullopt;
     }

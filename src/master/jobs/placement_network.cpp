@@ -2,12 +2,11 @@
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/gangs.hpp"
+#include "master/jobs/published_ports.hpp"
 #include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
-#include "master/jobs/published_ports.hpp"
 
 namespace cluster::jobs {
-
 
 Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord& agent,
                                         bool has_address, Round& round) {

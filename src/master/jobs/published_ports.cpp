@@ -10,7 +10,8 @@ namespace {
 IndexTerms published_port_terms(const JobRecord& job) {
   IndexTerms terms;
   if (job.state != JobState::active || !is_discoverable(job.spec)) return terms;
-  for (const PublishedPort& port : ports_of_version(job.spec)) terms.push_back(number_term(port.port));
+  for (const PublishedPort& port : ports_of_version(job.spec))
+    terms.push_back(number_term(port.port));
   return terms;
 }
 constexpr TableIndex<JobRecord> jobs_by_port{"jobs by published port", published_port_terms};

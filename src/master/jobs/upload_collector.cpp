@@ -61,8 +61,8 @@ std::vector<RemoveDocument> UploadCollector::take_due(master::Timestamp at) {
   }
   std::multimap<WallTime, const DocumentRecord*, std::greater<>> chunks;
   for (const DocumentRecord* chunk : documents_under(state_, upload_documents)) {
-const WallTime until = used[chunk->name];
-const WallTime stored_at = decode_stored_chunk(chunk->value.view()).stored_at;
+    const WallTime until = used[chunk->name];
+    const WallTime stored_at = decode_stored_chunk(chunk->value.view()).stored_at;
     const bool awaits_job = stored_at > until && stored_at > at.wall - upload_time_max;
     chunks.emplace(awaits_job ? WallTime::max() : until, chunk);
   }
@@ -89,10 +89,11 @@ bool UploadCollector::has_chunks() const {
 }
 
 bool UploadCollector::read_schedules() {
-  std::erase_if(schedules_, [&](const auto& one) { return !state_.documents().contains(one.first); });
+  std::erase_if(schedules_,
+                [&](const auto& one) { return !state_.documents().contains(one.first); });
   std::size_t decoded = 0;
   for (const DocumentRecord* row : documents::schedules.rows(state_)) {
-Schedule& known = schedules_[row->name];
+    Schedule& known = schedules_[row->name];
     if (known.revision == row->revision) continue;
     if (++decoded > collection_batch) return false;
     known = {.revision = row->revision};

@@ -6,17 +6,17 @@
 #include "api/rules/placement_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/state/document_index.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_reports.hpp"
-#include "master/state/document_index.hpp"
 
 namespace cluster::jobs {
 namespace {
 
 IndexTerms volume_name_terms(const ServiceVolumes& volumes) {
-IndexTerms terms;
-for (const VolumeHome& home : volumes.homes) terms.push_back(home.volume);
-return terms;
+  IndexTerms terms;
+  for (const VolumeHome& home : volumes.homes) terms.push_back(home.volume);
+  return terms;
 }
 constexpr DocumentIndex<documents::volumes, volume_name_terms> volumes_by_name{"volumes by name"};
 
@@ -30,7 +30,7 @@ bool is_usable_copy(const VolumeSearch& search, const AgentId& holder, const std
 std::set<AgentId> service_homes_of(const VolumeSearch& search, const std::string& volume) {
   std::set<AgentId> agents;
   for (const auto& known : volumes_by_name.lookup(search.state, volume)) {
-if (!known.key().starts_with(project_of_name(volume))) continue;
+    if (!known.key().starts_with(project_of_name(volume))) continue;
     for (const VolumeHome& home : known->homes) {
       if (home.volume == volume && home.csi.driver.empty() &&
           is_usable_copy(search, AgentId(home.agent), home.role))

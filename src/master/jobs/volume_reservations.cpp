@@ -101,9 +101,9 @@ std::vector<VolumeReservation> reservations_of(const ClusterState& state, const 
 
 std::vector<VolumeReservation> reservations_of_sets(const Homes& homes, const AgentId& source) {
   std::vector<VolumeReservation> all;
-  const auto record = homes.evacuations().all().find(source);
-  if (record == homes.evacuations().all().end()) return all;
-  for (const VolumeSet& set : record->second.sets) {
+  const EvacuationRecord* record = homes.evacuations().find(source);
+  if (record == nullptr) return all;
+  for (const VolumeSet& set : record->sets) {
     if (!set.reserves_room()) continue;
     all.push_back({.instance = static_cast<std::uint32_t>(all.size()),
                    .agent = AgentId(set.to),
@@ -135,9 +135,8 @@ void VolumeReservations::on(const ClusterEvent& event) {
     if (job != nullptr && services_.contains(job->spec.service)) changed_.insert(job->spec.service);
   } else if (event.kind == Kind::agent_registered || event.kind == Kind::agent_changed ||
              event.kind == Kind::agent_lost) {
-    for (const std::string& service : services_) {
-      if (has_home_on(homes_.of(service).volumes, event.agent)) changed_.insert(service);
-    }
+    for (std::string& service : homes_.services_on(event.agent))
+      changed_.insert(std::move(service));
   }
 }
 

@@ -61,7 +61,7 @@ namespace {
 template <class Tables>
 std::optional<AccessObject> find_service(const Tables& tables, const std::string& name) {
   const auto service = documents::services.find(tables, name);
-if (!service.exists()) return std::nullopt;
+  if (!service.exists()) return std::nullopt;
   return service ? object_of(tables, *service) : object_of(JobId(name));
 }
 
@@ -88,8 +88,7 @@ AccessObject object_of_service(const ClusterState& state, const std::string& nam
 
 AccessObject object_of_schedule(const ClusterState& state, const std::string& name) {
   const auto schedule = documents::schedules.find(state, name);
-return schedule ? object_of(*schedule)
-                                         : object_in_project(state.tables(), name);
+  return schedule ? object_of(*schedule) : object_in_project(state.tables(), name);
 }
 
 AccessObject with_role(const ClusterState& state, AccessObject object) {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "api/model/project.hpp"
-#include "master/state/cluster_state.hpp"
 #include "cluster/project_names.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::registry {
 
@@ -16,7 +16,7 @@ namespace cluster::registry {
 template <class Tables>
 std::optional<ProjectRecord> find_project(const Tables& tables, std::string_view name) {
   const auto project = documents::projects.find(tables, name.empty() ? default_project : name);
-return project ? std::optional(*project) : std::nullopt;
+  return project ? std::optional(*project) : std::nullopt;
 }
 
 template <class Tables>

@@ -56,8 +56,8 @@ ChangedRow copy_row(const ClusterState& state, const ExpectedRevision& subject) 
   switch (subject.table) {
     case ExpectedRevision::Table::documents:
       add(copy.documents, state.documents().get(name));
-// The limit of receipts does not count decoded records.
-for (DocumentRecord& document : copy.documents) document.decoded = SharedMemo();
+      // The limit of receipts does not count decoded records.
+      for (DocumentRecord& document : copy.documents) document.decoded = SharedMemo();
       break;
     case ExpectedRevision::Table::agents: add(copy.agents, state.find(AgentId(name))); break;
     case ExpectedRevision::Table::grants: add(copy.grants, state.grants().get(name)); break;

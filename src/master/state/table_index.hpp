@@ -2,6 +2,7 @@
 // registered: a table builds an index at its first use, and later reads only the changed rows.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -10,7 +11,6 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
-#include <cstdint>
 
 namespace cluster {
 
@@ -18,14 +18,14 @@ using IndexTerms = std::vector<std::string>;
 
 // Terms for numbers, which sort as the numbers do.
 inline std::string number_term(std::uint64_t number) {
-std::string term;
-for (int shift = 56; shift >= 0; shift -= 8) term += static_cast<char>(number >> shift);
-return term;
+  std::string term;
+  for (int shift = 56; shift >= 0; shift -= 8) term += static_cast<char>(number >> shift);
+  return term;
 }
 inline std::uint64_t number_in_term(std::string_view term) {
-std::uint64_t number = 0;
-for (const char byte : term) number = number << 8 | static_cast<unsigned char>(byte);
-return number;
+  std::uint64_t number = 0;
+  for (const char byte : term) number = number << 8 | static_cast<unsigned char>(byte);
+  return number;
 }
 
 // Declare an index as `constexpr` (`inline` in a header), because its address identifies it.

@@ -1,34 +1,39 @@
 #include "master/state/task_network.hpp"
 
-#include "api/model/format.hpp"
 #include <bitset>
+#include "api/model/format.hpp"
 
 namespace cluster::registry {
 namespace {
 
 // Returns the leading bits as digits. Two subnets overlap if one's term begins with the other's.
 std::string subnet_term(const SubnetAddress& subnet) {
-return std::bitset<32>(subnet.address).to_string().substr(0, subnet.bits);
+  return std::bitset<32>(subnet.address).to_string().substr(0, subnet.bits);
 }
 
 IndexTerms subnet_terms(const AgentRecord& agent) {
-if (agent.network.subnet == 0) return {};
-return {subnet_term(subnet_of(agent.network))};
+  if (agent.network.subnet == 0) return {};
+  return {subnet_term(subnet_of(agent.network))};
 }
 constexpr TableIndex<AgentRecord> agents_by_subnet{"agents by subnet", subnet_terms};
 
-std::optional<SubnetAddress> overlapping_subnet(const ClusterState& state, const SubnetAddress& subnet, const AgentId& ignored) {
-const auto& taken = state.agents().terms(agents_by_subnet);
-const auto has_other = [&](const std::set<AgentId>& ids) { return ids.size() > ids.count(ignored); };
-const std::string term = subnet_term(subnet);
-for (auto at = taken.lower_bound(term); at != taken.end() && at->first.starts_with(term); ++at) {
-if (has_other(at->second)) return subnet_of(state.agents().at(*at->second.begin()).network);
-}
-for (std::uint32_t bits = 0; bits < subnet.bits; ++bits) {
-const auto wider = taken.find(std::string_view(term).substr(0, bits));
-if (wider != taken.end() && has_other(wider->second)) return SubnetAddress{subnet.address, bits};
-}
-return std::nullopt;
+std::optional<SubnetAddress> overlapping_subnet(const ClusterState& state,
+                                                const SubnetAddress& subnet,
+                                                const AgentId& ignored) {
+  const auto& taken = state.agents().terms(agents_by_subnet);
+  const auto has_other = [&](const std::set<AgentId>& ids) {
+    return ids.size() > ids.count(ignored);
+  };
+  const std::string term = subnet_term(subnet);
+  for (auto at = taken.lower_bound(term); at != taken.end() && at->first.starts_with(term); ++at) {
+    if (has_other(at->second)) return subnet_of(state.agents().at(*at->second.begin()).network);
+  }
+  for (std::uint32_t bits = 0; bits < subnet.bits; ++bits) {
+    const auto wider = taken.find(std::string_view(term).substr(0, bits));
+    if (wider != taken.end() && has_other(wider->second))
+      return SubnetAddress{subnet.address, bits};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -61,7 +66,8 @@ AgentNetwork granted_network(const ClusterState& state, const AgentId& id, Agent
       return wanted;
     }
   }
-  wanted.subnet = search_free_subnet(wanted, [&](const SubnetAddress& subnet) { return overlapping_subnet(state, subnet, id); });
+  wanted.subnet = search_free_subnet(
+      wanted, [&](const SubnetAddress& subnet) { return overlapping_subnet(state, subnet, id); });
   return wanted.subnet == 0 ? AgentNetwork() : wanted;
 }
 

@@ -16,11 +16,16 @@
 
 namespace cluster::registry {
 
-// These two return an empty record if there is none that can be read. It is valid until the document changes.
-inline const ServiceVolumes& find_service_volumes(const ClusterState& state, const std::string& service) {
-return documents::volumes.find(state, service).or_empty(); }
-inline const ServiceRecord& find_service_record(const ClusterState& state, const std::string& service) {
-return documents::services.find(state, service).or_empty(); }
+// These two return an empty record if there is none that can be read. It is valid until the
+// document changes.
+inline const ServiceVolumes& find_service_volumes(const ClusterState& state,
+                                                  const std::string& service) {
+  return documents::volumes.find(state, service).or_empty();
+}
+inline const ServiceRecord& find_service_record(const ClusterState& state,
+                                                const std::string& service) {
+  return documents::services.find(state, service).or_empty();
+}
 
 // Returns the roles of all versions. Whoever has changed the role had the permissions for both.
 inline std::vector<std::string> roles_of_service(const ClusterState& state,

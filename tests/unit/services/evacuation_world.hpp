@@ -77,8 +77,8 @@ struct EvacuationWorld : ServiceWorld {
   }
 
   std::vector<VolumeSet> sets(const std::string& agent = "a0") const {
-    const auto found = homes.evacuations().all().find(AgentId(agent));
-    return found == homes.evacuations().all().end() ? std::vector<VolumeSet>() : found->second.sets;
+    const EvacuationRecord* found = homes.evacuations().find(AgentId(agent));
+    return found == nullptr ? std::vector<VolumeSet>() : found->sets;
   }
   std::set<std::string> live_on(const std::string& agent) {
     std::set<std::string> names;

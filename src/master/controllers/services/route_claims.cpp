@@ -13,9 +13,9 @@
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "master/controllers/services/capacity_check.hpp"
-#include "master/state/job_lookup.hpp"
-#include "master/state/document_index.hpp"
 #include "master/jobs/published_ports.hpp"
+#include "master/state/document_index.hpp"
+#include "master/state/job_lookup.hpp"
 
 namespace cluster::services {
 namespace {
@@ -35,7 +35,6 @@ bool is_claiming_version(const ServiceRecord& service, std::uint32_t number) {
                                        (is_deploying(service) || service.current == 0));
 }
 
-
 bool is_rival_job(const JobSpec& job, const JobRecord& other) {
   return other.state == JobState::active && is_discoverable(other.spec) &&
          (job.service.empty() || other.spec.service != job.service);
@@ -44,7 +43,7 @@ bool is_rival_job(const JobSpec& job, const JobRecord& other) {
 bool is_claiming_job(const ClusterState& state, const JobSpec& job) {
   if (job.service.empty()) return true;
   const ServiceRecord* service = documents::services.find(state, job.service).understood();
-return service != nullptr && !service->is_stopping && is_claiming_version(*service, job.version);
+  return service != nullptr && !service->is_stopping && is_claiming_version(*service, job.version);
 }
 
 std::vector<ExposeSettings> claiming_routes(const ServiceRecord& service) {
@@ -71,63 +70,70 @@ std::uint64_t seniority_of(const ServiceRecord& service, const std::string& key)
 }
 
 std::set<std::string> keys_of_all_versions(const ServiceRecord& service) {
-std::set<std::string> keys;
-for (const ServiceVersion& version : service.versions) keys.merge(keys_of_routes(ingress_routes(version.settings)));
-return keys;
+  std::set<std::string> keys;
+  for (const ServiceVersion& version : service.versions)
+    keys.merge(keys_of_routes(ingress_routes(version.settings)));
+  return keys;
 }
 
 // Each service with a route also has the empty term.
 IndexTerms route_terms(const ServiceRecord& service) {
-std::set<std::string> keys = keys_of_all_versions(service);
-if (keys.empty() || !service.newer.empty()) return {};
-keys.emplace();
-return {keys.begin(), keys.end()};
+  std::set<std::string> keys = keys_of_all_versions(service);
+  if (keys.empty() || !service.newer.empty()) return {};
+  keys.emplace();
+  return {keys.begin(), keys.end()};
 }
 constexpr DocumentIndex<documents::services, route_terms> services_by_route{"services by route"};
 
 IndexTerms seniority_terms(const ServiceRecord& service) {
-IndexTerms terms;
-if (!service.newer.empty()) return terms;
-for (const auto& [key, seniority] : service.claims) terms.push_back(number_term(seniority));
-return terms;
+  IndexTerms terms;
+  if (!service.newer.empty()) return terms;
+  for (const auto& [key, seniority] : service.claims) terms.push_back(number_term(seniority));
+  return terms;
 }
-constexpr DocumentIndex<documents::services, seniority_terms> services_by_seniority{"services by seniority"};
+constexpr DocumentIndex<documents::services, seniority_terms> services_by_seniority{
+    "services by seniority"};
 
 RoutedService with_route_owner(const ClusterState& state, const ServiceRecord& service) {
-const JobRecord* job = registry::job_of(state.tables(), service);
-return {service, route_owner(service.name, job == nullptr ? nullptr : &job->spec)};
+  const JobRecord* job = registry::job_of(state.tables(), service);
+  return {service, route_owner(service.name, job == nullptr ? nullptr : &job->spec)};
 }
 
-// Returns, by name, the other services whose claims can decide about these routes or the job's ports.
-std::vector<RoutedService> rival_services(const ClusterState& state, const JobSpec& job, const std::vector<ExposeSettings>& routes) {
-std::map<std::string, const ServiceRecord*> found;
-const auto add = [&](const std::string& key) {
-for (const auto& service : services_by_route.lookup(state, key)) found[service.key()] = service.get();
-};
-for (const std::string& key : keys_of_routes(routes)) {
-add(key);
-std::ranges::for_each(wider_claim_keys(key), add);
-}
-for (const PublishedPort& port : ports_of_version(job)) add("tcp:" + std::to_string(port.port));
-found.erase(job.service);
-std::vector<RoutedService> rivals;
-rivals.reserve(found.size());
-for (const auto& [name, service] : found) rivals.push_back(with_route_owner(state, *service));
-return rivals;
+// Returns, by name, the other services whose claims can decide about these routes or the job's
+// ports.
+std::vector<RoutedService> rival_services(const ClusterState& state, const JobSpec& job,
+                                          const std::vector<ExposeSettings>& routes) {
+  std::map<std::string, const ServiceRecord*> found;
+  const auto add = [&](const std::string& key) {
+    for (const auto& service : services_by_route.lookup(state, key))
+      found[service.key()] = service.get();
+  };
+  for (const std::string& key : keys_of_routes(routes)) {
+    add(key);
+    std::ranges::for_each(wider_claim_keys(key), add);
+  }
+  for (const PublishedPort& port : ports_of_version(job)) add("tcp:" + std::to_string(port.port));
+  found.erase(job.service);
+  std::vector<RoutedService> rivals;
+  rivals.reserve(found.size());
+  for (const auto& [name, service] : found) rivals.push_back(with_route_owner(state, *service));
+  return rivals;
 }
 
 // Returns the seniority of the youngest claim of any other service, or 0.
 std::uint64_t youngest_claim(const ClusterState& state, const std::string& service) {
-const auto& all = services_by_seniority.terms(state);
-const auto found = std::find_if(all.rbegin(), all.rend(), [&](const auto& entry) {
-return entry.second.size() > entry.second.count(document_of_service(service)); });
-return found == all.rend() ? 0 : number_in_term(found->first);
+  const auto& all = services_by_seniority.terms(state);
+  const auto found = std::find_if(all.rbegin(), all.rend(), [&](const auto& entry) {
+    return entry.second.size() > entry.second.count(document_of_service(service));
+  });
+  return found == all.rend() ? 0 : number_in_term(found->first);
 }
 
 // A new claim is younger than all others, whatever the clock says. But the services of one owner
 // share their seniority, so that a host outlasts the service that claimed it first.
-void add_claims(const ClusterState& state, ServiceRecord& service, const std::string& owner, const std::set<std::string>& keys,
-                const std::vector<RoutedService>& others, WallTime now) {
+void add_claims(const ClusterState& state, ServiceRecord& service, const std::string& owner,
+                const std::set<std::string>& keys, const std::vector<RoutedService>& others,
+                WallTime now) {
   auto next = static_cast<std::uint64_t>(std::max<std::int64_t>(
       1, std::chrono::duration_cast<std::chrono::microseconds>(now.time_since_epoch()).count()));
   next = std::max(next, youngest_claim(state, service.name) + 1);
@@ -160,7 +166,6 @@ std::vector<PublishedPort> ports_of_routes(const std::vector<ExposeSettings>& ro
   return ports;
 }
 
-
 // Returns the first of `wanted` that overlaps one of `taken`, as text; empty if there is none.
 std::string first_taken_port(const std::vector<PublishedPort>& wanted,
                              const std::vector<PublishedPort>& taken) {
@@ -187,11 +192,12 @@ std::string problem_of_published_ports(const ClusterState& state, const JobSpec&
   }
   wanted.insert(wanted.end(), routed.begin(), routed.end());
   std::set<JobId> publishers;
-for (const PublishedPort& port : wanted) {
-for (const JobRecord* other : jobs::jobs_publishing(state, port.port)) publishers.insert(other->spec.id);
-}
-for (const JobId& id : publishers) {
-const JobRecord& other = state.jobs().at(id);
+  for (const PublishedPort& port : wanted) {
+    for (const JobRecord* other : jobs::jobs_publishing(state, port.port))
+      publishers.insert(other->spec.id);
+  }
+  for (const JobId& id : publishers) {
+    const JobRecord& other = state.jobs().at(id);
     const std::string& name = claimant_of(other.spec);
     if (!is_rival_job(job, other)) continue;
     const std::string port = first_taken_port(wanted, ports_of_version(other.spec));
@@ -201,35 +207,41 @@ const JobRecord& other = state.jobs().at(id);
 }
 
 std::vector<std::string> network_names_of(const JobSpec& job) {
-std::vector<std::string> names{lower_case(claimant_of(job))};
-for (const ServiceAlias& alias : job.stages.front().settings.network.aliases) names.push_back(lower_case(alias.name));
-return names;
+  std::vector<std::string> names{lower_case(claimant_of(job))};
+  for (const ServiceAlias& alias : job.stages.front().settings.network.aliases)
+    names.push_back(lower_case(alias.name));
+  return names;
 }
 
 IndexTerms network_name_terms(const JobRecord& job) {
-const bool may_have_names = is_discoverable(job.spec) || job.spec.stages.front().settings.network.mode == NetworkMode::cluster;
-if (job.state != JobState::active || !may_have_names || !project_of_name(claimant_of(job.spec)).empty()) return {};
-return network_names_of(job.spec);
+  const bool may_have_names = is_discoverable(job.spec) ||
+                              job.spec.stages.front().settings.network.mode == NetworkMode::cluster;
+  if (job.state != JobState::active || !may_have_names ||
+      !project_of_name(claimant_of(job.spec)).empty())
+    return {};
+  return network_names_of(job.spec);
 }
 constexpr TableIndex<JobRecord> jobs_by_network_name{"jobs by network name", network_name_terms};
 
 IndexTerms changed_alias_terms(const JobNetworkRecord& record) {
-IndexTerms terms;
-for (const ServiceAlias& alias : record.network.aliases) terms.push_back(lower_case(alias.name));
-return terms;
+  IndexTerms terms;
+  for (const std::string& alias : record.network.aliases) terms.push_back(lower_case(alias));
+  return terms;
 }
-constexpr DocumentIndex<documents::job_networks, changed_alias_terms> job_networks_by_alias{"job networks by alias"};
+constexpr DocumentIndex<documents::job_networks, changed_alias_terms> job_networks_by_alias{
+    "job networks by alias"};
 
 // Returns the jobs that may have one of these names in the default project.
 std::set<JobId> jobs_with_names(const ClusterState& state, const std::vector<std::string>& names) {
-std::set<JobId> found;
-for (const std::string& name : names) {
-for (const JobRecord* job : state.jobs().lookup(jobs_by_network_name, name)) found.insert(job->spec.id);
-for (const auto& network : job_networks_by_alias.lookup(state, name)) {
-if (const JobRecord* job = state.find(JobId(network.key()))) found.insert(job->spec.id);
-}
-}
-return found;
+  std::set<JobId> found;
+  for (const std::string& name : names) {
+    for (const JobRecord* job : state.jobs().lookup(jobs_by_network_name, name))
+      found.insert(job->spec.id);
+    for (const auto& network : job_networks_by_alias.lookup(state, name)) {
+      if (const JobRecord* job = state.find(JobId(network.key()))) found.insert(job->spec.id);
+    }
+  }
+  return found;
 }
 
 // All roles share the default project, where an alias must not take the clients of another role.
@@ -239,8 +251,8 @@ std::string problem_of_aliases(const ClusterState& state, const JobSpec& job) {
     return spec.stages.front().settings.network.aliases;
   };
   const std::vector<std::string> wanted = network_names_of(job);
-for (const JobId& id : jobs_with_names(state, wanted)) {
-const JobRecord& record = state.jobs().at(id);
+  for (const JobId& id : jobs_with_names(state, wanted)) {
+    const JobRecord& record = state.jobs().at(id);
     std::optional<JobSpec> changed;
     if (auto network =
             record.state == JobState::active ? changed_network(state, record) : std::nullopt)
@@ -280,7 +292,8 @@ std::set<std::string> sharing_warnings(const ClusterState& state,
 
 std::vector<RoutedService> routed_services(const ClusterState& state) {
   std::vector<RoutedService> services;
-  for (const auto& service : services_by_route.lookup(state)) services.push_back(with_route_owner(state, *service));
+  for (const auto& service : services_by_route.lookup(state))
+    services.push_back(with_route_owner(state, *service));
   return services;
 }
 
@@ -325,7 +338,8 @@ Result<ChangedService> claim_routes(const ClusterState& state, const ServiceReco
   std::vector<RoutedService> all = rival_services(state, *job, routes);
   const std::string owner = route_owner(service.name, job);
   const auto stored = documents::services.find(state, service.name);
-const bool keeps_owner = stored && !route_terms(*stored).empty() && with_route_owner(state, *stored).owner == owner;
+  const bool keeps_owner =
+      stored && !route_terms(*stored).empty() && with_route_owner(state, *stored).owner == owner;
   if (std::string problem = problem_of_published_ports(state, *job, routes, all);
       !problem.empty()) {
     return Error{Errc::already_exists, std::move(problem)};

@@ -50,7 +50,7 @@ std::set<std::string> agents_with_homes(const ClusterState& state, const std::st
   }
   std::set<std::string> agents;
   for (const auto& volumes : documents::volumes.all(state)) {
-if (own.contains(volumes.key())) continue;
+    if (own.contains(volumes.key())) continue;
     for (const VolumeHome& home : volumes->homes) agents.insert(home.agent);
   }
   return agents;

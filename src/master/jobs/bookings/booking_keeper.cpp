@@ -71,10 +71,10 @@ void BookingKeeper::settle(master::Timestamp at, BookingEffects& effects) {
 void BookingKeeper::examine(const std::string& name, const std::vector<BookingRecord>& all,
                             master::Timestamp at, BookingEffects& effects) {
   const auto stored = documents::bookings.find(state_, name);
-if (stored.is_foreign()) {
-    logger_.warning(
-        "reservation left as it is", "name", name, "why",
-        stored ? "a newer version manages it; start all masters with it" : stored.result().error().context);
+  if (stored.is_foreign()) {
+    logger_.warning("reservation left as it is", "name", name, "why",
+                    stored ? "a newer version manages it; start all masters with it"
+                           : stored.result().error().context);
     return;
   }
   if (stored->state == BookingState::active) {
@@ -90,7 +90,8 @@ if (stored.is_foreign()) {
   BookingRecord next = *stored;
   const bool has_end = next.until != WallTime();
   if (has_end && at.wall - shown_after_end >= next.until) {
-    return propose(RemoveDocument{.name = document_of_booking(name), .replaces = stored.revision()});
+    return propose(
+        RemoveDocument{.name = document_of_booking(name), .replaces = stored.revision()});
   }
   if (has_end && at.wall >= next.until) {
     next.state = BookingState::ended;

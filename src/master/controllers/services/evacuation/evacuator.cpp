@@ -116,7 +116,8 @@ Time Evacuator::deadline() const {
 void Evacuator::settle(const EvacuationFacts& facts, ServiceEffects& effects) {
   if (deadline() > facts.at.now) return;
   const VolumeUsers users(state_);
-  PlannedSets planned = facts.homes.evacuations().all();
+  const auto records = facts.homes.evacuations().all();
+  PlannedSets planned(records.begin(), records.end());
   for (const auto& [agent, source] : sources_) {
     if (source.proposed) planned[agent] = *source.proposed;
   }
