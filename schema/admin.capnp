@@ -372,7 +372,7 @@ struct BackupBegun {
   snapshotId @6 :UInt64;
   snapshotSize @7 :UInt64;
   snapshotChecksum @8 :UInt32;
-  secretsKeys @9 :List(Text);  # Null: the master is of an earlier version.
+  secretsKeys @9 :List(Text);  # Null: the master cannot tell.
 }
 
 struct ReadSnapshot {

@@ -101,6 +101,6 @@ type MasterBackup struct {
 	TakenAt       time.Time `json:"taken_at"`
 	SnapshotBytes uint64    `json:"snapshot_bytes"`
 	FileBytes     uint64    `json:"file_bytes"`
-	// The ids of the secrets keys that a restore needs. None: this version cannot tell.
+	// The ids of the secrets keys that a restore needs. None: the master cannot tell.
 	SecretsKeys *[]string `json:"secrets_keys"`
 }

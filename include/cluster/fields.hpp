@@ -16,10 +16,7 @@
 #include <array>
 #include <cstddef>
 #include <string_view>
-
-// Costs nothing until somebody asks for the list.
-#define CLUSTER_FIELDS(...) \
-  void list_fields(auto& list) const { list(#__VA_ARGS__, __VA_ARGS__); }
+#include "cluster/field_lists.hpp"
 
 namespace cluster {
 
@@ -33,38 +30,19 @@ struct Fields;  // See CLUSTER_FIELDS_OF.
     CLUSTER_FIELDS(__VA_ARGS__)   \
   }
 
-// A list of fields says this about one member beyond its type: `job | may_be_empty`.
-struct FieldNote {
-  bool is_lenient = false;  // Readers accept an empty id, or any amount.
-  std::string_view name{};  // Its name in encoded messages, if that differs.
-  // A later format of the cluster's state added this member and those after it.
-  bool is_added = false;
-};
-inline constexpr FieldNote added_later{.is_added = true};
-inline constexpr FieldNote may_be_empty{.is_lenient = true};  // For ids.
-inline constexpr FieldNote any_amount{.is_lenient = true};
-constexpr FieldNote named(std::string_view name) { return {.name = name}; }
-
-template <class T>
-struct NotedMember {
-  const T& member;
-  FieldNote note;
-};
-template <class T>
-constexpr NotedMember<T> operator|(const T& member, FieldNote note) {
-  return {member, note};
-}
-template <class T>
-constexpr NotedMember<T> operator|(NotedMember<T> noted, FieldNote more) {
-  noted.note.is_lenient |= more.is_lenient;
-  noted.note.is_added |= more.is_added;
-  if (!more.name.empty()) noted.note.name = more.name;
-  return noted;
-}
+using field_lists::added_later;
+using field_lists::any_amount;
+using field_lists::FieldNote;
+using field_lists::may_be_empty;
+using field_lists::named;
+using field_lists::NotedMember;
+using field_lists::operator|;
 
 // `Words<E>::all[n]` is the word for the value n of an enum.
 template <class T>
 struct Words;
+template <field_lists::HasEnumWords T>
+struct Words<T> : field_lists::EnumWords<T> {};
 
 template <class T>
 concept HasWords = requires {
@@ -72,9 +50,8 @@ concept HasWords = requires {
 };
 
 template <HasWords T>
-constexpr std::string_view word_of(T value) {
-  const auto number = static_cast<std::size_t>(value);
-  return number < Words<T>::all.size() ? Words<T>::all[number] : "unknown";
+constexpr std::string_view word_of(T value) requires(!field_lists::HasEnumWords<T>) {
+  return field_lists::word_at(Words<T>::all, value);
 }
 
 }  // namespace cluster

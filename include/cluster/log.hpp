@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/fields.hpp"
+#include "cluster/field_lists.hpp"
 #include "cluster/members.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/op.hpp"

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/fields.hpp"
+#include "cluster/field_lists.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -26,7 +26,7 @@ enum class MemberRole : std::uint8_t {
   learner = 2,
 };
 template <>
-struct Words<MemberRole> {
+struct field_lists::EnumWords<MemberRole> {
   static constexpr std::array<std::string_view, 3> all{"voter", "witness", "learner"};
 };
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/fields.hpp"
+#include "cluster/field_lists.hpp"
 
 namespace cluster {
 
@@ -26,7 +26,7 @@ struct Metric {
   friend bool operator==(const Metric&, const Metric&) = default;
 };
 template <>
-struct Words<Metric::Kind> {
+struct field_lists::EnumWords<Metric::Kind> {
   static constexpr std::array<std::string_view, 3> all{"counter", "gauge", "histogram"};
 };
 

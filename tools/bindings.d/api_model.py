@@ -96,7 +96,7 @@ class Api:
         # The words of released enums are in private headers.
         texts = [*self._headers.values(), *(path.read_text() for path in root.glob("src/base/task/*.hpp"))]
         self._words = {name: re.findall(r'"([^"]*)"', words) for text in texts
-                       for name, words in re.findall(r"struct Words<([\w:]+)> \{(.*?)\};", text, re.S)}
+                       for name, words in re.findall(r"struct [\w:]*Words<([\w:]+)> \{(.*?)\};", text, re.S)}
         self.methods = self._read_methods()
         inputs = [one for method in self.methods for one in method.parameter_types()] + [self._type("JobFileOptions")]
         self.inputs = reachable(inputs)

@@ -101,7 +101,7 @@ struct MasterBackup {
   WallTime taken_at{};
   std::uint64_t snapshot_bytes = 0;
   std::uint64_t file_bytes = 0;
-  // The ids of the secrets keys that a restore needs. None: this version cannot tell.
+  // The ids of the secrets keys that a restore needs. None: the master cannot tell.
   std::optional<std::vector<std::string>> secrets_keys{};
   CLUSTER_FIELDS(cluster, member, first, end, decided_end, term, taken_at, snapshot_bytes,
                  file_bytes, secrets_keys)

@@ -190,7 +190,7 @@ struct BackupBegun {
   Position end{1};    // Everything before this position was decided when the request arrived.
   std::uint64_t term = 0;
   std::optional<Snapshot> snapshot;
-  // The ids of the keys that a restore needs. None: the master is of an earlier version.
+  // The ids of the keys that a restore needs. None: the master cannot tell.
   std::optional<std::vector<std::string>> secrets_keys{};
   CLUSTER_FIELDS(cluster, member, first, end, term, snapshot, secrets_keys)
   friend bool operator==(const BackupBegun&, const BackupBegun&) = default;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/wire/file_messages.hpp"
+#include "master/controllers/backups/backup_schedule.hpp"
 #include "registry/digests/digest_watch.hpp"
 #include "replog/open.hpp"
 
@@ -11,6 +12,7 @@ namespace cluster::operators {
 namespace {
 
 constexpr std::uint32_t response_size_max = 4u << 20;
+constexpr Duration backup_state_wait = std::chrono::seconds(1);
 
 // Returns a continuation that responds with `to_body(value)`, or with the error.
 template <class F>
@@ -56,18 +58,31 @@ bool LogRequests::on(const wire::AdminBody& request, const Reply& reply) {
 void LogRequests::begin_backup(const Reply& reply) {
   log_.catch_up().then(lifeline_.guard([this, reply](Result<LogRange> range) {
     if (!range) return reply(wire::Failure{std::move(range).error()});
-    wire::BackupBegun begun{.cluster = replog::cluster_of(log_),
-                            .member = log_.self(),
-                            .first = range->first,
-                            .end = range->end,
-                            .term = log_.leadership().term};
-    if (auto snapshot = replog::newest_snapshot(log_)) {
-      begun.first = snapshot->end;
-      begun.end = std::max(begun.end, snapshot->end);
-      begun.snapshot = {.id = snapshot->id, .size = snapshot->size, .checksum = snapshot->checksum};
-    }
-    reply(std::move(begun));
+    // A replica whose state lags behind its log still serves the backup.
+    log_.read_barrier({.timeout = backup_state_wait})
+        .then(lifeline_.guard([this, reply, chosen = *range](const Result<Position>& applied) {
+          reply(describe_backup(chosen, applied.has_value()));
+        }));
   }));
+}
+
+wire::BackupBegun LogRequests::describe_backup(LogRange range, bool is_applied) const {
+  wire::BackupBegun begun{.cluster = replog::cluster_of(log_),
+                          .member = log_.self(),
+                          .first = range.first,
+                          .end = range.end,
+                          .term = log_.leadership().term};
+  if (auto snapshot = replog::newest_snapshot(log_)) {
+    begun.first = snapshot->end;
+    begun.end = std::max(begun.end, snapshot->end);
+    begun.snapshot = {.id = snapshot->id, .size = snapshot->size, .checksum = snapshot->checksum};
+  }
+  if (is_applied) {
+    // The backup reaches as far as the state whose keys it names.
+    begun.end = std::max(begun.end, std::min(replica_.applied().next(), log_.range().end));
+    begun.secrets_keys = secrets_keys_of(replica_.state());
+  }
+  return begun;
 }
 
 void LogRequests::read(const wire::ReadSnapshot& request, const Reply& reply) {

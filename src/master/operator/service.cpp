@@ -85,7 +85,7 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
       parts_(std::move(parts)),
       options_(std::move(options)),
       gate_(host, parts_.log),
-      log_requests_(parts_.log, parts_.read_state),
+      log_requests_(parts_.log, parts_.registry, parts_.read_state),
       audit_(host, parts_.log, parts_.registry.state()),
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
       changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),

@@ -99,5 +99,5 @@ class MasterBackup:
     taken_at: datetime | None = None
     snapshot_bytes: int = 0
     file_bytes: int = 0
-    #: The ids of the secrets keys that a restore needs. None: this version cannot tell.
+    #: The ids of the secrets keys that a restore needs. None: the master cannot tell.
     secrets_keys: list[str] | None = None

@@ -90,5 +90,5 @@ static void describe(Type& type, const MasterBackup& plain) {
   add(type, plain.snapshot_bytes, "snapshot_bytes", "");
   add(type, plain.file_bytes, "file_bytes", "");
   add(type, plain.secrets_keys, "secrets_keys",
-      "The ids of the secrets keys that a restore needs. None: this version cannot tell.");
+      "The ids of the secrets keys that a restore needs. None: the master cannot tell.");
 }

@@ -56,8 +56,8 @@ static void describe(Type& type, const JobRef& plain) {
 
 static void describe(Type& type, const TaskSpec& plain) {
   set_record(type, "TaskSpec",
-      "The specification that a framework submits. It is encoded once (api/wire/spec_codec.hpp) "
-      "and forwarded as those bytes.");
+      "The specification that a framework submits. It is encoded once "
+      "(api/wire/spec_codec.hpp) and forwarded as those bytes.");
   add(type, plain.id, "id", "1 to 255 of [A-Za-z0-9._-].");
   add(type, plain.name, "name", "");
   add(type, plain.command, "command", "");
