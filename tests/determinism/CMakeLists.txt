@@ -1,7 +1,7 @@
 # The same entries must give the same state with every compiler: with this one and, if available,
 # with clang++. tools/determinism compiles the deterministic sources a second time.
 add_executable(state_digest state_digest.cpp)
-target_link_libraries(state_digest PRIVATE cluster_registry cluster_wire cluster_options)
+target_link_libraries(state_digest PRIVATE cluster_master_state cluster_options)
 target_include_directories(state_digest PRIVATE ${PROJECT_SOURCE_DIR})
 cluster_precompiled(state_digest cluster_precompiled_program)
 cluster_cold(state_digest)

@@ -12,7 +12,6 @@
 namespace cluster::agentlib {
 namespace {
 
-constexpr std::size_t blob_chunk_size = 512u << 10;
 constexpr std::size_t built_manifest_size_max = 1u << 20;
 
 }  // namespace

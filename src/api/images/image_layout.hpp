@@ -10,6 +10,8 @@
 
 namespace cluster::agentlib {
 
+inline constexpr std::size_t blob_chunk_size = 512u << 10;
+
 // These two read an OCI layout, or the directory of a `BlobStore`.
 Result<wire::LogChunk> read_image_blob(const std::string& layout, const wire::ReadImageBlob&);
 // Returns the digests of the manifest, the configuration and the layers.

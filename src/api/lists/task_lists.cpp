@@ -1,8 +1,10 @@
 #include "api/lists/task_lists.hpp"
 
+#include "api/lists/json/json_parts.hpp"
 #include "api/lists/lists.hpp"
 #include "api/model/agent_network.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/text/json_text.hpp"
 #include "cluster/client/listings.hpp"
 
 namespace cluster {
@@ -92,6 +94,10 @@ std::string to_json(const TaskDescription& task) {
   for (const auto& phase : task.launch)
     answer.spans.push_back({phase.name, phase.begins, phase.ends});
   return operators::to_json(answer);
+}
+
+std::string operators::to_json(const wire::TaskAnswer& answer) {
+  return printed(json_of(answer), 2);
 }
 
 }  // namespace cluster

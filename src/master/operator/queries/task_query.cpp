@@ -165,6 +165,4 @@ wire::AdminBody answer(const wire::GetTask& request, const View& view, const Cal
   return answer;
 }
 
-std::string to_json(const wire::TaskAnswer& answer) { return printed(json_of(answer), 2); }
-
 }  // namespace cluster::operators

@@ -8,6 +8,7 @@
 #include "master/operator/queries/queries.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
+#include "src/api/lists/task_lists.hpp"
 
 namespace cluster::operators {
 
@@ -28,8 +29,5 @@ wire::TaskAnswer answer(const ClusterState&, const master::Core&, const registry
                         const TaskKey& key);
 // Answers for a task that is not launched yet.
 wire::AdminBody answer(const wire::GetTask&, const View&, const registry::CallerRights&);
-
-// Returns one object with the task's row, as in `cluster tasks --json`, and its details.
-std::string to_json(const wire::TaskAnswer&);
 
 }  // namespace cluster::operators
