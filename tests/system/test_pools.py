@@ -1,7 +1,6 @@
 """Node pools on `cluster up`: local machines, a provider program, and the drain of a site."""
 import json
 import os
-import shutil
 import tempfile
 import unittest
 from pathlib import Path
@@ -72,7 +71,6 @@ class Pools(unittest.TestCase):
         self.cluster("pools", "remove", "--wait", "a", check=True)
         self.assertEqual([pool["spec"]["name"] for pool in self.cluster.json("pools")], ["b"])
 
-    @unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
     def test_a_drained_site_moves_with_its_volumes(self):
         self.set("a")
         self.set("b", price=2)
@@ -96,7 +94,7 @@ class Pools(unittest.TestCase):
         self.cluster("pools", "remove-machine", "--force", "b", machine["id"], check=True)
         until(lambda: machine["provider_id"] not in self.cluster.daemons(), 30, "the machine is deleted")
 
-    @unittest.skipUnless(shutil.which("rsync") and os.environ.get("CLUSTER_HAS_ADAPTERS") == "1", "needs rsync and adapters")
+    @unittest.skipUnless(os.environ.get("CLUSTER_HAS_ADAPTERS") == "1", "needs adapters")
     def test_an_application_gets_one_machine_for_its_group(self):
         types = ", ".join(f'{{ name = "c{n}", resources = "cpus:{n};mem:1GiB", price = {n} }}' for n in (1, 2, 4))
         self.cluster("pools", "set", "--wait", "-", input=f'name = "a"\nprovider = "local"\ntypes = [{types}]', check=True)

@@ -14,7 +14,7 @@ from harness import ClusterTest, until
 from namespaces import run_in_namespaces
 from ordinary_user import OrdinaryUser, UserCluster
 
-NEEDED = ("busybox", "skopeo", "newuidmap", "rsync", "zstd")
+NEEDED = ("busybox", "skopeo", "newuidmap", "zstd")
 SMALL = 'cpus = 0.01\nmem = 32\nnetwork.mode = "none"\n'
 SERVICE = 'kind = "service"\ndeployment.healthy_for = "50ms"\n'
 # Like the entrypoint of PostgreSQL's image.

@@ -20,8 +20,8 @@ COUNTER = """touch {0}; n=$(wc -l <{0})
 while :; do n=$((n + 1)); echo $n >>{0}; echo $n; sleep 0.1; done"""
 
 
-@unittest.skipUnless(all(map(shutil.which, ("buildah", "busybox", "nft", "rsync"))),
-                     "needs buildah, busybox-static, nftables, rsync")
+@unittest.skipUnless(all(map(shutil.which, ("buildah", "busybox", "nft"))),
+                     "needs buildah, busybox-static, nftables")
 class SiteDrain(ClusterTest):
     @classmethod
     def setUpClass(cls):

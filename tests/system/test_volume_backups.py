@@ -248,7 +248,6 @@ class BackupTest(ClusterTest):
         self.assertFalse(is_paused())
         self.check_undisturbed()
 
-    @unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
     def test_a_move_keeps_hidden_changes_allocated_space_and_snapshots(self):
         self.deploy("mover", shell="trap 'cp -p data/next data/current; mv data/a data/c; mv data/b data/a; exit' TERM;"
                     "sleep 1000 & wait")

@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import signal
 import subprocess
 import unittest
@@ -183,7 +182,6 @@ class DrainTest(VolumeTest):
         self.assertEqual(self.used("data")["agent"], first["agent"])
 
 
-@unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
 class StaleCopyTest(VolumeTest):
     up = ("--masters", "1", "--agents", "2")
 

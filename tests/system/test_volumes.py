@@ -52,7 +52,6 @@ def numbers_in(path):
         return [int(line) for line in file if line.endswith("\n")]
 
 
-@unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
 class VolumeTest(ClusterTest):
     def write(self, name, text):
         path = f"{self.cluster.base}/{name}"

@@ -242,7 +242,7 @@ class Story:
 
 
 def run(system: System, build: pathlib.Path, cache: installation.Cache) -> None:
-    installation.require(haproxy="haproxy", rsync="rsync", ip="iproute2")
+    installation.require(haproxy="haproxy", ip="iproute2")
     machines.go_apart()
     CACHE.mkdir()
     subprocess.run(["mount", "--bind", "--read-only", str(cache.path), str(CACHE)], check=True)

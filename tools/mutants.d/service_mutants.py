@@ -44,5 +44,15 @@ MOVES = [
      "  if (round_.news.may_have_strays && round_.news.may_have_strays(AgentId(move_.from))) {", "  if (false) {"),
 ]
 
+MOVE_MACHINE = [
+    ("a set is cancelled after its adoption", "move.commits_before_adoption ?", "false ?"),
+    ("the last pass begins while a task runs", "owner.stop_tasks() && has_done(turn, Action::fetch_rest)",
+     "has_done(turn, Action::fetch_rest)"),
+    ("the copy of a dead source is discarded", "!turn.move.has_both_agents || failure_", "failure_"),
+    ("the response of an earlier move counts", " || found->second.request != request", ""),
+]
+TESTED += [(name, "src/api/admin/moves/move_machine.cpp", old, new, (), ("migration/move_machine_test",))
+           for name, old, new in MOVE_MACHINE]
+
 MUTANTS = ([(*mutant, (), SERVICES) for mutant in SIMULATED] + [(*mutant, (), ("volumes",)) for mutant in MOVES]
            + TESTED)

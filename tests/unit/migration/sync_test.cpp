@@ -122,6 +122,31 @@ TEST_CASE("the last pass finds the changes in every part of a large file", "[mig
   CHECK(folders.tree("/from") == folders.tree("/to"));
 }
 
+TEST_CASE("a file that can no longer be cloned keeps none of its cloned blocks",
+          "[migration][sync]") {
+  // Stands in for a file system with reflinks.
+  struct CloningSink final : SyncSink, SyncedFolders {
+    Result<void> add(const SyncRecord& record) override { return receiver->apply_record(record); }
+    Result<void> finish() override { return {}; }
+    Result<bool> clone(const SyncRecord&, int) override {
+      return clones && fs::copy_file(base + "/from/table", base + "/to/table",
+                                     fs::copy_options::overwrite_existing);
+    }
+    bool clones = false;
+  } sink;
+  sink.sender.emplace(sink.base + "/from", sink, [] { return Result<void>(); });
+  SyncWriter list([&](const Bytes& message) { return sink.sender->learn(message.view()); });
+  REQUIRE(sink.receiver->list(list).has_value());
+
+  for (const char fill : {'a', 'b', 'a', 'b', '\0'}) {
+    sink.clones = fill == 'b';
+    sink.write("table", 0, std::string(20'000, fill));
+
+    CHECK(sink.pass(true) == (fill == 'a' ? 20'000 : 0));
+    CHECK(sink.tree("/from") == sink.tree("/to"));
+  }
+}
+
 TEST_CASE("a receiver refuses paths that leave its directory", "[migration][sync]") {
   SyncedFolders folders;
   const auto takes = [&](const SyncRecord& record) {

@@ -303,6 +303,22 @@ TEST_CASE("an instance runs during the first copy of its volume, and not during 
   CHECK(world.moves().empty());
 }
 
+TEST_CASE("a new leader completes a move from each stored step") {
+  const MoveStep stored =
+      GENERATE(MoveStep::copying, MoveStep::stopping, MoveStep::finishing, MoveStep::arriving);
+  OrderedWorld world;
+  world.start(3);
+  REQUIRE(world.ask_about(1, Action::move_volumes, "a3").empty());
+  for (int i = 0; i < 100 && world.moves().at(0).step != stored; ++i) world.step();
+  REQUIRE(world.moves().at(0).step == stored);
+
+  world.lead();
+  world.run(30);
+
+  CHECK(world.agent_of(1) == "a3");
+  CHECK(world.moves().empty());
+}
+
 TEST_CASE("an instance starts where it was if any step of its move fails") {
   using Step = wire::VolumeAction;
   const Step failing = GENERATE(Step::fetch, Step::fetch_rest, Step::adopt);

@@ -170,10 +170,10 @@ bool changes_volumes(wire::ServiceAction action) {
 
 Result<ServiceVolumes> change_volumes(const ClusterState& state,
                                       const wire::ChangeServiceRequest& change) {
-  const DocumentRecord* document = state.documents().get(document_of_volumes(change.name));
-  if (document == nullptr) return Error{Errc::not_found, "no volumes of service " + change.name};
-  auto volumes = parse_service_volumes(document->value.view());
-  if (!volumes || !volumes->newer.empty()) {
+  const auto stored = documents::volumes.find(state, change.name);
+  if (!stored.exists()) return Error{Errc::not_found, "no volumes of service " + change.name};
+  auto volumes = stored.result();
+  if (stored.is_foreign()) {
     return Error{Errc::unsupported, "a newer version manages the volumes of service " +
                                         change.name + "; start all masters with it"};
   }

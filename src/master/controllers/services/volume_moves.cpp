@@ -116,10 +116,8 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
     }
   }
   // Instances that do not run at present will return to their volumes.
-  for (const auto& [name, document] : state_.documents()) {
-    const auto service = service_of_volumes(name);
-    if (!service) continue;
-    for (const jobs::VolumeReservation& one : jobs::reservations_of(state_, homes_, *service)) {
+  for (const auto& stored : documents::volumes.all(state_)) {
+    for (const jobs::VolumeReservation& one : jobs::reservations_of(state_, homes_, stored.key())) {
       Resources& promised = search.promised[one.agent];
       if (!one.is_move_target && promised.compatible(one.resources)) promised += one.resources;
     }

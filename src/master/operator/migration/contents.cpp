@@ -93,7 +93,7 @@ class ProjectReader {
 
   Result<void> read_schedules() {
     for (const auto* document : project_documents(state_, document_of_schedule(""), project_)) {
-      auto schedule = parse_schedule_record(document->value.view());
+      auto schedule = documents::schedules.read(document).result();
       if (!schedule) return schedule.error();
       // Ended runs stay here, so the runs that they make due have to travel in the record.
       if (!schedule->is_paused) {
@@ -126,17 +126,14 @@ class ProjectReader {
   // The user may not be allowed to see the dependents, so they are not named.
   void check_dependents() {
     std::set<std::string> needed;
-    for (const auto& [name, document] : state_.documents()) {
-      if (const auto service = service_of_document(name); service && !owns(*service)) {
-        const auto record = parse_service_record(document.value.view());
-        if (!record || record->versions.empty()) continue;
-        for (const std::string& other : record->versions.back().settings.depends_on)
-          needed.insert(other);
-      } else if (const auto schedule = schedule_of_document(name); schedule && !owns(*schedule)) {
-        const auto record = parse_schedule_record(document.value.view());
-        if (!record) continue;
-        for (const FollowedSchedule& other : record->followed) needed.insert(other.name);
-      }
+    for (const auto& service : documents::services.all(state_)) {
+      if (owns(service.key()) || service->versions.empty()) continue;
+      for (const std::string& other : service->versions.back().settings.depends_on)
+        needed.insert(other);
+    }
+    for (const auto& schedule : documents::schedules.all(state_)) {
+      if (owns(schedule.key())) continue;
+      for (const FollowedSchedule& other : schedule->followed) needed.insert(other.name);
     }
     for (const std::string& name : needed) {
       if (owns(name))
@@ -188,9 +185,7 @@ class ProjectReader {
 
   // While a drain switches a volume to another agent, both copies may look current.
   void check_evacuation(const AgentId& agent) {
-    const DocumentRecord* document = state_.documents().get(document_of_evacuation(agent));
-    if (document == nullptr) return;
-    const auto record = parse_evacuation_record(document->value.view());
+    const auto record = documents::evacuations.find(state_, agent.value());
     if (!record) return;
     for (const VolumeSet& set : record->sets) {
       for (const std::string& name : set.volumes) {
@@ -208,8 +203,8 @@ class ProjectReader {
 
   void bind_instances() {
     for (const auto* document : project_documents(state_, document_of_volumes(""), project_)) {
-      const auto stored = parse_service_volumes(document->value.view());
-      if (!stored || !stored->newer.empty()) {
+      const auto stored = documents::volumes.read(document);
+      if (stored.is_foreign()) {
         report_.problems.push_back("a newer version manages " + document->name);
         continue;
       }
@@ -239,9 +234,7 @@ class ProjectReader {
   }
 
   void bind_groups() {
-    const DocumentRecord* document = state_.documents().get(colocation_documents + project_);
-    const auto stored =
-        parse_colocation_record(document == nullptr ? "{}" : document->value.view());
+    const auto stored = documents::colocations.find(state_, project_);
     if (!stored) return;
     // A group without a name stands for all tasks that mount the volume.
     for (const auto& [name, place] : stored->followed) {
@@ -291,11 +284,9 @@ Result<wire::ProjectReport> describe_project(const ClusterState& state, const Mi
 }
 
 Result<wire::MigrationRow> find_migration(const ClusterState& state, const std::string& project) {
-  const DocumentRecord* document = state.documents().get(migration_documents + project);
-  if (document == nullptr) return wire::MigrationRow();
-  auto record = decode_migration(document->value.view());
-  if (!record) return record.error();
-  return wire::MigrationRow{.record = *std::move(record), .revision = document->revision};
+  const auto stored = documents::migrations.find(state, project);
+  if (stored.exists() && !stored) return stored.result().error();
+  return wire::MigrationRow{.record = stored.or_empty(), .revision = stored.revision()};
 }
 
 std::vector<const DocumentRecord*> project_documents(const ClusterState& state,

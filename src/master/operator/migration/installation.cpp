@@ -261,7 +261,7 @@ StateEdits edits_to_bind(const ClusterState& state, const master::VolumeReports:
 StateEdits edits_to_revive(const ClusterState& state, const std::string& project) {
   StateEdits edits;
   for (const auto* document : project_documents(state, document_of_volumes(""), project)) {
-    auto stored = parse_service_volumes(document->value.view());
+    auto stored = documents::volumes.read(document).result();
     if (!stored) continue;
     for (VolumeHome& home : stored->homes) {
       const bool has_data = !home.id.empty() || home.origin == VolumeOrigin::chosen;

@@ -172,11 +172,8 @@ void Evacuator::examine(EvacuationRound& round, Source& source) const {
     if (document != nullptr) round.propose(RemoveDocument{name, round.revision});
   } else if (sets != stored || document == nullptr) {
     source.proposed = round.planned[round.from];
-    round.propose(SetDocument{.name = name,
-                              .value = Bytes(to_json(*source.proposed)),
-                              .replaces = round.revision,
-                              .jobs = {},
-                              .at = round.facts.at.wall});
+    round.propose(documents::evacuations.write(round.from.value(), *source.proposed, round.revision,
+                                               round.facts.at.wall));
   }
 }
 

@@ -346,11 +346,10 @@ VolumeUsers::VolumeUsers(const ClusterState& state) {
     if (!name.empty() && job.state == JobState::active && !services.contains(name))
       services[name] = registry::find_service_record(state, name);
   }
-  for (const auto& [name, document] : state.documents()) {
-    if (auto service = service_of_volumes(name)) with_homes.push_back(*std::move(service));
-    if (!schedule_of_document(name)) continue;
-    const auto schedule = parse_schedule_record(document.value.view());
-    const auto encoded = schedule ? from_base64(schedule->job) : std::nullopt;
+  for (const DocumentRecord* row : documents::volumes.rows(state))
+    with_homes.push_back(*documents::volumes.key_of(row->name));
+  for (const auto& schedule : documents::schedules.all(state)) {
+    const auto encoded = from_base64(schedule->job);
     if (!encoded) continue;
     auto job = wire::decode_job_spec(ByteView(*encoded));
     if (job && has_tied_stage(*job)) scheduled.push_back(*std::move(job));
