@@ -5,6 +5,7 @@
 
 #include "agentlib/agent_instance.hpp"
 #include "agentlib/agent_parts.hpp"
+#include "agentlib/limits/machine.hpp"
 #include "agentlib/process/task_directory.hpp"
 
 namespace cluster {
