@@ -21,6 +21,7 @@ cluster_example(elect cluster::registry)
 cluster_example(config_map cluster::registry)
 cluster_example(discovery cluster::registry)
 cluster_example(coordination cluster::registry)
+target_link_options(coordination PRIVATE -Wl,--gc-sections)  # Drops the functions that it does not use.
 cluster_example(shards cluster::work)
 cluster_example(guest cluster::registry)
 cluster_example(quotas cluster::allocator)

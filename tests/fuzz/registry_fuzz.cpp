@@ -1,4 +1,4 @@
-// link: cluster::registry cluster::wire
+// link: cluster::master_replica cluster::wire
 // Applies arbitrary log entries to the registry, which must answer each of them and keep its
 // invariants.
 #include "tests/fuzz/registry_fuzz.hpp"

@@ -364,9 +364,9 @@ MUTANTS = [
     ("a task in the history is not in the digest", "src/master/state/apply.cpp",
      "  registry::add(state_.digest_, registry::history_row_of(task));\n", "",
      (), ("registry/random_test",)),
-    ("fields of later formats are never in the digest", "src/master/state/digest.cpp",
+    ("fields of later formats are never in the digest", "src/api/rules/row_digests.cpp",
      "        return count;\n", "        continue;\n", (), ("registry/state_snapshot_test",)),
-    ("fields of later formats are in the digest although they are not set", "src/master/state/digest.cpp",
+    ("fields of later formats are in the digest although they are not set", "src/api/rules/row_digests.cpp",
      "    count = i;\n", "", (), ("registry/state_snapshot_test",)),
     ("an agent that comes back is still counted as unreachable", "src/master/state/apply_agents.cpp",
      "  if (agent.state == State::unreachable) "

@@ -26,7 +26,7 @@ endif()
 add_executable(old_names old_names.cpp)
 target_link_libraries(old_names PRIVATE cluster::registry)
 target_compile_options(old_names PRIVATE -Wno-deprecated-declarations)
-add_executable(calls calls.cpp)
+add_executable(calls calls.cpp field_names.cpp own_names.cpp)
 target_link_libraries(calls PRIVATE cluster::replog)
 
 # Every layer must be available as a target. An interface library is sufficient, because it fails if

@@ -15,3 +15,19 @@ if(TARGET hello_log)
   set_tests_properties(${name} PROPERTIES PASS_REGULAR_EXPRESSION "cluster6replog"
     FAIL_REGULAR_EXPRESSION "cluster(6master|8agentlib|5Agent|8registry|5calls|4node)")
 endif()
+
+# parts_test(NAME EXAMPLE PARTS...)
+function(parts_test name example)
+  add_test(NAME "unit_embedding: ${name}"
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_parts.py $<TARGET_FILE:${example}> ${ARGN})
+endfunction()
+if(CLUSTER_EXAMPLES)
+  parts_test("a program with only keys contains no state of the masters" elect log keys)
+  parts_test("a client contains no master or agent" workers log keys client)
+  parts_test("a node contains every part" node log keys state master agent client node)
+endif()
+
+if(CLUSTER_EXAMPLES AND CMAKE_BUILD_TYPE STREQUAL "None" AND CMAKE_CXX_FLAGS STREQUAL "-O1")  # The preset dev.
+  add_test(NAME "unit_embedding: a program with only keys and locks is under 5 MB"
+    COMMAND sh -xc "strip -o stripped \"$0\" && test $(wc -c < stripped) -lt 5000000" $<TARGET_FILE:coordination>)
+endif()

@@ -1,0 +1,17 @@
+// A program that includes <cluster/fields.hpp> has all its names. It only needs to compile.
+#include <cluster/fields.hpp>
+#include <cluster/log.hpp>
+
+enum class Side : std::uint8_t { left, right };
+template <>
+struct cluster::Words<Side> {
+  static constexpr std::array<std::string_view, 2> all{"left", "right"};
+};
+
+static_assert(cluster::word_of(Side::right) == "right");
+static_assert(cluster::word_of(cluster::Metric::Kind::gauge) == "gauge");
+static_assert(cluster::Words<cluster::MemberRole>::all.front() == "voter");
+static_assert(!cluster::HasWords<int>);
+
+constexpr cluster::FieldNote note = (1 | cluster::named("one") | cluster::may_be_empty).note;
+static_assert(note.name == "one" && note.is_lenient);
