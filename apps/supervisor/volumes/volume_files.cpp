@@ -12,7 +12,7 @@
 #include <cstring>
 
 #include "agentlib/access/exec_link.hpp"
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 #include "volumes/volume_owners.hpp"
 
 namespace {

@@ -19,7 +19,7 @@
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
 #include "agentlib/volumes/task_pause.hpp"
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/files/whole_file.hpp"
 #include "volumes/volume_files.hpp"
 #include "volumes/volume_owners.hpp"

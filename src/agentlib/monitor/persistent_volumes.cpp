@@ -14,7 +14,7 @@
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/identity_files.hpp"
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {

@@ -12,8 +12,8 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/identity_files.hpp"
-#include "api/model/volume_names.hpp"
 #include "base/files/owned_file.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {

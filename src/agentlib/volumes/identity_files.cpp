@@ -13,9 +13,9 @@
 
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
-#include "api/model/volume_names.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/files/owned_file.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"

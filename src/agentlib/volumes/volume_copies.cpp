@@ -14,7 +14,7 @@
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {

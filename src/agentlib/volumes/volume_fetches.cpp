@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "agentlib/volumes/sync/sync_pull.hpp"
-#include "api/model/volume_names.hpp"
 #include "base/check.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/files/worker.hpp"
 #include "base/random.hpp"
 

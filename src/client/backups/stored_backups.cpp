@@ -1,6 +1,6 @@
 #include "client/backups/stored_backups.hpp"
 
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 #include "client/masters/master_backup.hpp"
 #include "client/volume_backups/store.hpp"
 #include "cluster/text.hpp"

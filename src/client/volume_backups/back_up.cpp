@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/volume_names.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/volume_names.hpp"
 #include "client/volume_backups/backups.hpp"
 
 namespace cluster::backups {

@@ -4,9 +4,9 @@
 #include <future>
 #include <utility>
 
-#include "api/model/volume_names.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
 

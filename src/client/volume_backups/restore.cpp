@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
-#include "api/model/volume_names.hpp"
 #include "base/bytes/compression.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/volume_names.hpp"
 #include "client/volume_backups/backups.hpp"
 #include "cluster/text.hpp"
 

@@ -1,7 +1,7 @@
 // The calls of `Client` that take snapshots and copies of volumes.
 #include <fmt/format.h>
 
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 #include "client/volume_backups/backups.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/volume_work.hpp"

@@ -19,8 +19,8 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/task_pause.hpp"
-#include "api/model/volume_names.hpp"
 #include "base/files/owned_file.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/random.hpp"
 
 namespace cluster::agentlib {

@@ -16,9 +16,9 @@
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/task_pause.hpp"
-#include "api/model/volume_names.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/check.hpp"
+#include "base/files/volume_names.hpp"
 
 namespace cluster::agentlib {
 namespace {

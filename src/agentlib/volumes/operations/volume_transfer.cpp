@@ -15,7 +15,7 @@
 #include "agentlib/volumes/operations/volume_procedure.hpp"
 #include "agentlib/volumes/sync/sync_receiver.hpp"
 #include "agentlib/volumes/sync/sync_sender.hpp"
-#include "api/model/volume_names.hpp"
+#include "base/files/volume_names.hpp"
 
 namespace cluster::agentlib {
 namespace {

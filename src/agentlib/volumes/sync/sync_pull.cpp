@@ -9,9 +9,9 @@
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "api/admin/client.hpp"
-#include "api/model/volume_names.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "base/check.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/random.hpp"
 
 namespace cluster::agentlib {
