@@ -1,4 +1,4 @@
-// link: cluster::registry cluster::wire
+// link: cluster::master_replica cluster::wire
 // No bytes crash a codec, and whatever it understands can be encoded again.
 #include "tests/fuzz/messages_fuzz.hpp"
 

@@ -1,4 +1,4 @@
-// link: cluster::backups cluster_operator
+// link: cluster::backups cluster_operator cluster::agentlib
 // Manifests, names of backup files, credentials for S3, and the stamps of a move.
 #include <cstddef>
 #include <cstdint>
