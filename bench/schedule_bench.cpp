@@ -43,13 +43,14 @@ struct LeadersState {
   }
 
   ClusterState state;
+  master::KeyQueue keys;
 };
 
 // Lets the engine act until it waits for a later time.
 void settle(schedules::ScheduleCore& core, LeadersState& leader, master::Timestamp at) {
-  while (core.deadline() <= at.now) {
+  while (leader.keys.deadline() <= at.now) {
     schedules::ScheduleEffects effects;
-    core.settle(at, effects);
+    leader.keys.run_due(at, [&](const std::string& key) { core.reconcile(key, at, effects); });
     for (const auto& [schedule, command] : effects.proposals) {
       const auto events = leader.apply(command);
       core.on_result(at, schedule, {});
@@ -91,7 +92,7 @@ int main(int argc, char** argv) {
                              .at = begin});
   }
   master::Timestamp at{.now = Time{}, .wall = begin};
-  schedules::ScheduleCore core(leader.state, at.now, Logger());
+  schedules::ScheduleCore core(leader.state, leader.keys, Logger());
   settle(core, leader, at);
 
   at.now += due_after;

@@ -8,10 +8,13 @@
 #include "base/certificate_expiry.hpp"
 #include "base/check.hpp"
 #include "base/random.hpp"
-#include "master/controllers/backups/backup_scheduler.hpp"
+#include "master/controllers/images/image_resolver.hpp"
+#include "master/controllers/list.hpp"
 #include "master/controllers/pki/authority/service.hpp"
-#include "master/controllers/pools/pool_manager.hpp"
+#include "master/controllers/services/driver.hpp"
+#include "master/jobs/driver.hpp"
 #include "node/master_relay.hpp"
+#include "node/master_surroundings.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::node {
@@ -64,17 +67,11 @@ MasterNode::~MasterNode() {
   runtime::run_on_node(host_, [this] {
     alarm_.reset();
     lifeline_ = {};
-    pools_.reset();
-    backups_.reset();
-    notices_.reset();
-    schedules_.reset();
-    scaling_.reset();
-    services_.reset();
-    agents_.reset();
-    jobs_.reset();
+    controllers_.reset();
+    authority_.reset();
+    surroundings_.reset();
     operators_.reset();
     relay_.reset();
-    authority_.reset();
     master_.reset();
     keeper_.reset();
     keys_.reset();
@@ -85,8 +82,6 @@ MasterNode::~MasterNode() {
 
 void MasterNode::begin(const MasterNodeOptions& options) {
   http_.set_blocked_ranges(options.blocked_ranges);
-  job_tuning_.job_history = options.job_history;
-  secret_box_ = options.secrets;
   master_ = std::make_unique<master::MasterDriver>(
       host_, listener_, *log_, registry_,
       master::MasterOptions{.self = log_->self(),
@@ -104,10 +99,8 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                             .on_report = [this, forward = options.on_report](
                                              const TaskKey& key, const TaskStatus& status) {
                               if (forward) forward(key, status);
-                              if (services_) services_->on_report(key, status);
+                              if (controllers_) controllers_->on_report(key, status);
                             }});
-  pools_ = std::make_unique<PoolManager>(PoolManager::Parts{
-      host_, registry_, *master_, replog::cluster_of(*log_), options.machine_providers});
   relay_ = std::make_unique<MasterRelay>(host_, listener_, *master_);
   digests_ =
       std::make_unique<MasterDigests>(host_, *log_, registry_,
@@ -128,42 +121,31 @@ void MasterNode::begin(const MasterNodeOptions& options) {
               },
           .waiting_tasks =
               [this](const master::LiveView& live, const std::set<std::string>& named) {
-                if (!jobs_) return std::vector<wire::TaskRow>();
-                return jobs_
+                const auto* jobs = controller<jobs::JobScheduler>();
+                if (jobs == nullptr) return std::vector<wire::TaskRow>();
+                return jobs
                     ->pending({}, pending_rows_max, master_->held_back_agents(), live.features,
                               named)
                     .rows;
               },
           .count_service =
               [this](const std::string& service) {
-                return services_ ? services_->counts(service) : std::vector<wire::VersionCount>();
+                const auto* manager = controller<services::ServiceManager>();
+                return manager != nullptr ? manager->counts(service)
+                                          : std::vector<wire::VersionCount>();
               },
           .metrics = [this] { return process_metrics(); },
-          .secrets = options.secrets},
+          .secrets = options.secrets,
+          .images = [this] { return controller<services::ImageResolver>(); }},
       operators::ServiceOptions{.self = log_->self(),
                                 .cluster = replog::cluster_of(*log_),
                                 .ping_interval = ping_interval_of(options),
                                 .version = options.version,
                                 .process = ::getpid()});
-  registry_.subscribe(lifeline_.guard([this](Position at, const std::vector<ClusterEvent>& events) {
-    if (jobs_) jobs_->on_applied(at, events);
-    if (services_) services_->on_applied(events);
-    if (scaling_) scaling_->on_applied(events);
-    if (schedules_) schedules_->on_applied(events);
-    if (notices_) notices_->on_applied(events);
-    if (backups_) backups_->on_applied(events);
-    pools_->on_applied(events);
-  }));
-  if (host_.transport().uses_tls()) {
-    authority_ = std::make_unique<pki::Service>(
-        listener_, registry_,
-        pki::MasterParts{host_, *log_, registry_.state(), *master_, options.secrets,
-                         options.secrets_key_file, [this](const Error& why) { fail(why); }});
-  }
+  start_controllers(options);
   if (options.keeper) {
     keeper_ = std::make_unique<forming::Keeper>(host_, listener_, *log_, *options.keeper);
   }
-  if (options.leads_tasks) master_->on_leading([this](bool leading) { lead(leading); });
   registry_.on_unreadable(lifeline_.guard([this](const Error& why) {
     // This is posted, because it must not run inside the log's own call.
     host_.post(lifeline_.guard([this, why] {
@@ -229,41 +211,21 @@ void MasterNode::on_failed(std::function<void(const Error&)> observer) {
   });
 }
 
-// Only the leader's process schedules jobs. The next leader continues from the registry, so nothing
-// is handed over.
-void MasterNode::lead(bool leading) {
-  backups_.reset();
-  notices_.reset();
-  schedules_.reset();
-  scaling_.reset();
-  services_.reset();
-  jobs_.reset();
-  if (pools_) pools_->lead(leading);
-  if (!leading) return;
-  jobs_ = std::make_unique<jobs::JobScheduler>(host_, registry_.state(), *master_, job_tuning_);
-  if (!agents_)
-    agents_ = std::make_unique<admin::Client>(host_, std::vector{master_->own_endpoint()});
-  services_ = std::make_unique<services::ServiceManager>(
-      host_, registry_.state(), *master_,
-      services::ServiceSurroundings{
-          .http = http_.client(),
-          .on_counts = [this](const std::string& service) { operators_->on_counts(service); },
-          .ask_agent =
-              [this](const services::VolumeRequest& request, auto done) {
-                agents_
-                    ->ask_agent({request.agent, request.endpoint}, request.change,
-                                admin::answer_time_max(request.change))
-                    .then([done = std::move(done)](Result<wire::AdminBody> answer) {
-                      done(admin::expect<wire::VolumeProgress>(std::move(answer)));
-                    });
-              }});
-  scaling_ = std::make_unique<services::ScalingManager>(host_, registry_.state(), *master_,
-                                                        http_.client());
-  backups_ = std::make_unique<BackupScheduler>(host_, registry_.state(), *master_,
-                                               replog::cluster_of(*log_), secret_box_);
-  schedules_ = std::make_unique<schedules::ScheduleManager>(host_, registry_.state(), *master_);
-  notices_ =
-      std::make_unique<notices::NoticeManager>(host_, registry_.state(), *master_, http_.client());
+void MasterNode::start_controllers(const MasterNodeOptions& options) {
+  const master::ControllerParts own{host_, *log_, registry_, *master_};
+  const bool has_tls = host_.transport().uses_tls();
+  surroundings_ = std::make_unique<MasterSurroundings>(own, options.machine_providers);
+  master::Surroundings outside = surroundings_->functions();
+  outside.http = http_.client();
+  if (has_tls) outside.signer = pki::make_tls_signer(options.secrets, options.secrets_key_file);
+  outside.secrets = options.secrets;
+  outside.on_counts = [this](const std::string& service) { operators_->on_counts(service); };
+  outside.on_failed = [this](const Error& why) { fail(why); };
+  outside.leads_tasks = options.leads_tasks;
+  outside.job_history = options.job_history;
+  controllers_ =
+      std::make_unique<master::ControllerHost>(own, std::move(outside), master::all_controllers());
+  if (has_tls) authority_ = std::make_unique<pki::Service>(listener_, own, *controllers_);
 }
 
 gateway::MasterParts MasterNode::parts() {
@@ -297,13 +259,7 @@ Metrics MasterNode::metrics() const {
   add(relay_->metrics());
   add(digests_->watch().metrics());
   add(keys_->service().metrics());
-  if (jobs_) add(jobs_->metrics());
-  if (services_) add(services_->metrics());
-  if (scaling_) add(scaling_->metrics());
-  if (schedules_) add(schedules_->metrics());
-  if (notices_) add(notices_->metrics());
-  if (pools_) add(pools_->metrics());
-  if (backups_) add(backups_->metrics());
+  if (controllers_) add(controllers_->metrics());
   return all;
 }
 

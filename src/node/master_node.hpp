@@ -1,5 +1,5 @@
 // One complete master: a shared listener, the log, the registry as its state machine (with users'
-// keys), the master's driver, the service for operators' tools, and the job scheduler while this
+// keys), the master's driver, the service for operators' tools, and the controllers while this
 // master leads.
 #pragma once
 
@@ -12,12 +12,8 @@
 #include "cluster/formation.hpp"
 #include "cluster/log.hpp"
 #include "cluster/machine_provider.hpp"
-#include "master/controllers/notices/driver.hpp"
-#include "master/controllers/schedules/driver.hpp"
-#include "master/controllers/services/driver.hpp"
-#include "master/controllers/services/scaling_driver.hpp"
+#include "master/control/host.hpp"
 #include "master/driver.hpp"
-#include "master/jobs/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/gateway.hpp"
@@ -34,9 +30,8 @@ class Service;
 
 namespace cluster::node {
 
-class BackupScheduler;
 class MasterRelay;
-class PoolManager;
+class MasterSurroundings;
 
 // Returns the endpoint at which a process reaches its own listener.
 Endpoint own_endpoint(Endpoint bound);
@@ -91,7 +86,11 @@ class MasterNode {
  private:
   void begin(const MasterNodeOptions&);  // Node thread only.
   Metrics process_metrics() const;
-  void lead(bool leading);
+  void start_controllers(const MasterNodeOptions&);
+  template <class T>
+  T* controller() const {
+    return controllers_ ? controllers_->find<T>() : nullptr;
+  }
   void look_at_log();
   std::optional<Error> settled_removal();
   void fail(const Error&);
@@ -108,17 +107,9 @@ class MasterNode {
   std::unique_ptr<MasterRelay> relay_;
   std::unique_ptr<pki::Service> authority_;
   std::unique_ptr<operators::Service> operators_;
-  jobs::JobTuning job_tuning_;
-  std::unique_ptr<jobs::JobScheduler> jobs_;
   HttpRequests http_{host_};
-  std::unique_ptr<admin::Client> agents_;  // Asks agents to copy volumes.
-  std::unique_ptr<services::ServiceManager> services_;
-  std::unique_ptr<services::ScalingManager> scaling_;
-  std::unique_ptr<schedules::ScheduleManager> schedules_;
-  std::unique_ptr<notices::NoticeManager> notices_;
-  std::shared_ptr<SecretBox> secret_box_;
-  std::unique_ptr<BackupScheduler> backups_;
-  std::unique_ptr<PoolManager> pools_;
+  std::unique_ptr<MasterSurroundings> surroundings_;
+  std::unique_ptr<master::ControllerHost> controllers_;
   std::function<void(const Error&)> on_failed_;
   std::optional<Error> failure_;
   bool was_removed_ = false;  // The result of the last check.

@@ -15,7 +15,7 @@ ENGINE = [
     ("missed runs begin although they should be skipped", "src/master/controllers/schedules/core.cpp",
      "  if (is_missed && record.settings.missed == MissedRuns::skip) {", "  if (false) {"),
     ("a time is noted without its run", "src/master/controllers/schedules/core.cpp",
-     ".jobs = std::move(jobs),", ".jobs = {},"),
+     "command.jobs = std::move(jobs);", "command.jobs = {};"),
     ("a run is not stopped for the next one", "src/master/controllers/schedules/core.cpp",
      "  if (live.is_blocked && overlap == RunOverlap::replace && !follows) {", "  if (false) {"),
     ("a run does not know its time", "src/master/controllers/schedules/changes.cpp",
@@ -27,8 +27,8 @@ ENGINE = [
 ]
 
 TESTED = [
-    ("schedules sleep on when the clock is set back", "src/master/controllers/schedules/core.cpp",
-     "  if (!is_set_back) return;\n", "  return;\n", (), ("schedules/core_test",)),
+    ("schedules sleep on when the clock is set back", "src/master/control/key_queue.cpp",
+     "is_set_back ? WallTime::max() : at.wall", "is_set_back ? WallTime() : at.wall", (), ("schedules/core_test",)),
 ]
 
 STAGES = [

@@ -12,11 +12,12 @@ ControllerContext::ControllerContext(ControllerParts parts, const Surroundings& 
       logger(parts.host.logger().with_part(std::string(name))),
       keys(std::move(on_queued)) {}
 
-void ControllerContext::follow(std::string prefix) {
-  for (const auto& [name, document] : state.documents()) {
-    if (name.starts_with(prefix)) keys.wake(name.substr(prefix.size()));
+void ControllerContext::follow(std::string_view prefix) {
+  const auto& table = state.documents();
+  for (auto row = table.lower_bound(followed_.emplace_back(prefix));
+       row != table.end() && row->first.starts_with(prefix); ++row) {
+    keys.wake(row->first.substr(prefix.size()));
   }
-  followed_.push_back(std::move(prefix));
 }
 
 void ControllerContext::wake_followed(const std::vector<ClusterEvent>& events) {

@@ -37,7 +37,7 @@ class Controller {
   virtual void on_report(const TaskKey&, const TaskStatus&) {}
 
   // Takes the next step for a key, whose object may no longer exist. The key has left the queue,
-  // with its timer.
+  // with its timers.
   virtual void reconcile(const std::string& key, const ControllerTurn&) = 0;
 
   virtual Metrics metrics() const { return {}; }
@@ -62,7 +62,7 @@ class ControllerContext : public ControllerParts {
 
   // Wakes a key for each document whose name begins with `prefix`: now, and whenever it is set or
   // removed. The key is the rest of the name.
-  void follow(std::string prefix);
+  void follow(std::string_view prefix);
 
   // Proposes a command for a key, which is held until the result is known. The key is then
   // reconciled again: at once, or within `retry_after` if the command was refused.

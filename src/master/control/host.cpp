@@ -109,11 +109,11 @@ void ControllerHost::run_turn(const ControllerTurn& turn) {
       ++keys;
       one.controller->reconcile(key, turn);
     };
-    one.context->keys.run_due(turn.at.now, reconcile, has_budget);
+    one.context->keys.run_due(turn.at, reconcile, has_budget);
   }
 }
 
-// The alarm only moves forward in time when it fires, which at worst costs an empty turn.
+// The alarm is never postponed, which at worst costs an empty turn.
 void ControllerHost::set_alarm() {
   Time due = alarm_at_;
   for (const Running& one : running_) due = std::min(due, one.context->keys.deadline());

@@ -5,11 +5,17 @@
 #include "base/check.hpp"
 
 namespace cluster::master {
+namespace {
+
+constexpr std::chrono::seconds wall_check_interval{10};  // The wall clock may be set at any time.
+constexpr std::chrono::minutes wall_setback_min{1};
+
+}  // namespace
 
 void KeyQueue::wake(const std::string& key, Time due) {
   const auto found = keys_.find(key);
   const Time known = found == keys_.end() ? time_never : found->second.rank.first;
-  if (std::max(due, ran_at_) < known) reschedule(key, due);
+  if (std::max(due, ran_at_.now) < known) reschedule(key, due);
 }
 
 void KeyQueue::reschedule(const std::string& key, Time due) {
@@ -17,7 +23,7 @@ void KeyQueue::reschedule(const std::string& key, Time due) {
   Slot& slot = keys_[key];
   order_.erase(slot.rank);
   // A time in the past must not let a key overtake those that the last run has left.
-  slot.rank = {std::max(due, ran_at_), ++arrivals_};
+  slot.rank = {std::max(due, ran_at_.now), ++arrivals_};
   if (slot.holds > 0) return;
   if (due == time_never) {
     keys_.erase(key);
@@ -25,6 +31,25 @@ void KeyQueue::reschedule(const std::string& key, Time due) {
   }
   order_.emplace(slot.rank, key);
   if (on_queued_) on_queued_();
+}
+
+void KeyQueue::set_wall_timer(const std::string& key, WallTime due) {
+  cancel_wall_timer(key);
+  wall_timers_.emplace(key, due);
+  wall_order_.emplace(due, key);
+  if (on_queued_) on_queued_();
+}
+
+void KeyQueue::cancel_wall_timer(const std::string& key) {
+  if (const auto timer = wall_timers_.extract(key)) wall_order_.erase({timer.mapped(), key});
+}
+
+void KeyQueue::fire_wall_timers(WallTime until) {
+  while (!wall_order_.empty() && wall_order_.begin()->first <= until) {
+    const std::string key = wall_order_.begin()->second;
+    cancel_wall_timer(key);
+    wake(key);
+  }
 }
 
 void KeyQueue::hold(const std::string& key) {
@@ -47,13 +72,17 @@ bool KeyQueue::is_held(const std::string& key) const {
   return found != keys_.end() && found->second.holds > 0;
 }
 
-void KeyQueue::run_due(Time now, const std::function<void(const std::string&)>& reconcile,
+void KeyQueue::run_due(runtime::Timestamp at,
+                       const std::function<void(const std::string&)>& reconcile,
                        const std::function<bool()>& has_budget) {
-  ran_at_ = now;
-  const Rank last{now, arrivals_};
+  const bool is_set_back = ran_at_.wall - at.wall > wall_setback_min;
+  ran_at_ = at;
+  fire_wall_timers(is_set_back ? WallTime::max() : at.wall);
+  const Rank last{at.now, arrivals_};
   for (auto next = first(); next != order_.end() && next->first <= last; next = first()) {
     const std::string key = std::move(order_.extract(next).mapped());
     keys_.erase(key);
+    cancel_wall_timer(key);
     reconcile(key);
     if (has_budget && !has_budget()) return;
   }
@@ -61,7 +90,11 @@ void KeyQueue::run_due(Time now, const std::function<void(const std::string&)>& 
 
 Time KeyQueue::deadline() const {
   const auto next = first();
-  return next == order_.end() ? time_never : next->first.first;
+  const Time due = next == order_.end() ? time_never : next->first.first;
+  if (wall_order_.empty() || wall_order_.begin()->first == WallTime::max()) return due;
+  const WallTime check_at = ran_at_.wall + wall_check_interval;
+  const WallTime wall = std::clamp(wall_order_.begin()->first, ran_at_.wall, check_at);
+  return std::min<Time>(due, ran_at_.now + (wall - ran_at_.wall));
 }
 
 KeyQueue::Order::const_iterator KeyQueue::first() const {

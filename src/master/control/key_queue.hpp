@@ -9,11 +9,12 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
 
-#include "cluster/types.hpp"
+#include "runtime/timestamp.hpp"
 
 namespace cluster::master {
 
@@ -30,6 +31,9 @@ class KeyQueue {
   void wake(const std::string& key, Time due = Time());
   // Replaces the time at which the key is due; `time_never` cancels it.
   void reschedule(const std::string& key, Time due);
+  // Replaces the key's second timer, which follows the wall clock. Call it from `reconcile`. All of
+  // these timers fire if that clock is set back, because they were computed from a wrong time.
+  void set_wall_timer(const std::string& key, WallTime due);
 
   // A held key is not reconciled until each `hold` has had its `release`. It can still be woken.
   void hold(const std::string& key);
@@ -40,11 +44,14 @@ class KeyQueue {
 
   // Removes due keys, oldest first, and calls `reconcile` with each. `has_budget` is asked after
   // each key. Keys that are queued meanwhile wait for the next call.
-  void run_due(Time now, const std::function<void(const std::string&)>& reconcile,
+  void run_due(runtime::Timestamp, const std::function<void(const std::string&)>& reconcile,
                const std::function<bool()>& has_budget = {});
   Time deadline() const;  // When `run_due` has work next.
 
-  bool contains(const std::string& key) const { return keys_.contains(key); }  // Queued or held.
+  // True if the key is queued, is held or has a timer.
+  bool contains(const std::string& key) const {
+    return keys_.contains(key) || wall_timers_.contains(key);
+  }
 
  private:
   using Rank = std::pair<Time, std::uint64_t>;  // When it is due, and the order of arrival.
@@ -55,6 +62,8 @@ class KeyQueue {
   };
 
   Order::const_iterator first() const;
+  void fire_wall_timers(WallTime until);
+  void cancel_wall_timer(const std::string& key);
 
   std::function<void()> on_queued_;
   std::unordered_map<std::string, Slot> keys_;
@@ -62,7 +71,9 @@ class KeyQueue {
   std::uint64_t arrivals_ = 0;
   std::size_t held_ = 0;
   std::size_t held_max_ = std::numeric_limits<std::size_t>::max();
-  Time ran_at_{};
+  std::unordered_map<std::string, WallTime> wall_timers_;
+  std::set<std::pair<WallTime, std::string>> wall_order_;
+  runtime::Timestamp ran_at_{};
 };
 
 }  // namespace cluster::master

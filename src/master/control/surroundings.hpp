@@ -34,7 +34,7 @@ namespace cluster::master {
 struct BackupOrder {
   BackupSchedule schedule;
   std::map<std::string, std::string> s3_variables;
-  std::stop_token stop;
+  std::stop_token stop;  // It is requested before the next order, also after a success.
 };
 
 struct Surroundings {

@@ -51,7 +51,6 @@ struct JobTuning {
   // limited, because one agent could otherwise keep all others without work.
   std::size_t backlog_max = 1'000;
   Duration backlog_wait_max = std::chrono::seconds(5);
-  std::size_t job_history = 0;  // See `NodeOptions`.
 };
 
 // The instances that wait, and their total number.

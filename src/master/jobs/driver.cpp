@@ -83,22 +83,17 @@ void launch_first(master::Timestamp at, master::Core& core, FirstLaunches first,
 
 }  // namespace
 
-JobScheduler::JobScheduler(runtime::Host& host, const ClusterState& registry,
-                           master::MasterDriver& master, JobTuning tuning)
-    : host_(host),
-      registry_(registry),
-      master_(master),
-      logger_(host.logger().with_part("jobs")),
-      job_history_(std::min(tuning.job_history, job_history_max)),
-      core_(registry, host.now(), host.wall_now(), logger_, tuning),
-      limits_(registry),
-      bookings_(registry, logger_),
-      uploads_(registry, host.now()),
-      seen_(registry.applied()),
-      alarm_(host.make_alarm([this] { wake(); })) {
-  master_.act(lifeline_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
+JobScheduler::JobScheduler(master::ControllerContext& context)
+    : context_(context),
+      host_(context.host),
+      registry_(context.state),
+      master_(context.master),
+      job_history_(std::min<std::size_t>(context.surroundings.job_history, job_history_max)),
+      core_(registry_, host_.now(), host_.wall_now(), context.logger),
+      seen_(registry_.applied()) {
+  master_.act(context_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
     if (core == nullptr) return;
-    core->set_first(lifeline_.guard([this, core](master::Timestamp at, master::Effects& effects) {
+    core->set_first(context_.guard([this, core](master::Timestamp at, master::Effects& effects) {
       place(at, *core, effects);
     }));
   }));
@@ -106,19 +101,18 @@ JobScheduler::JobScheduler(runtime::Host& host, const ClusterState& registry,
   store_job_history();
 }
 
-JobScheduler::~JobScheduler() = default;
-
 void JobScheduler::connect() {
   connect_at_ = time_never;
   client_.reset();
   client_ = std::make_unique<ClientDriver>(
-      host_, job_client_options(master_.own_token()), logger_,
+      host_, job_client_options(master_.own_token()), context_.logger,
       [this](const ClientTell& news) { hear(news); }, job_client_limits, own_master(master_));
 }
 
 void JobScheduler::hear(const ClientTell& news) {
   if (const auto* refusal = std::get_if<TellError>(&news)) {
-    logger_.warning("call refused", "why", refusal->error.message(), "fatal", refusal->fatal);
+    context_.logger.warning("call refused", "why", refusal->error.message(), "fatal",
+                            refusal->fatal);
     return;
   }
   if (std::holds_alternative<TellEnded>(news)) {
@@ -135,35 +129,19 @@ void JobScheduler::hear(const ClientTell& news) {
   perform(effects);
 }
 
-void JobScheduler::on_applied(Position, const std::vector<ClusterEvent>& events) {
+void JobScheduler::on_applied(const std::vector<ClusterEvent>& events) {
   seen_ = registry_.applied();
   store_job_history();
-  limits_.on(events);
-  bookings_.on(events);
-  uploads_.on(host_.now(), events);
   JobEffects effects;
   core_.on(host_.now(), host_.wall_now(), events, effects);
   perform(effects);
 }
 
-void JobScheduler::wake() {
+void JobScheduler::reconcile(const std::string&, const master::ControllerTurn&) {
   if (host_.now() >= connect_at_) connect();
-  end_late_jobs();
-  keep_bookings();
-  collect_uploads();
   JobEffects effects;
   core_.on_time(host_.now(), effects);
   perform(effects);
-}
-
-void JobScheduler::end_late_jobs() {
-  const master::Timestamp at{.now = host_.now(), .wall = host_.wall_now()};
-  for (FailJob& one : limits_.take_due(at)) {
-    master_.act(
-        [one = std::move(one)](master::Timestamp, master::Core* core, master::Effects& effects) {
-          if (core != nullptr) effects.propose(one);
-        });
-  }
 }
 
 // All masters must forget the same jobs, so the leader's option takes effect through the log.
@@ -177,52 +155,16 @@ void JobScheduler::store_job_history() {
   set.value = Bytes(ByteView(value));
   set.replaces = known == nullptr ? 0 : known->revision;
   set.at = host_.wall_now();
-  master_.act(
-      [set = std::move(set)](master::Timestamp, master::Core* core, master::Effects& effects) {
-        if (core != nullptr) effects.propose(set);
-      });
+  context_.propose(std::move(set));
 }
 
-void JobScheduler::keep_bookings() {
-  BookingEffects wishes;
-  bookings_.settle({.now = host_.now(), .wall = host_.wall_now()}, wishes);
-  if (wishes.proposals.empty() && wishes.departures.empty()) return;
-  master_.act(lifeline_.guard([this, wishes = std::move(wishes)](
-                                  master::Timestamp, master::Core* core, master::Effects& effects) {
-    if (core == nullptr) return;
-    for (const BookingEffects::Departure& one : wishes.departures) {
-      if (core->can_evict(one.agent)) core->evict(one.task, one.why, effects);
-    }
-    for (const BookingEffects::Proposal& one : wishes.proposals) {
-      effects.propose(one.command, lifeline_.guard([this, booking = one.booking](
-                                                       master::Timestamp, const Result<void>&,
-                                                       master::Effects&) {
-        bookings_.on_result(booking);
-        set_alarm();
-      }));
-    }
-  }));
-}
-
-void JobScheduler::collect_uploads() {
-  auto removals = uploads_.take_due({.now = host_.now(), .wall = host_.wall_now()});
-  if (removals.empty()) return;
-  master_.act([removals = std::move(removals)](master::Timestamp, master::Core* core,
-                                               master::Effects& effects) {
-    if (core == nullptr) return;
-    for (const RemoveDocument& removal : removals) effects.propose(removal);
-  });
-}
-
-void JobScheduler::set_alarm() {
-  const master::Timestamp at{.now = host_.now(), .wall = host_.wall_now()};
-  alarm_->set(std::min({core_.deadline(), limits_.deadline(at), bookings_.deadline(at),
-                        uploads_.deadline(), connect_at_}));
+void JobScheduler::set_timer() {
+  context_.keys.wake(master::own_key, std::min(core_.deadline(), connect_at_));
 }
 
 void JobScheduler::perform(JobEffects& effects) {
   for (ClientCall& call : effects.now) client_->call(std::move(call));
-  set_alarm();
+  set_timer();
   request_round();
 }
 
@@ -270,7 +212,7 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   for (const Eviction& one : wanted.evictions) {
     core.evict({jobs_framework(), one.task}, one.why, effects);
   }
-  set_alarm();
+  set_timer();
   // At least half of the thread's time is left for others.
   core.delay_next_round(host_.now() - begun);
 }

@@ -9,8 +9,6 @@ namespace cluster::jobs {
 namespace {
 
 constexpr std::chrono::seconds repeat_interval{10};
-// The wall clock may be set while nothing is due.
-constexpr Duration look_interval = std::chrono::seconds(10);
 
 WallTime after(WallTime begun, Duration time) {
   return begun + std::chrono::duration_cast<WallTime::duration>(time);
@@ -69,9 +67,10 @@ std::optional<WallTime> latest_end(const JobRecord& job, std::size_t number, Wal
   return end;
 }
 
-TimeLimits::TimeLimits(const ClusterState& registry) : registry_(registry) {
+TimeLimits::TimeLimits(const ClusterState& registry, master::KeyQueue& keys)
+    : registry_(registry), keys_(keys) {
   for (const auto& [id, job] : registry.jobs()) {
-    if (has_limits(job.spec)) look(id);
+    if (has_limits(job.spec)) keys_.wake(id.value());
   }
 }
 
@@ -80,28 +79,9 @@ void TimeLimits::on(const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
     const JobRecord* job = event.kind == Kind::job_submitted ? registry_.find(event.job) : nullptr;
     const bool is_new = job != nullptr && has_limits(job->spec);
-    const bool is_change = event.kind == Kind::job_changed && times_.contains(event.job);
-    if (is_new || is_change) look(event.job);
+    const bool is_change = event.kind == Kind::job_changed && keys_.contains(event.job.value());
+    if (is_new || is_change) keys_.wake(event.job.value());
   }
-}
-
-void TimeLimits::look(const JobId& id) {
-  const JobRecord* job = registry_.find(id);
-  if (job == nullptr || is_terminal(job->state) || job->stages.empty()) {
-    const auto known = times_.find(id);
-    if (known == times_.end()) return;
-    order_.erase({known->second, id});
-    times_.erase(known);
-    return;
-  }
-  const auto limit = next_limit(*job);
-  set(id, limit ? limit->at : WallTime::max());
-}
-
-void TimeLimits::set(const JobId& id, WallTime at) {
-  const auto [known, is_new] = times_.try_emplace(id, at);
-  if (!is_new) order_.erase({std::exchange(known->second, at), id});
-  order_.emplace(at, id);
 }
 
 std::optional<TimeLimits::Limit> TimeLimits::next_limit(const JobRecord& job) const {
@@ -142,30 +122,17 @@ std::optional<TimeLimits::Limit> TimeLimits::next_limit(const JobRecord& job) co
   return first;
 }
 
-std::vector<FailJob> TimeLimits::take_due(master::Timestamp at) {
-  std::vector<FailJob> due;
-  while (!order_.empty() && order_.begin()->first <= at.wall) {
-    const JobId id = order_.begin()->second;
-    set(id, at.wall + repeat_interval);
-    const JobRecord* job = registry_.find(id);
-    auto limit = job == nullptr ? std::nullopt : next_limit(*job);
-    if (!limit) {
-      look(id);
-    } else if (limit->at <= at.wall) {
-      limit->command.at = at.wall;
-      due.push_back(std::move(limit->command));
-    } else {
-      set(id, limit->at);
-    }
+std::optional<FailJob> TimeLimits::reconcile(const std::string& key, WallTime now) {
+  const JobRecord* job = registry_.find(JobId(key));
+  if (job == nullptr || is_terminal(job->state) || job->stages.empty()) return std::nullopt;
+  auto limit = next_limit(*job);
+  if (!limit || limit->at > now) {
+    keys_.set_wall_timer(key, limit ? limit->at : WallTime::max());
+    return std::nullopt;
   }
-  return due;
-}
-
-Time TimeLimits::deadline(master::Timestamp at) const {
-  if (order_.empty() || order_.begin()->first == WallTime::max()) return time_never;
-  const WallTime first = order_.begin()->first;
-  if (first <= at.wall) return at.now;
-  return at.now + std::min<Duration>(first - at.wall, look_interval);
+  keys_.set_wall_timer(key, now + repeat_interval);
+  limit->command.at = now;
+  return std::move(limit->command);
 }
 
 }  // namespace cluster::jobs

@@ -2,12 +2,11 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <optional>
-#include <set>
-#include <utility>
+#include <string>
 #include <vector>
 
+#include "master/control/key_queue.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -18,15 +17,13 @@ std::optional<WallTime> latest_end(const JobRecord&, std::size_t stage, WallTime
 
 class TimeLimits {
  public:
-  // `registry` must outlive this object.
-  explicit TimeLimits(const ClusterState& registry);
+  // Both must outlive this object. The keys are the ids of unfinished jobs with limits.
+  TimeLimits(const ClusterState& registry, master::KeyQueue& keys);
 
   void on(const std::vector<ClusterEvent>&);  // After each applied entry.
 
-  // Returns the commands that are due. They are returned again after a while if they have no
-  // effect.
-  std::vector<FailJob> take_due(master::Timestamp);
-  Time deadline(master::Timestamp) const;
+  // Returns the command that is due. It is returned again after a while if it has no effect.
+  std::optional<FailJob> reconcile(const std::string& key, WallTime now);
 
  private:
   struct Limit {
@@ -34,12 +31,9 @@ class TimeLimits {
     FailJob command;
   };
   std::optional<Limit> next_limit(const JobRecord&) const;
-  void look(const JobId&);
-  void set(const JobId&, WallTime);
 
   const ClusterState& registry_;
-  std::map<JobId, WallTime> times_;  // Only jobs with limits are here.
-  std::set<std::pair<WallTime, JobId>> order_;
+  master::KeyQueue& keys_;
 };
 
 }  // namespace cluster::jobs

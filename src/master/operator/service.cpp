@@ -9,6 +9,7 @@
 #include "api/model/format.hpp"
 #include "api/pki/signer.hpp"
 #include "base/metrics/metrics.hpp"
+#include "master/controllers/images/image_resolver.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
 #include "master/operator/access.hpp"
 #include "master/operator/authority_checks.hpp"
@@ -90,7 +91,6 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
       changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),
       instances_(host, parts_.registry, parts_.master),
-      images_(host, parts_.registry.state(), parts_.master),
       listener_(
           host, listener,
           [this](Request request, Reply reply) { handle(std::move(request), std::move(reply)); },
@@ -106,7 +106,6 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
   parts_.registry.subscribe(
       lifeline_.guard([this](Position, const std::vector<ClusterEvent>& events) {
         if (!requests_) return;
-        images_.on_applied(events);
         requests_->on_applied(events);
         answer_queries();
       }));
@@ -115,7 +114,6 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
 Service::~Service() = default;
 
 void Service::lead(bool leading) {
-  images_.lead(leading);
   if (requests_) {
     refused_ += requests_->refused();
     const std::unique_ptr<Requests> last = std::exchange(requests_, nullptr);
@@ -167,13 +165,14 @@ void Service::handle(Request request, Reply reply) {
         if (!ports && ports.error().code == Errc::permission)
           return refuse(request, ports.error(), reply);
         if (!ports) return reply(wire::Failure{ports.error()});
-        if (images_.is_needed(request.body)) {
+        if (auto* images = parts_.images(); images != nullptr && images->is_needed(request.body)) {
           request.caller = sender;  // The request is admitted again after the wait.
-          return images_.resolve(request.body, *core,
-                                 [this, request, reply](wire::AdminBody resolved) mutable {
-                                   request.body = std::move(resolved);
-                                   handle(std::move(request), reply);
-                                 });
+          return images->resolve(
+              request.body, *core,
+              lifeline_.guard([this, request, reply](wire::AdminBody resolved) mutable {
+                request.body = std::move(resolved);
+                handle(std::move(request), reply);
+              }));
         }
         if (request.body.is<wire::GetChanges>()) {
           return changes_.on(std::move(request), std::move(reply));

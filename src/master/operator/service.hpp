@@ -22,7 +22,6 @@
 #include "base/bytes/secret_box.hpp"
 #include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
-#include "master/controllers/images/image_resolver.hpp"
 #include "master/driver.hpp"
 #include "master/operator/audit_writer.hpp"
 #include "master/operator/catch_up_gate.hpp"
@@ -39,6 +38,10 @@
 
 namespace cluster::registry {
 class KeyService;
+}
+
+namespace cluster::services {
+class ImageResolver;
 }
 
 namespace cluster::operators {
@@ -61,6 +64,8 @@ struct ServiceParts {
   CountService count_service = {};               // None: the numbers of instances are not known.
   std::function<Metrics()> metrics = {};         // Returns the metrics of the process.
   std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
+  // Returns null if deployments do not wait for the digests of their images.
+  std::function<services::ImageResolver*()> images = [] { return nullptr; };
 };
 
 struct ServiceOptions {
@@ -146,7 +151,6 @@ class Service {
   PeerWatch peers_;
   Changes changes_;
   Instances instances_;
-  ImageResolver images_;
   std::string http_;
   bool is_https_ = false;
   std::function<std::vector<wire::ApiListener>()> apis_;

@@ -48,7 +48,8 @@ Simulation::Simulation(ClusterState state, const master::LiveView& live, WallTim
   }
   jobs_.emplace(state_, now_, wall_, Logger());
   // Moves to machines that have joined lately are no part of a plan.
-  services_.emplace(state_, now_, Logger(), services::ServiceTuning{.balance_after = 2 * time_max});
+  services_.emplace(state_, service_keys_, now_, Logger(),
+                    services::ServiceTuning{.balance_after = 2 * time_max});
   jobs_->on(now_, wall_, jobs::TellSubscribed{jobs_framework(), true}, effects_);
 }
 
@@ -120,7 +121,7 @@ void Simulation::run() {
     // does so less and less often here.
     const Duration quiet = now_ - last_change;
     const Time next_round = std::max(jobs_->deadline(), quiet > quiet_max ? now_ + quiet : now_);
-    const Time next = std::min(next_round, services_->deadline());
+    const Time next = std::min(next_round, service_keys_.deadline());
     if (next > now_ + quiet_max || now_ > last_change + quiet_max) {
       if (std::exchange(noted, position_) != position_) note_waiting();
       if (continue_deployments()) {
@@ -138,7 +139,8 @@ void Simulation::run_for(Duration time, bool with_services) {
   while (true) {
     if (act(with_services)) continue;
     if (now_ >= end) return;
-    advance(std::min({end, jobs_->deadline(), with_services ? services_->deadline() : end}) - now_);
+    advance(std::min({end, jobs_->deadline(), with_services ? service_keys_.deadline() : end}) -
+            now_);
   }
 }
 
@@ -160,7 +162,7 @@ bool Simulation::act(bool with_services) {
 }
 
 bool Simulation::run_services() {
-  if (services_->deadline() > now_) return false;
+  if (service_keys_.deadline() > now_) return false;
   services::ServiceEffects effects;
   const auto status_of = [](const TaskRecord& task) -> std::optional<TaskStatus> {
     TaskStatus status = task.status;
@@ -173,8 +175,10 @@ bool Simulation::run_services() {
     for (const auto& [id, machine] : machines_) all.emplace(id, machine.features);
     return all;
   };
-  services_->settle({now_, wall_}, status_of, [](const AgentId&) { return true; }, effects,
-                    {.features = features});
+  service_keys_.run_due({now_, wall_}, [&](const std::string& key) {
+    services_->reconcile(key, {now_, wall_}, status_of, [](const AgentId&) { return true; },
+                         effects, {.features = features});
+  });
   for (const auto& [service, command] : effects.proposals) {
     const std::string refusal = apply(command);
     services_->on_result(now_, service,

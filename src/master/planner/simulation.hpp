@@ -90,6 +90,7 @@ class Simulation {
   master::ReservedUse reserved_{allocator_};
   bool is_round_due_ = true;  // Resources have become free.
   std::optional<jobs::JobCore> jobs_;
+  master::KeyQueue service_keys_;
   std::optional<services::ServiceCore> services_;
   jobs::JobEffects effects_;
   std::vector<TaskKey> killed_;  // These tasks end next.

@@ -5,6 +5,7 @@
 
 #include "api/model/format.hpp"
 #include "base/check.hpp"
+#include "master/controllers/list.hpp"
 #include "master/invariants.hpp"
 #include "replog/open.hpp"
 
@@ -110,42 +111,47 @@ void TaskCluster::start(SimMaster& master) {
                             .scheduler_timeout = options_.agent_timeout * options_.pace,
                             .offer_timeout = options_.offer_timeout * options_.pace,
                             .on_report = [&master](const TaskKey& key, const TaskStatus& status) {
-                              if (master.services) master.services->on_report(key, status);
+                              if (master.controllers) master.controllers->on_report(key, status);
                             }});
   master.registry->subscribe([this, &master](Position at, const std::vector<ClusterEvent>& events) {
     checker_.on_entry(at, events, master.registry->state());
     if (options_.on_entry) options_.on_entry(at, events, master.registry->state());
-    if (master.jobs) master.jobs->on_applied(at, events);
-    if (master.services) master.services->on_applied(events);
-    if (master.scaling) master.scaling->on_applied(events);
-    if (master.schedules) master.schedules->on_applied(events);
   });
+  master.controllers = std::make_unique<master::ControllerHost>(
+      master::ControllerParts{host, *master.log, *master.registry, *master.driver},
+      surroundings_of(master), master::all_controllers());
   master.driver->on_leading([this, &master](bool is_leading) { lead(master, is_leading); });
 }
 
-// Like a node's master (node/master_node.cpp), which also raises the format.
+master::Surroundings TaskCluster::surroundings_of(SimMaster& master) const {
+  master::Surroundings outside{.http = options_.http, .service_tuning = &options_.services};
+  outside.ask_agent = [this, &master](const admin::Envelope& request,
+                                      const master::Surroundings::Done<wire::AdminBody>& done) {
+    const auto* change = request.body.get_if<wire::ChangeVolume>();
+    if (change == nullptr || !options_.ask_agent) {
+      return master.host->post([done] {
+        done(Error{Errc::unsupported, "simulated agents do not serve this request"});
+      });
+    }
+    options_.ask_agent(
+        master,
+        {.service = {},
+         .agent = request.agent->id,
+         .endpoint = request.agent->endpoint,
+         .change = *change},
+        [done](const Result<wire::VolumeProgress>& progress) {
+          done(progress ? Result<wire::AdminBody>(wire::AdminBody(*progress)) : progress.error());
+        });
+  };
+  if (options_.surround) options_.surround(master, outside);
+  return outside;
+}
+
+// A new leader raises the format, like a node's master.
 void TaskCluster::lead(SimMaster& master, bool is_leading) {
-  master.schedules.reset();
-  master.scaling.reset();
-  master.services.reset();
-  master.jobs.reset();
   master.core = nullptr;
   if (!is_leading) return;
   ++terms_;
-  master.jobs =
-      std::make_unique<jobs::JobScheduler>(*master.host, master.registry->state(), *master.driver);
-  services::ServiceSurroundings surroundings{.http = options_.http};
-  if (options_.ask_agent)
-    surroundings.ask_agent = std::bind_front(options_.ask_agent, std::cref(master));
-  master.services = std::make_unique<services::ServiceManager>(
-      *master.host, master.registry->state(), *master.driver, std::move(surroundings),
-      options_.services);
-  if (options_.http) {
-    master.scaling = std::make_unique<services::ScalingManager>(
-        *master.host, master.registry->state(), *master.driver, options_.http);
-  }
-  master.schedules = std::make_unique<schedules::ScheduleManager>(
-      *master.host, master.registry->state(), *master.driver);
   master.driver->act([&master, format = wanted_format()](master::Timestamp, master::Core* core,
                                                          master::Effects& effects) {
     master.core = core;
@@ -173,10 +179,7 @@ void TaskCluster::crash(SimMaster& master) {
   master.process.logger.info("dies");
   master.host->kill();
   master.core = nullptr;
-  master.schedules.reset();
-  master.scaling.reset();
-  master.services.reset();
-  master.jobs.reset();
+  master.controllers.reset();
   master.driver.reset();
   master.log.reset();
   master.registry.reset();
@@ -307,7 +310,8 @@ void TaskCluster::look() {
                                   counters.offers_rescinded + counters.offers_declined +
                                   counters.launches_accepted + counters.launches_refused;
     if (std::exchange(master.checked, changes) == changes) continue;
-    const std::string problem = master::broken_invariant(master.core->parts());
+    std::string problem = master::broken_invariant(master.core->parts());
+    if (problem.empty()) problem = master.controllers->broken_invariant();
     if (!problem.empty()) checker_.violated(master.name + ": " + problem);
   }
 }

@@ -14,11 +14,9 @@
 
 #include "agentlib/driver.hpp"
 #include "cluster/log.hpp"
-#include "master/controllers/schedules/driver.hpp"
-#include "master/controllers/services/driver.hpp"
-#include "master/controllers/services/scaling_driver.hpp"
+#include "master/control/host.hpp"
+#include "master/controllers/services/core.hpp"
 #include "master/driver.hpp"
-#include "master/jobs/driver.hpp"
 #include "master/replica/driver.hpp"
 #include "sim/network.hpp"
 #include "sim/node_disks.hpp"
@@ -57,8 +55,10 @@ struct TaskClusterOptions {
   services::HttpClient http{};  // The leading master uses it.
   // The leading master asks agents with it to copy volumes.
   std::function<void(const SimMaster&, const services::VolumeRequest&,
-                     services::ServiceSurroundings::OnProgress)>
+                     master::Surroundings::Done<wire::VolumeProgress>)>
       ask_agent{};
+  // Completes the world of the controllers whenever a master starts.
+  std::function<void(SimMaster&, master::Surroundings&)> surround{};
   // Called after a master has applied an entry.
   std::function<void(Position, const std::vector<ClusterEvent>&, const ClusterState&)> on_entry{};
   // Called when the masters were restored from a backup, before they start.
@@ -75,12 +75,9 @@ struct SimMaster {
   std::unique_ptr<registry::RegistryDriver> registry;
   std::optional<Log> log;
   std::unique_ptr<master::MasterDriver> driver;
-  std::unique_ptr<jobs::JobScheduler> jobs;            // While it leads.
-  std::unique_ptr<services::ServiceManager> services;  // While it leads.
-  std::unique_ptr<services::ScalingManager> scaling;   // While it leads, if it has an HTTP client.
-  std::unique_ptr<schedules::ScheduleManager> schedules;  // While it leads.
-  master::Core* core = nullptr;                           // While it leads.
-  std::uint64_t checked = 0;                              // The changes that were checked last.
+  std::unique_ptr<master::ControllerHost> controllers;
+  master::Core* core = nullptr;  // While it leads.
+  std::uint64_t checked = 0;     // The changes that were checked last.
   bool is_up = false;
   bool is_old = false;  // It runs the earlier version.
 };
@@ -158,6 +155,7 @@ class TaskCluster {
 
  private:
   Process& boot(const ProcessOptions&);
+  master::Surroundings surroundings_of(SimMaster&) const;
   void lead(SimMaster&, bool is_leading);
   std::uint32_t wanted_format() const;
   agentlib::CoreOptions options_of(const SimAgent&) const;

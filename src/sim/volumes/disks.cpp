@@ -197,7 +197,7 @@ Duration VolumeDisks::delay() {
 }
 
 void VolumeDisks::ask(const SimMaster& master, const services::VolumeRequest& request,
-                      services::ServiceSurroundings::OnProgress done) {
+                      master::Surroundings::Done<wire::VolumeProgress> done) {
   using Answer = Result<wire::VolumeProgress>;
   const auto respond = [this, &host = *master.host,
                         open = std::make_shared<decltype(done)>(std::move(done))](Duration after,

@@ -38,7 +38,7 @@ class VolumeDisks {
     return superseded_.contains({agent.name, stamp});
   }
   void ask(const SimMaster&, const services::VolumeRequest&,
-           services::ServiceSurroundings::OnProgress);
+           master::Surroundings::Done<wire::VolumeProgress>);
   void end_faults() { has_faults_ = false; }
 
  private:

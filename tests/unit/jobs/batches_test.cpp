@@ -1,7 +1,7 @@
 // Tests how the job scheduler runs graphs, arrays and retries of batches.
 #include "base/task/array_numbers.hpp"
 #include "base/task/spec_rules.hpp"
-#include "master/jobs/time_limits.hpp"
+#include "tests/unit/jobs/queued_time_limits.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -223,7 +223,7 @@ TEST_CASE("time limits fail stages and jobs", "[jobs][batch]") {
   StageSpec slow = stage_of("slow", 1);
   slow.settings.stage_time_max = std::chrono::minutes(5);
   slow.settings.keep_going = true;
-  TimeLimits limits(world.state);
+  QueuedTimeLimits limits(world.state);
   JobSpec job = job_of("j", JobKind::batch, {slow, stage_of("other", 1)});
   job.settings.job_time_max = std::chrono::hours(1);
   const auto apply = [&](const ClusterCommand& command) { limits.on(world.apply(command)); };
@@ -264,7 +264,7 @@ TEST_CASE("a job that is being stopped has no time limits", "[jobs][batch]") {
   world.submit_batch({slow});
   REQUIRE(world.commit_placed("a1").size() == 1);
   world.apply(StopJob{JobId("j"), "enough", world.wall});
-  TimeLimits limits(world.state);
+  QueuedTimeLimits limits(world.state);
   world.wall += std::chrono::hours(1);
   CHECK(limits.take_due({.now = world.now, .wall = world.wall}).empty());
 }

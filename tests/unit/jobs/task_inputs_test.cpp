@@ -8,8 +8,8 @@
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/base64.hpp"
-#include "master/jobs/time_limits.hpp"
 #include "master/jobs/upload_collector.hpp"
+#include "tests/unit/jobs/queued_time_limits.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -183,7 +183,7 @@ TEST_CASE("a hook that cannot start does not keep a late job active", "[jobs][in
     CHECK(world.state_of("j") == JobState::active);
     world.pass(std::chrono::minutes(minutes));
     for (const FailJob& one :
-         TimeLimits(world.state).take_due({.now = world.now, .wall = world.wall}))
+         QueuedTimeLimits(world.state).take_due({.now = world.now, .wall = world.wall}))
       world.apply(one);
   }
 

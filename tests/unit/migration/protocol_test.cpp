@@ -79,7 +79,11 @@ struct TwoClusters final : calls::MigrationHost {
 
   void run_schedules(SimulatedSite& site) {
     schedules::ScheduleEffects effects;
-    schedules::ScheduleCore(site.state, site.now, Logger()).settle({site.now, site.wall}, effects);
+    master::KeyQueue keys;
+    schedules::ScheduleCore core(site.state, keys, Logger());
+    keys.run_due({site.now, site.wall}, [&](const std::string& key) {
+      core.reconcile(key, {site.now, site.wall}, effects);
+    });
     for (const auto& proposal : effects.proposals) {
       const auto commit = [this, &site, command = proposal.command] {
         for (const ClusterEvent& event : site.apply(command)) {

@@ -27,7 +27,10 @@ struct NoticeWorld {
   }
 
   // A new leader has a new core on the same state.
-  void lead() { core.emplace(state, now, Logger(), tuning); }
+  void lead() {
+    keys = {};
+    core.emplace(state, keys, now, Logger(), tuning);
+  }
 
   void apply(const ClusterCommand& command) {
     const auto events = state.apply(state.applied().next(), command);
@@ -58,10 +61,12 @@ struct NoticeWorld {
 
   // Lets the core act until it waits for a later time or an answer.
   void settle() {
-    for (int i = 0; core->deadline() <= now; ++i) {
+    for (int i = 0; keys.deadline() <= now; ++i) {
       REQUIRE(i < 1000);
       NoticeEffects effects;
-      core->settle({.now = now, .wall = wall}, effects);
+      keys.run_due({.now = now, .wall = wall}, [&](const std::string& key) {
+        core->reconcile(key, {.now = now, .wall = wall}, effects);
+      });
       if (effects.command) {
         apply(*effects.command);
         core->on_result(now, {});
@@ -96,6 +101,7 @@ struct NoticeWorld {
     return HttpAnswer{.status = 204};
   };
   std::vector<FailureNotice> calls;
+  master::KeyQueue keys;
   std::optional<NoticeCore> core;
 };
 

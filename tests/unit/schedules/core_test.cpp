@@ -27,7 +27,10 @@ struct ScheduleWorld {
   }
 
   // A new leader has a new engine on the same state.
-  void lead() { core.emplace(state, now, Logger()); }
+  void lead() {
+    keys = {};
+    core.emplace(state, keys, Logger());
+  }
 
   Result<void> apply(const ClusterCommand& command) {
     position = position.next();
@@ -73,10 +76,12 @@ struct ScheduleWorld {
 
   // Lets the engine act until it waits for a later time.
   void settle() {
-    for (int i = 0; core->deadline() <= now; ++i) {
+    for (int i = 0; keys.deadline() <= now; ++i) {
       REQUIRE(i < 1000);
       ScheduleEffects effects;
-      core->settle({.now = now, .wall = wall}, effects);
+      keys.run_due({.now = now, .wall = wall}, [&](const std::string& key) {
+        core->reconcile(key, {.now = now, .wall = wall}, effects);
+      });
       for (const auto& [schedule, command] : effects.proposals) {
         core->on_result({.now = now, .wall = wall}, schedule, apply(command));
       }
@@ -116,6 +121,7 @@ struct ScheduleWorld {
   Position position;
   Time now{};
   WallTime wall{std::chrono::sys_days(std::chrono::year(2026) / 1 / 1)};
+  master::KeyQueue keys;
   std::optional<ScheduleCore> core;
 };
 
@@ -151,7 +157,9 @@ TEST_CASE("leaders that die at any step neither lose nor double a run", "[schedu
       delayed.pop_back();
     }
     ScheduleEffects effects;
-    world.core->settle({.now = world.now, .wall = world.wall}, effects);
+    world.keys.run_due({.now = world.now, .wall = world.wall}, [&](const std::string& key) {
+      world.core->reconcile(key, {.now = world.now, .wall = world.wall}, effects);
+    });
     for (const auto& [schedule, command] : effects.proposals) {
       const std::uint64_t fate = random.below(8);
       if (fate == 0) delayed.push_back(command);

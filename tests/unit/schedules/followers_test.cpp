@@ -33,7 +33,10 @@ struct FollowersWorld {
   }
 
   // A new leader has a new engine on the same state.
-  void lead() { core.emplace(state, now, Logger()); }
+  void lead() {
+    keys = {};
+    core.emplace(state, keys, Logger());
+  }
 
   Result<void> apply(const ClusterCommand& command) {
     const auto events = state.apply(state.applied().next(), command);
@@ -81,10 +84,12 @@ struct FollowersWorld {
 
   // Lets the engine act until it waits for a later time.
   void settle() {
-    for (int i = 0; core->deadline() <= now; ++i) {
+    for (int i = 0; keys.deadline() <= now; ++i) {
       REQUIRE(i < 1000);
       ScheduleEffects effects;
-      core->settle({.now = now, .wall = wall}, effects);
+      keys.run_due({.now = now, .wall = wall}, [&](const std::string& key) {
+        core->reconcile(key, {.now = now, .wall = wall}, effects);
+      });
       for (const auto& [schedule, command] : effects.proposals) {
         core->on_result({.now = now, .wall = wall}, schedule, apply(command));
       }
@@ -117,6 +122,7 @@ struct FollowersWorld {
   ClusterState state;
   Time now{};
   WallTime wall{std::chrono::sys_days(std::chrono::year(2026) / 1 / 1)};
+  master::KeyQueue keys;
   std::optional<ScheduleCore> core;
 };
 
@@ -240,7 +246,9 @@ TEST_CASE("each successful run is followed once although leaders die", "[schedul
     world.wall += time;
     end_some(4);
     ScheduleEffects effects;
-    world.core->settle({.now = world.now, .wall = world.wall}, effects);
+    world.keys.run_due({.now = world.now, .wall = world.wall}, [&](const std::string& key) {
+      world.core->reconcile(key, {.now = world.now, .wall = world.wall}, effects);
+    });
     for (const auto& [schedule, command] : effects.proposals) {
       const std::uint64_t fate = random.below(8);  // 0: the command is lost with its leader.
       const Result<void> result = fate > 0 ? world.apply(command) : Result<void>();

@@ -106,9 +106,11 @@ struct EvacuationWorld : ServiceWorld {
     const auto status = [this](const TaskRecord& task) {
       return is_up(task.agent) ? std::optional(status_of(task)) : std::nullopt;
     };
-    if (core->deadline() <= now) {
-      core->settle({now, wall}, status, [this](const AgentId& id) { return is_up(id); }, effects,
-                   {.volumes = &reports});
+    if (keys.deadline() <= now) {
+      keys.run_due({now, wall}, [&](const std::string& key) {
+        core->reconcile(key, {now, wall}, status, [this](const AgentId& id) { return is_up(id); },
+                        effects, {.volumes = &reports});
+      });
     }
     proposals.insert(proposals.end(), effects.proposals.begin(), effects.proposals.end());
     for (; !proposals.empty() && random.chance(5, 6); proposals.pop_front()) {

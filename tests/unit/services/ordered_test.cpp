@@ -412,7 +412,8 @@ TEST_CASE("a drain tries the other agents before one to which a move has failed"
   OrderedWorld world;
   ServiceTuning tuning = world.tuning;
   tuning.move_pause = std::chrono::milliseconds(200);
-  world.core.emplace(world.state, world.now, Logger(), tuning);
+  world.keys = {};
+  world.core.emplace(world.state, world.keys, world.now, Logger(), tuning);
   world.start(1, {.volume_moves = true});
   std::vector<AgentId> tried;
   world.on_volume = [&](const VolumeRequest& request) -> Result<wire::VolumeProgress> {

@@ -16,6 +16,7 @@ struct Pages {
   std::map<std::string, HttpAnswer> pages;
   std::vector<std::string> asked;
   std::shared_ptr<GrowthRates> rates = std::make_shared<GrowthRates>();
+  admin::Client agents{host, {}};
   ScalingSources sources{host,
                          [this](HttpRequest question, auto done) {
                            asked.push_back(question.url);
@@ -25,7 +26,10 @@ struct Pages {
                              done(Error{Errc::unreachable, "connection refused"});
                            });
                          },
-                         "token"};
+                         "token",
+                         [this](admin::Envelope request, auto done) {
+                           agents.send(std::move(request)).then(std::move(done));
+                         }};
 
   ~Pages() { world.end(); }
 

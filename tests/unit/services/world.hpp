@@ -45,7 +45,10 @@ struct ServiceWorld {
   std::function<void(ClusterCommand&)> before_apply;
 
   // A new leader has a new engine on the same state.
-  void lead() { core.emplace(state, now, Logger(), tuning); }
+  void lead() {
+    keys = {};
+    core.emplace(state, keys, now, Logger(), tuning);
+  }
 
   void add_agent(const std::string& name,
                  const std::map<std::string, std::string>& attributes = {}) {
@@ -148,13 +151,15 @@ struct ServiceWorld {
   // Lets the engine act, then the job scheduler and the agents, and passes some time.
   void step(Duration time = std::chrono::milliseconds(100)) {
     ServiceEffects effects;
-    core->settle(
-        {now, wall},
-        [this](const TaskRecord& task) -> std::optional<TaskStatus> {
-          if (silent.contains(task.agent)) return std::nullopt;
-          return status_of(task);
-        },
-        [this](const AgentId& agent) { return !silent.contains(agent); }, effects);
+    keys.run_due({now, wall}, [&](const std::string& key) {
+      core->reconcile(
+          key, {now, wall},
+          [this](const TaskRecord& task) -> std::optional<TaskStatus> {
+            if (silent.contains(task.agent)) return std::nullopt;
+            return status_of(task);
+          },
+          [this](const AgentId& agent) { return !silent.contains(agent); }, effects);
+    });
     for (const auto& [service, command] : effects.proposals) {
       if (on_proposal) on_proposal(service, command);
       const auto result = master::result_of(apply(command));
@@ -287,6 +292,7 @@ struct ServiceWorld {
   std::function<void(const std::string& service, const ClusterCommand&)> on_proposal;
   std::function<Result<wire::VolumeProgress>(const VolumeRequest&)> on_volume =
       [](const VolumeRequest&) { return wire::VolumeProgress{.is_done = true}; };
+  master::KeyQueue keys;
   std::optional<ServiceCore> core;
 };
 

@@ -1,51 +1,33 @@
-// Takes the scheduled backups of the masters
-// (master/controllers/backups/backup_schedule.hpp) while this master leads. The time of
+// The controller that takes the scheduled backups of the masters (backup_schedule.hpp). The time of
 // the next one is replicated, so a new leader makes up for one that was missed.
-//
-// Node thread only.
 #pragma once
 
-#include <memory>
+#include <cstdint>
 #include <optional>
-#include <vector>
+#include <stop_token>
+#include <string>
 
-#include "cluster/client/backup_schedule.hpp"
-#include "master/driver.hpp"
-#include "runtime/host.hpp"
+#include "master/control/controller.hpp"
 
-namespace cluster::calls {
-class Connection;
-}
+namespace cluster::master {
 
-namespace cluster::node {
-
-class BackupScheduler {
+class BackupScheduler final : public Controller {
  public:
-  // The references must outlive this object.
-  BackupScheduler(runtime::Host& host, const ClusterState&, master::MasterDriver&, ClusterUid,
-                  std::shared_ptr<SecretBox>);
-  BackupScheduler(const BackupScheduler&) = delete;
-  BackupScheduler& operator=(const BackupScheduler&) = delete;
-  ~BackupScheduler() { cancel(); }
+  explicit BackupScheduler(ControllerContext&);
+  ~BackupScheduler() override { end_attempt(); }
 
-  void on_applied(const std::vector<ClusterEvent>&);
-  Metrics metrics() const;
+  void reconcile(const std::string& key, const ControllerTurn&) override;
+  Metrics metrics() const override;
 
  private:
-  void examine();
   void start(const BackupSchedule&);
   void finish(const BackupSchedule& before, const Result<BackupSchedule>&);
-  void cancel();
+  void end_attempt();
 
-  runtime::Host& host_;
-  const ClusterState& state_;
-  master::MasterDriver& master_;
-  const ClusterUid cluster_;
-  const std::shared_ptr<SecretBox> secrets_;
-  std::shared_ptr<calls::Connection> connection_;  // Set while a backup is written.
-  std::optional<BackupSchedule> result_;           // It is proposed until the document changes.
-  std::unique_ptr<runtime::Alarm> alarm_;
-  runtime::Lifeline lifeline_;
+  ControllerContext& context_;
+  std::uint64_t revision_ = 0;  // The following belong to this revision of the schedule.
+  std::optional<std::stop_source> attempt_;  // Set while a backup is written.
+  std::optional<BackupSchedule> result_;     // It is proposed until the document changes.
 };
 
-}  // namespace cluster::node
+}  // namespace cluster::master

@@ -9,7 +9,7 @@
 #include "master/core.hpp"
 #include "master/parts/secrets.hpp"
 
-namespace cluster::operators {
+namespace cluster::services {
 namespace {
 
 constexpr std::size_t image_sources_max = 3;
@@ -47,14 +47,16 @@ std::string image_with_volumes(const wire::DeployRequest& deploy) {
 
 }  // namespace
 
-ImageResolver::ImageResolver(runtime::Host& host, const ClusterState& state,
-                             master::MasterDriver& master)
-    : host_(host), state_(state), master_(master) {
-  alarm_ = host.make_alarm([this] {
-    master_.act(lifeline_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
-      if (core != nullptr) examine_due(*core);
-    }));
-  });
+ImageResolver::ImageResolver(master::ControllerContext& context)
+    : context_(context), state_(context.state) {
+  context.keys.limit_held(pins_examined_max);
+  context.follow(documents::services.prefix);
+}
+
+ImageResolver::~ImageResolver() {
+  for (auto& [key, all] : waiting_) {
+    for (Waiting& one : all) context_.host.post([left = std::move(one)] { left.done(left.body); });
+  }
 }
 
 bool ImageResolver::is_needed(const wire::AdminBody& body) const {
@@ -77,20 +79,19 @@ void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
   key.push_back(wanted.job.name);
   key.push_back(with_volumes);
   if (!waiting_.contains(key)) {
-    ask(images, with_volumes, sources, [this, key](const services::VersionImages& found) {
+    ask(images, with_volumes, sources, [this, key](const VersionImages& found) {
       const auto all = waiting_.extract(key);
-      for (const OnImages& one : all.mapped()) one(found);
+      for (Waiting& one : all.mapped()) {
+        wire::DeployRequest& deploy = *deployment_in(one.body);
+        deploy.images.insert(found.pins.begin(), found.pins.end());
+        deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
+        deploy.image_problem = found.problem;
+        if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
+        one.done(std::move(one.body));
+      }
     });
   }
-  waiting_[key].emplace_back([body = std::move(body), done = std::move(done)](
-                                 const services::VersionImages& found) mutable {
-    wire::DeployRequest& deploy = *deployment_in(body);
-    deploy.images.insert(found.pins.begin(), found.pins.end());
-    deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
-    deploy.image_problem = found.problem;
-    if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
-    done(std::move(body));
-  });
+  waiting_[key].push_back({std::move(body), std::move(done)});
 }
 
 std::vector<ImageResolver::Source> ImageResolver::running_instances(
@@ -119,9 +120,8 @@ std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string&
       sources.push_back({.agent = agent,
                          .credentials = master::registry_credentials_for(core.parts(), agent.id)});
   };
-  const auto known = services::find_service(state_, service);
-  const ServiceVersion* version =
-      known ? find_version(known->record, known->record.current) : nullptr;
+  const ServiceRecord* known = documents::services.find(state_, service).understood();
+  const ServiceVersion* version = known != nullptr ? find_version(*known, known->current) : nullptr;
   if (const JobRecord* job = version == nullptr ? nullptr : state_.find(JobId(version->job))) {
     for (const Source& source : running_instances(*job, core)) add(source.agent);
   }
@@ -144,9 +144,9 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::strin
   lookup->done = std::move(done);
   const auto count_down = [lookup] {
     if (--lookup->open > 0) return;
-    services::VersionImages found{.volumes = lookup->volumes};
+    VersionImages found{.volumes = lookup->volumes};
     for (const auto& [image, answers] : lookup->answers) {
-      const auto digest = services::agreed_digest(answers);
+      const auto digest = agreed_digest(answers);
       if (!digest) {
         found.problem = "cannot look up the image " + image + ": " + digest.error().context;
         continue;
@@ -158,74 +158,53 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::strin
     }
     lookup->done(found);
   };
-  if (!agents_)
-    agents_ = std::make_unique<admin::Client>(host_, std::vector{master_.own_endpoint()});
   const auto send = [&](const Source& source, const std::string& image, bool lists_volumes) {
     ++lookup->open;
-    const auto add = lifeline_.guard(
-        [lookup, image, lists_volumes, count_down](const Result<std::string>& text) {
-          if (!lists_volumes) lookup->answers[image].push_back(text);
-          if (lists_volumes && text && !text->empty()) lookup->volumes = *text;
-          count_down();
-        });
     const wire::ResolveImage request{.image = image,
                                      .task = source.task,
                                      .credentials = source.credentials,
                                      .lists_volumes = lists_volumes};
-    agents_->ask_agent(source.agent, request, resolve_time_max)
-        .then([&host = host_, add](Result<wire::AdminBody> body) {
-          const auto answer = admin::expect<wire::ImageDigest>(std::move(body));
-          const auto text = answer ? Result<std::string>(answer->digest) : answer.error();
-          // A program that embeds the master may have results delivered on a thread of its own.
-          host.post([add = add, text]() mutable { add(text); });
-        });
+    context_.surroundings.ask_agent(
+        {.body = request, .timeout = resolve_time_max, .agent = source.agent},
+        context_.guard(
+            [lookup, image, lists_volumes, count_down](const Result<wire::AdminBody>& body) {
+              const auto answer = admin::expect<wire::ImageDigest>(body);
+              const auto text = answer ? Result<std::string>(answer->digest) : answer.error();
+              if (!lists_volumes) lookup->answers[image].push_back(text);
+              if (lists_volumes && text && !text->empty()) lookup->volumes = *text;
+              count_down();
+            }));
   };
   for (const std::string& image : images) {
     lookup->answers.try_emplace(image);
     for (const Source& source : sources) send(source, image, false);
   }
   if (!with_volumes.empty() && !sources.empty()) send(sources.front(), with_volumes, true);
-  host_.post(lifeline_.guard(count_down));
+  context_.host.post(context_.guard(count_down));
 }
 
-void ImageResolver::lead(bool is_leading) {
-  unpinned_.clear();
-  if (!is_leading) return;
-  for (const auto& [name, document] : state_.documents()) mark(name);
-}
-
-void ImageResolver::on_applied(const std::vector<ClusterEvent>& events) {
-  for (const ClusterEvent& event : events) {
-    if (event.kind == ClusterEvent::Kind::document_changed) mark(event.document);
+void ImageResolver::reconcile(const std::string& service, const master::ControllerTurn& turn) {
+  const Time now = turn.at.now;
+  const std::uint64_t revision = documents::services.find(state_, service).revision();
+  Retry& retry = unpinned_[service];
+  if (retry.revision != revision) {
+    retry = {.revision = revision,
+             .due = std::min(retry.due, now + pin_interval),
+             .pause = pin_interval};
   }
-}
-
-void ImageResolver::mark(const std::string& document) {
-  const auto service = service_of_document(document);
-  if (!service) return;
-  if (unpinned_.empty()) alarm_->set(host_.now() + pin_interval);
-  unpinned_[*service] = {.due = host_.now(), .pause = pin_interval};
-}
-
-void ImageResolver::examine_due(const master::Core& core) {
-  std::vector<std::pair<Time, std::string>> due;
-  for (const auto& [service, retry] : unpinned_) {
-    if (retry.due <= host_.now()) due.emplace_back(retry.due, service);
+  if (revision == 0 || (retry.due <= now && !examine(service, retry, turn.master))) {
+    unpinned_.erase(service);
+    return;
   }
-  std::ranges::sort(due);
-  due.resize(std::min(due.size(), pins_examined_max));
-  for (const auto& [since, service] : due) {
-    if (!examine(service, unpinned_.at(service), core)) unpinned_.erase(service);
-  }
-  if (!unpinned_.empty()) alarm_->set(host_.now() + pin_interval);
+  context_.keys.wake(service, retry.due);
 }
 
 bool ImageResolver::examine(const std::string& service, Retry& retry, const master::Core& core) {
-  const auto known = services::find_service(state_, service);
-  if (!known || known->record.is_stopping) return false;
+  const ServiceRecord* known = documents::services.find(state_, service).understood();
+  if (known == nullptr || known->is_stopping) return false;
   bool is_open = false;
-  for (const services::Goal& goal : services::goals_of(known->record)) {
-    const ServiceVersion* version = find_version(known->record, goal.version);
+  for (const Goal& goal : goals_of(*known)) {
+    const ServiceVersion* version = find_version(*known, goal.version);
     const JobRecord* job = version == nullptr ? nullptr : state_.find(JobId(version->job));
     if (job == nullptr || goal.count == 0 || !version->settings.pin_images) continue;
     const auto images = unpinned_images(job->spec.stages.front().settings, version->images);
@@ -235,34 +214,30 @@ bool ImageResolver::examine(const std::string& service, Retry& retry, const mast
     const auto sources = running_instances(*job, core);
     if (sources.empty()) continue;
     retry.pause = std::min(2 * retry.pause, pin_pause_max);
-    ask(images, "", sources,
-        [this, service, id = version->job](const services::VersionImages& found) {
-          if (!found.pins.empty()) store(service, id, found.pins);
-        });
+    context_.keys.hold(service);
+    ask(images, "", sources, [this, service, id = version->job](const VersionImages& found) {
+      if (!found.pins.empty()) store(service, id, found.pins);
+      context_.keys.release(service);
+    });
   }
-  retry.due = host_.now() + retry.pause;
+  const auto intervals = static_cast<int>(unpinned_.size() / pins_examined_max);
+  retry.due = context_.host.now() + std::max(retry.pause, intervals * pin_interval);
   return is_open;
 }
 
 // If the record changes meanwhile, the proposal is refused and the service is examined again.
 void ImageResolver::store(const std::string& service, const std::string& job,
                           const ImagePins& pins) {
-  master_.act(lifeline_.guard([this, service, job, pins](master::Timestamp at, master::Core* core,
-                                                         master::Effects& effects) {
-    auto known = services::find_service(state_, service);
-    if (core == nullptr || !known) return;
-    const auto version = std::ranges::find(known->record.versions, job, &ServiceVersion::job);
-    if (version == known->record.versions.end() || !version->settings.pin_images) return;
+  const auto add_pins = [&](ServiceRecord& record) {
+    const auto version = std::ranges::find(record.versions, job, &ServiceVersion::job);
+    if (version == record.versions.end() || !version->settings.pin_images) return;
     const std::size_t before = version->images.size();
     version->images.insert(pins.begin(), pins.end());  // A digest is never replaced.
-    if (version->images.size() == before) return;
-    version->image_problem.clear();
-    effects.propose(SetDocument{.name = document_of_service(service),
-                                .value = Bytes(to_json(known->record)),
-                                .replaces = known->revision,
-                                .jobs = {},
-                                .at = at.wall});
-  }));
+    if (version->images.size() > before) version->image_problem.clear();
+  };
+  if (auto command =
+          documents::services.update(state_, service, add_pins, context_.host.wall_now()))
+    context_.commit(service, *std::move(command));
 }
 
-}  // namespace cluster::operators
+}  // namespace cluster::services

@@ -4,34 +4,32 @@
 // A deployment waits some seconds for the answers. If there are none, the version is pinned later
 // to the image that its first instances run.
 //
-// Node thread only.
+// The keys are the names of services.
 #pragma once
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "api/admin/client.hpp"
+#include "master/control/controller.hpp"
 #include "master/controllers/services/version_images.hpp"
-#include "master/driver.hpp"
-#include "runtime/host.hpp"
 
-namespace cluster::operators {
+namespace cluster::services {
 
-class ImageResolver {
+class ImageResolver final : public master::Controller {
  public:
-  // All arguments must outlive this object.
-  ImageResolver(runtime::Host&, const ClusterState&, master::MasterDriver&);
+  explicit ImageResolver(master::ControllerContext&);
+  ~ImageResolver() override;
 
   // True if the request deploys or plans a service with images that must be looked up.
   bool is_needed(const wire::AdminBody&) const;
-  // Calls `done` later with a request for which `is_needed` is false.
+  // Calls `done` later with a request for which `is_needed` is false, or with the same request if
+  // the term ends first.
   void resolve(wire::AdminBody, const master::Core&, std::function<void(wire::AdminBody)> done);
 
-  void lead(bool is_leading);
-  void on_applied(const std::vector<ClusterEvent>&);  // Only while this master leads.
+  void reconcile(const std::string& service, const master::ControllerTurn&) override;
 
  private:
   struct Source {
@@ -40,31 +38,30 @@ class ImageResolver {
     Bytes credentials{};
   };
   struct Retry {
-    Time due{};
+    std::uint64_t revision = 0;  // That of the service.
+    Time due = time_never;
     Duration pause{};
   };
-  using OnImages = std::function<void(const services::VersionImages&)>;
+  struct Waiting {
+    wire::AdminBody body;
+    std::function<void(wire::AdminBody)> done;
+  };
+  using OnImages = std::function<void(const VersionImages&)>;
 
   std::vector<Source> running_instances(const JobRecord&, const master::Core&) const;
   std::vector<Source> sources_for(const std::string& service, const master::Core&) const;
   // The first source also lists the volumes of the image `with_volumes`, unless that is empty.
   void ask(const std::vector<std::string>& images, const std::string& with_volumes,
            const std::vector<Source>&, OnImages);
-  void mark(const std::string& document);
-  void examine_due(const master::Core&);
   // Returns false if the service has nothing left to pin.
   bool examine(const std::string& service, Retry&, const master::Core&);
   void store(const std::string& service, const std::string& job, const ImagePins&);
 
-  runtime::Host& host_;
+  master::ControllerContext& context_;
   const ClusterState& state_;
-  master::MasterDriver& master_;
-  std::unique_ptr<admin::Client> agents_;  // Created on first use.
   std::map<std::string, Retry> unpinned_;  // Services that may run images without a digest.
   // The deployments that wait, by their service and images.
-  std::map<std::vector<std::string>, std::vector<OnImages>> waiting_;
-  std::unique_ptr<runtime::Alarm> alarm_;
-  runtime::Lifeline lifeline_;
+  std::map<std::vector<std::string>, std::vector<Waiting>> waiting_;
 };
 
-}  // namespace cluster::operators
+}  // namespace cluster::services

@@ -41,23 +41,22 @@ std::uint64_t position_in(const std::string& id) {
 
 }  // namespace
 
-NoticeCore::NoticeCore(const ClusterState& state, Time now, Logger logger, NoticeTuning tuning)
-    : state_(state), logger_(std::move(logger)), tuning_(tuning) {
-  if (const DocumentRecord* document = state.documents().get(std::string(notices_document))) {
-    auto stored = parse_notice_record(document->value.view());
-    if (!stored || !stored->newer.empty()) {
+NoticeCore::NoticeCore(const ClusterState& state, master::KeyQueue& keys, Time now, Logger logger,
+                       NoticeTuning tuning)
+    : state_(state), keys_(keys), logger_(std::move(logger)), tuning_(tuning) {
+  keys_.limit_held(tuning_.calls_max);
+  if (const auto stored = documents::notices.find(state); stored.exists()) {
+    if (stored.is_foreign()) {
       logger_.warning("URLs of failed jobs are not called", "why",
                       stored ? "a newer version manages them; start all masters with it"
-                             : stored.error().context);
+                             : stored.result().error().context);
       is_able_ = false;
       return;
     }
     position_ = stored->position;
-    for (FailureNotice& notice : stored->open) {
-      std::string id = notice.id;
-      order_.emplace(now, id);
-      const std::uint64_t position = position_in(id);
-      notices_.emplace(std::move(id), Live{.notice = std::move(notice), .position = position});
+    for (const FailureNotice& notice : stored->open) {
+      keys_.wake(notice.id, now);
+      notices_.emplace(notice.id, Live{.notice = notice, .position = position_in(notice.id)});
     }
   }
   const std::uint64_t dealt_with = position_;
@@ -88,19 +87,18 @@ void NoticeCore::note(Time now, const JobRecord& job) {
     return;
   }
   FailureNotice notice = notice_of(job);
-  std::string id = notice.id;
+  const std::string id = notice.id;
   const bool is_new =
       notices_.emplace(id, Live{.notice = std::move(notice), .position = job.revision}).second;
-  if (!is_new) return;
-  order_.emplace(now, std::move(id));
+  if (is_new) keys_.wake(id, now);
 }
 
 void NoticeCore::on_answer(master::Timestamp at, const std::string& notice,
                            const Result<services::HttpAnswer>& answer) {
   const auto found = notices_.find(notice);
-  CLUSTER_CHECK(found != notices_.end() && calls_ > 0, "a call has one answer", notice);
-  --calls_;
-  is_changed_ = true;
+  CLUSTER_CHECK(found != notices_.end(), "a call has one answer", notice);
+  keys_.release(notice);
+  keys_.wake(master::own_key, rest_until_);
   if (answer && answer->status / 100 == 2) {
     ++delivered_;
     notices_.erase(found);
@@ -124,30 +122,26 @@ void NoticeCore::on_answer(master::Timestamp at, const std::string& notice,
                  why);
   }
   pause = std::clamp(2 * pause, tuning_.pause_min, tuning_.pause_max);
-  order_.emplace(at.now + pause, notice);
+  keys_.wake(notice, at.now + pause);
 }
 
 void NoticeCore::on_result(Time now, const Result<void>& result) {
-  is_proposed_ = false;
+  keys_.release(master::own_key);
   rest_until_ = now + tuning_.store_interval;
   if (result) return;
-  is_changed_ = true;
+  keys_.wake(master::own_key, rest_until_);
   logger_.info("proposal refused", "why", result.error().context);
 }
 
-Time NoticeCore::deadline() const {
-  const Time call_at =
-      order_.empty() || calls_ >= tuning_.calls_max ? time_never : order_.begin()->first;
-  return is_changed_ && !is_proposed_ ? std::min(call_at, rest_until_) : call_at;
-}
-
-void NoticeCore::settle(master::Timestamp at, NoticeEffects& effects) {
-  while (!order_.empty() && order_.begin()->first <= at.now && calls_ < tuning_.calls_max) {
-    effects.calls.push_back(notices_.at(order_.begin()->second).notice);
-    order_.erase(order_.begin());
-    ++calls_;
+void NoticeCore::reconcile(const std::string& key, master::Timestamp at, NoticeEffects& effects) {
+  if (key != master::own_key) {
+    keys_.hold(key);
+    effects.calls.push_back(notices_.at(key).notice);
+  } else if (at.now < rest_until_) {
+    keys_.wake(key, rest_until_);
+  } else {
+    store(at, effects);
   }
-  if (is_changed_ && !is_proposed_ && rest_until_ <= at.now) store(at, effects);
 }
 
 void NoticeCore::store(master::Timestamp at, NoticeEffects& effects) {
@@ -165,17 +159,10 @@ void NoticeCore::store(master::Timestamp at, NoticeEffects& effects) {
     }
     record.open.push_back(live->notice);
   }
-  std::string text = to_json(record);
-  is_changed_ = false;
-  const std::string name(notices_document);
-  const DocumentRecord* document = state_.documents().get(name);
-  if (document != nullptr && document->value.view() == text) return;
-  is_proposed_ = true;
-  effects.command = SetDocument{.name = name,
-                                .value = Bytes(std::move(text)),
-                                .replaces = document == nullptr ? 0 : document->revision,
-                                .jobs = {},
-                                .at = at.wall};
+  const auto stored = documents::notices.find(state_);
+  if (stored && *stored == record) return;
+  keys_.hold(master::own_key);
+  effects.command = documents::notices.write({}, record, stored.revision(), at.wall);
 }
 
 Metrics NoticeCore::metrics() const {

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
 #include "master/control/http.hpp"
+#include "master/control/key_queue.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -40,16 +40,16 @@ struct NoticeEffects {
 
 class NoticeCore {
  public:
-  // `state` must outlive this object.
-  NoticeCore(const ClusterState& state, Time now, Logger logger, NoticeTuning tuning = {});
+  // The first two must outlive this object.
+  NoticeCore(const ClusterState& state, master::KeyQueue& keys, Time now, Logger logger,
+             NoticeTuning tuning = {});
 
-  // These only note what to do; `settle` does it once `deadline` is reached.
+  // These only wake keys: the ids of notices, and `own_key` to store the document.
   void on(Time now, const std::vector<ClusterEvent>&);  // After each applied entry.
   void on_answer(master::Timestamp, const std::string& notice, const Result<services::HttpAnswer>&);
   void on_result(Time now, const Result<void>&);
 
-  void settle(master::Timestamp, NoticeEffects&);
-  Time deadline() const;
+  void reconcile(const std::string& key, master::Timestamp, NoticeEffects&);
 
   Metrics metrics() const;
 
@@ -64,16 +64,13 @@ class NoticeCore {
   void store(master::Timestamp, NoticeEffects&);
 
   const ClusterState& state_;
+  master::KeyQueue& keys_;
   const Logger logger_;
   const NoticeTuning tuning_;
-  bool is_able_ = true;                           // False: a newer version manages the document.
-  std::map<std::string, Live> notices_;           // By id.
-  std::set<std::pair<Time, std::string>> order_;  // When to call. None that is being called.
-  std::size_t calls_ = 0;                         // They are under way.
-  std::uint64_t position_ = 0;                    // See `NoticeRecord`.
-  bool is_changed_ = false;                       // The document may be out of date.
-  bool is_proposed_ = false;
-  Time rest_until_{};  // The document is not stored again before.
+  bool is_able_ = true;                  // False: a newer version manages the document.
+  std::map<std::string, Live> notices_;  // By id.
+  std::uint64_t position_ = 0;           // See `NoticeRecord`.
+  Time rest_until_{};                    // The document is not stored again before.
   // In this term.
   std::uint64_t delivered_ = 0;
   std::uint64_t given_up_ = 0;

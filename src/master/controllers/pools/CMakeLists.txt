@@ -1,1 +1,1 @@
-cluster_layer(pools COLD LINK cluster_planner)
+cluster_layer(pools COLD LINK cluster_planner cluster_pki)

@@ -1,46 +1,55 @@
-// Runs the controller of node pools (master/controllers/pools/core.hpp) while this master leads.
-// Its steps and the providers' calls have threads of their own, which exist only if there is a
-// pool.
+// The controller of node pools: it runs the steps of core.hpp in the background, proposes their
+// commands and calls the providers.
 //
-// Node thread only. The destructor waits for these threads; a change of the leader does not.
+// Pools compete for the same demand, so a step covers all of them. Its key is `own_key`, which is
+// held until the step's commands are applied. The other keys are the timeouts of calls.
 #pragma once
 
-#include <functional>
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "base/files/workers.hpp"
-#include "cluster/machine_provider.hpp"
-#include "master/driver.hpp"
-#include "master/replica/driver.hpp"
-#include "runtime/host.hpp"
+#include "master/control/controller.hpp"
+#include "master/controllers/pools/core.hpp"
 
-namespace cluster::node {
+namespace cluster::pools {
 
-class PoolManager {
+class PoolManager final : public master::Controller {
  public:
-  // The references must outlive this object.
-  struct Parts {
-    runtime::Host& host;
-    registry::RegistryDriver& registry;
-    master::MasterDriver& master;
-    ClusterUid log;
-    std::function<std::shared_ptr<MachineProvider>(const std::string&)> providers;
-  };
-  explicit PoolManager(Parts);
-  ~PoolManager();
+  explicit PoolManager(master::ControllerContext&);
+  ~PoolManager() override;  // Cancels the open calls.
 
-  void lead(bool is_leading);
-  void on_applied(const std::vector<ClusterEvent>&);
-  Metrics metrics() const;
+  void on_applied(const std::vector<ClusterEvent>&) override;
+  void reconcile(const std::string& key, const master::ControllerTurn&) override;
+  Metrics metrics() const override { return metrics_; }
 
  private:
-  class Term;
+  struct OpenCall {
+    std::string key{};
+    ProviderCall call{};
+    std::string token_document{};
+    std::stop_source stop{};
+  };
 
-  const Parts parts_;
-  agentlib::Workers workers_;
-  std::unique_ptr<Term> term_;
+  void begin_step(const master::ControllerTurn&);
+  void perform(const PoolEffects&, Time began);
+  void release_step();
+  void prepare(OpenCall*);
+  void start(OpenCall*);
+  void finish(OpenCall*, Result<ProviderOutput>);
+
+  master::ControllerContext& context_;
+  std::shared_ptr<PoolCore> core_;  // During a step, only its thread uses the core.
+  std::map<std::string, OpenCall> calls_;
+  std::uint64_t calls_begun_ = 0;
+  std::vector<std::pair<ProviderCall, Result<ProviderOutput>>> results_;
+  Metrics metrics_;
+  Time rest_until_{};  // No step begins before.
+  Duration step_time_{};
 };
 
-}  // namespace cluster::node
+}  // namespace cluster::pools

@@ -10,7 +10,6 @@
 namespace cluster::schedules {
 namespace {
 
-constexpr WallTime at_once = WallTime::min();
 constexpr WallTime never = WallTime::max();
 
 // Returns the name of the schedule whose run this may be.
@@ -31,42 +30,21 @@ void pause_if_orphaned(const ClusterState& state, ScheduleRecord& record) {
 
 }  // namespace
 
-ScheduleCore::ScheduleCore(const ClusterState& state, Time now, Logger logger,
+ScheduleCore::ScheduleCore(const ClusterState& state, master::KeyQueue& keys, Logger logger,
                            ScheduleTuning tuning)
-    : state_(state), logger_(std::move(logger)), tuning_(tuning), at_{.now = now, .wall = {}} {
-  for (const auto& [name, document] : state.documents()) {
-    if (const auto schedule = schedule_of_document(name)) {
-      wake(*schedule, schedules_[*schedule], at_once);
-    }
-  }
-}
-
-void ScheduleCore::wake(const std::string& name, Live& live, WallTime due) {
-  if (!live.is_proposed) {
-    order_.erase({live.due, name});
-    if (due != never) order_.emplace(due, name);
-  }
-  live.due = due;
-}
-
-void ScheduleCore::note_clock(master::Timestamp at) {
-  // If the wall clock was set back, schedules may be due earlier than they seemed to be.
-  const bool is_set_back = at_.wall - at.wall > std::chrono::minutes(1);
-  at_ = at;
-  if (!is_set_back) return;
-  for (auto& [name, live] : schedules_) {
-    live.proposed = {};
-    wake(name, live, at_once);
+    : state_(state), keys_(keys), logger_(std::move(logger)), tuning_(tuning) {
+  keys_.limit_held(tuning_.proposals_max);
+  for (const DocumentRecord* row : documents::schedules.rows(state)) {
+    const std::string name = *documents::schedules.key_of(row->name);
+    schedules_.try_emplace(name);
+    keys_.wake(name);
   }
 }
 
 void ScheduleCore::wake_followers(const std::string& schedule) {
   auto pair = followers_.lower_bound({schedule, ""});
   for (; pair != followers_.end() && pair->first == schedule; ++pair) {
-    const auto follower = schedules_.find(pair->second);
-    if (follower == schedules_.end()) continue;
-    follower->second.proposed = {};
-    wake(follower->first, follower->second, at_once);
+    keys_.wake(pair->second);
   }
 }
 
@@ -75,7 +53,7 @@ void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
     if (event.kind == Kind::document_changed && event.document.starts_with(migration_documents)) {
       for (auto& [name, live] : schedules_) {
-        if (registry::is_migration_of(event.document, name)) wake(name, live, at_once);
+        if (registry::is_migration_of(event.document, name)) keys_.wake(name);
       }
     } else if (event.kind == Kind::document_changed) {
       const auto name = schedule_of_document(event.document);
@@ -84,7 +62,7 @@ void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
       const DocumentRecord* document = state_.documents().get(event.document);
       // `on_result` may have dealt with this change already.
       const bool is_known = document != nullptr && document->revision == live.revision;
-      if (!is_known) wake(*name, live, at_once);
+      if (!is_known) keys_.wake(*name);
       if (document == nullptr) wake_followers(*name);
     } else if (event.kind == Kind::job_changed && !schedules_.empty()) {
       const JobRecord* job = state_.find(event.job);
@@ -92,65 +70,46 @@ void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
         wake_followers(schedule_of_run(event.job));
       const auto found = schedules_.find(schedule_of_run(event.job));
       if (found == schedules_.end() || !found->second.is_blocked) continue;
-      if (job == nullptr || is_terminal(job->state)) wake(found->first, found->second, at_once);
+      if (job == nullptr || is_terminal(job->state)) keys_.wake(found->first);
     }
   }
 }
 
 void ScheduleCore::on_result(master::Timestamp at, const std::string& schedule,
                              const Result<void>& result) {
-  const auto found = schedules_.find(schedule);
-  if (found == schedules_.end() || !found->second.is_proposed) return;
-  Live& live = found->second;
-  live.is_proposed = false;
-  --proposed_;
-  note_clock(at);
+  if (!keys_.is_held(schedule)) return;
+  keys_.release(schedule);
+  Live& live = schedules_.at(schedule);
   const Bytes proposed = std::exchange(live.proposed, {});
   const DocumentRecord* document = state_.documents().get(document_of_schedule(schedule));
   if (result && !proposed.empty() && document != nullptr && document->value == proposed) {
     live.revision = document->revision;
-    return wake(schedule, live, live.next);
+    return;
   }
-  const auto refusal_interval =
-      std::chrono::duration_cast<WallTime::duration>(tuning_.refusal_interval);
-  wake(schedule, live, result ? at_once : std::min(live.due, at.wall + refusal_interval));
+  keys_.wake(schedule, result ? at.now : at.now + tuning_.refusal_interval);
   // An operator may have changed the record at the same time, which is no problem.
   if (!result) {
     logger_.info("proposal refused", "schedule", schedule, "why", result.error().context);
   }
 }
 
-Time ScheduleCore::deadline() const {
-  if (order_.empty() || proposed_ >= tuning_.proposals_max) return time_never;
-  const WallTime due = order_.begin()->first;
-  if (due <= at_.wall) return at_.now;
-  return at_.now + std::min<Duration>(due - at_.wall, tuning_.look_interval);
-}
-
-void ScheduleCore::settle(master::Timestamp at, ScheduleEffects& effects) {
-  note_clock(at);
-  for (std::size_t i = 0; i < tuning_.looks_max && proposed_ < tuning_.proposals_max; ++i) {
-    if (order_.empty() || order_.begin()->first > at.wall) return;
-    const std::string name = order_.begin()->second;
-    const auto found = schedules_.find(name);
-    wake(name, found->second, never);
-    if (state_.documents().contains(document_of_schedule(name))) {
-      look(name, found->second, at, effects);
-    } else {
-      schedules_.erase(found);
-    }
+void ScheduleCore::reconcile(const std::string& name, master::Timestamp at,
+                             ScheduleEffects& effects) {
+  if (state_.documents().contains(document_of_schedule(name))) {
+    look(name, schedules_[name], at, effects);
+  } else {
+    schedules_.erase(name);
   }
 }
 
 void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp at,
                         ScheduleEffects& effects) {
   live.is_blocked = false;
-  const DocumentRecord& document = *state_.documents().get(document_of_schedule(name));
-  const auto stored = parse_schedule_record(document.value.view());
-  if (!stored || !stored->newer.empty()) {
-    logger_.warning(
-        "schedule left as it is", "schedule", name, "why",
-        stored ? "a newer version manages it; start all masters with it" : stored.error().context);
+  const auto stored = documents::schedules.find(state_, name);
+  if (stored.is_foreign()) {
+    logger_.warning("schedule left as it is", "schedule", name, "why",
+                    stored ? "a newer version manages it; start all masters with it"
+                           : stored.result().error().context);
     return;
   }
   if (stored->is_paused) return;
@@ -186,17 +145,14 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
     record.waiting.erase(record.waiting.begin());
   }
   if (record != *stored) {
-    const bool is_done = record.waiting.empty();
-    live.next = is_done ? times->next(record.last).value_or(never) : at_once;
-    live.proposed = Bytes(to_json(record));
-    return propose(name, live,
-                   SetDocument{.name = document.name,
-                               .value = live.proposed,
-                               .replaces = document.revision,
-                               .jobs = std::move(jobs),
-                               .at = at.wall,
-                               .is_progress = true},
-                   effects);
+    SetDocument command = documents::schedules.write(name, record, stored.revision(), at.wall);
+    command.jobs = std::move(jobs);
+    command.is_progress = true;
+    if (record.waiting.empty()) {
+      live.proposed = command.value;
+      keys_.set_wall_timer(name, times->next(record.last).value_or(never));
+    }
+    return propose(name, std::move(command), effects);
   }
   live.is_blocked = !record.waiting.empty();
   // Missed runs that follow each other do not replace each other.
@@ -205,12 +161,12 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
   if (live.is_blocked && overlap == RunOverlap::replace && !follows) {
     for (const std::string& id : going_on) {
       if (state_.find(JobId(id))->state != JobState::active) continue;
-      return propose(name, live,
+      return propose(name,
                      StopJob{.job = JobId(id), .reason = "replaced by the next run", .at = at.wall},
                      effects);
     }
   }
-  wake(name, live, times->next(record.last).value_or(never));
+  keys_.set_wall_timer(name, times->next(record.last).value_or(never));
 }
 
 void ScheduleCore::take_times(ScheduleRecord& record, const Times& times, WallTime now,
@@ -277,11 +233,9 @@ void ScheduleCore::leave_out(ScheduleRecord& record, WallTime time, std::string_
   logger_.info("run left out", "schedule", record.name, "time", iso_time(time), "why", why);
 }
 
-void ScheduleCore::propose(const std::string& name, Live& live, ClusterCommand command,
+void ScheduleCore::propose(const std::string& name, ClusterCommand command,
                            ScheduleEffects& effects) {
-  wake(name, live, never);
-  live.is_proposed = true;
-  ++proposed_;
+  keys_.hold(name);
   effects.proposals.push_back({.schedule = name, .command = std::move(command)});
 }
 

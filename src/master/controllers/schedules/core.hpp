@@ -2,7 +2,7 @@
 //
 // One command stores that a time is dealt with and submits the job of its run, so a leader that
 // dies leaves both or neither, and the next one continues from the schedules' records
-// (api/model/schedule.hpp). Schedules are kept in the order in which they are due.
+// (api/model/schedule.hpp). The keys are the names of schedules.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "api/model/schedule.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
+#include "master/control/key_queue.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -26,9 +27,6 @@ struct ScheduleTuning {
   Duration missed_after = std::chrono::minutes(1);
   std::size_t waiting_max = 100;    // Limits one schedule; earlier times get no run.
   std::size_t proposals_max = 100;  // At the same time, so that others can commit, too.
-  std::size_t looks_max = 200;      // Schedules that one call of `settle` looks at.
-  // The wall clock may be set while the engine waits.
-  Duration look_interval = std::chrono::seconds(10);
   Duration refusal_interval = std::chrono::seconds(10);
   // Times that are dealt with and lie further ahead come from a clock that was wrong.
   Duration clock_error_max = std::chrono::hours(1);
@@ -44,52 +42,44 @@ struct ScheduleEffects {
 
 class ScheduleCore {
  public:
-  // `state` must outlive this object.
-  ScheduleCore(const ClusterState& state, Time now, Logger logger, ScheduleTuning tuning = {});
+  // The first two must outlive this object.
+  ScheduleCore(const ClusterState& state, master::KeyQueue& keys, Logger logger,
+               ScheduleTuning tuning = {});
 
-  // These only note which schedules to look at; `settle` does it once `deadline` is reached.
+  // These only wake keys.
   void on(const std::vector<ClusterEvent>&);  // After each applied entry.
   void on_result(master::Timestamp, const std::string& schedule, const Result<void>&);
 
-  void settle(master::Timestamp, ScheduleEffects&);
-  Time deadline() const;
+  void reconcile(const std::string& name, master::Timestamp, ScheduleEffects&);
 
   Metrics metrics() const;
 
  private:
   struct Live {
-    WallTime due = WallTime::max();  // When to look at it next.
-    bool is_proposed = false;        // A command is being committed.
-    bool is_blocked = false;         // A run waits for the end of others.
-    // Once this document is stored, the schedule need not be looked at before `next`. Empty: look
-    // at it at once.
+    bool is_blocked = false;  // A run waits for the end of others.
+    // Once this document is stored, the schedule need not be looked at before its timer fires.
     Bytes proposed{};
-    WallTime next{};
     std::uint64_t revision = 0;  // That of the document when that happened.
   };
   using Schedules = std::map<std::string, Live>;
   using LeftOut = std::map<WallTime, std::string>;  // Times that get no run, and why.
 
-  void note_clock(master::Timestamp);
   void wake_followers(const std::string& schedule);
-  void wake(const std::string& name, Live&, WallTime due);
   void look(const std::string& name, Live&, master::Timestamp, ScheduleEffects&);
   // Finds the times that have passed, and decides which of them get a run.
   void take_times(ScheduleRecord&, const Times&, WallTime now, bool goes_on);
   // Decides whether this nominal time gets a run.
   void take_time(ScheduleRecord&, WallTime time, bool is_missed, bool goes_on, LeftOut&);
   void leave_out(ScheduleRecord&, WallTime time, std::string_view why);
-  void propose(const std::string& name, Live&, ClusterCommand, ScheduleEffects&);
+  void propose(const std::string& name, ClusterCommand, ScheduleEffects&);
 
   const ClusterState& state_;
+  master::KeyQueue& keys_;
   const Logger logger_;
   const ScheduleTuning tuning_;
   Schedules schedules_;
-  std::set<std::pair<WallTime, std::string>> order_;  // By `due`. None that is proposed.
   // Pairs of a schedule and one that follows it, or did so earlier in this term.
   std::set<std::pair<std::string, std::string>> followers_;
-  std::size_t proposed_ = 0;
-  master::Timestamp at_;  // The last look.
   // In this term.
   std::uint64_t started_ = 0;
   std::uint64_t left_out_ = 0;

@@ -4,36 +4,19 @@
 
 namespace cluster::schedules {
 
-ScheduleManager::ScheduleManager(runtime::Host& host, const ClusterState& state,
-                                 master::MasterDriver& master, ScheduleTuning tuning)
-    : master_(master),
-      core_(state, host.now(), host.logger().with_part("schedules"), tuning),
-      alarm_(host.make_alarm([this] { settle(); })) {
-  set_alarm();
-}
+ScheduleManager::ScheduleManager(master::ControllerContext& context)
+    : context_(context), core_(context.state, context.keys, context.logger) {}
 
-void ScheduleManager::on_applied(const std::vector<ClusterEvent>& events) {
-  core_.on(events);
-  set_alarm();
-}
+void ScheduleManager::on_applied(const std::vector<ClusterEvent>& events) { core_.on(events); }
 
-void ScheduleManager::settle() {
-  master_.act(lifeline_.guard([this](master::Timestamp at, master::Core* master,
-                                     master::Effects& effects) {
-    if (master == nullptr) return;
-    ScheduleEffects wishes;
-    core_.settle(at, wishes);
-    for (ScheduleEffects::Proposal& proposal : wishes.proposals) {
-      effects.propose(
-          std::move(proposal.command),
-          lifeline_.guard([this, schedule = proposal.schedule](
-                              master::Timestamp now, const Result<void>& result, master::Effects&) {
-            core_.on_result(now, schedule, result);
-            set_alarm();
-          }));
-    }
-    set_alarm();
-  }));
+void ScheduleManager::reconcile(const std::string& key, const master::ControllerTurn& turn) {
+  ScheduleEffects effects;
+  core_.reconcile(key, turn.at, effects);
+  for (ScheduleEffects::Proposal& proposal : effects.proposals) {
+    context_.propose(std::move(proposal.command), [this, key](const Result<void>& result) {
+      core_.on_result(context_.now(), key, result);
+    });
+  }
 }
 
 }  // namespace cluster::schedules

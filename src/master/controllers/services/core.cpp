@@ -22,23 +22,28 @@ struct ServiceCore::Part {
   std::uint32_t surplus = 0;  // More than the goal, on agents where they could stay.
 };
 
-ServiceCore::ServiceCore(const ClusterState& state, Time now, Logger logger, ServiceTuning tuning)
+ServiceCore::ServiceCore(const ClusterState& state, master::KeyQueue& keys, Time now, Logger logger,
+                         ServiceTuning tuning)
     : state_(state),
+      keys_(keys),
       logger_(std::move(logger)),
       tuning_(tuning),
       homes_(state),
       bookings_(bookings_in(state.documents())),
-      evacuator_(state, tuning_, now, logger_),
-      balance_at_(now + tuning_.balance_after) {
-  for (const auto& [name, document] : state.documents()) {
-    if (const auto service = service_of_document(name)) wake(services_[*service], now);
-  }
-  for (const auto& [id, agent] : state.agents()) static_cast<void>(has_begun_to_drain(id, now));
+      evacuator_(state, keys, tuning_, now, logger_) {
+  for (const DocumentRecord* row : documents::services.rows(state)) add(row->name, now);
+  for (const auto& [id, agent] : state.agents()) follow_drain(id, now);
+  keys_.wake(master::own_key, now + tuning_.balance_after);
 }
 
-void ServiceCore::wake(Live& live, Time due) {
-  live.due = std::min(live.due, due);
-  if (!live.is_waiting) next_due_ = std::min(next_due_, live.due);
+void ServiceCore::add(const std::string& document, Time now) {
+  services_[*service_of_document(document)].key = document;
+  keys_.wake(document, now);
+}
+
+void ServiceCore::wake(const std::string& service, Time due) {
+  if (const auto found = services_.find(service); found != services_.end())
+    wake(found->second, due);
 }
 
 void ServiceCore::mark(const JobId& id, Time now, std::optional<std::uint32_t> index,
@@ -78,19 +83,7 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
     evacuator_.on(now, event);
     if (event.kind == Kind::document_changed) {
-      if (event.document.starts_with(evacuation_documents)) on_evacuation(now);
-      if (booking_of_document(event.document)) on_bookings(now);
-      if (event.document.starts_with(migration_documents)) on_migration(now, event.document);
-      if (const auto owner = service_of_volumes(event.document)) {
-        if (const auto its = services_.find(*owner); its != services_.end()) wake(its->second, now);
-      }
-      const auto name = service_of_document(event.document);
-      if (!name) continue;
-      if (state_.documents().contains(event.document)) {
-        wake(services_[*name], now);
-      } else {
-        services_.erase(*name);
-      }
+      on_document(now, event.document);
     } else if (event.job) {
       const JobRecord* job = state_.find(event.job);
       if (job == nullptr || job->spec.service.empty()) continue;  // Finding a task takes longer.
@@ -101,26 +94,33 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
       const bool has_index = task != nullptr && task->job;
       mark(event.job, now, has_index ? std::optional(task->job->index) : std::nullopt,
            event.kind == Kind::task_ended);
-    } else if (event.kind == Kind::agent_lost) {
-      on_volumes(now, event.agent, {});
-      static_cast<void>(has_begun_to_drain(event.agent, now));
-      mark_all_on(event.agent, now);
-      for (auto& [name, live] : services_) {
-        if (!live.volume_moves.empty() || live.follows_agents) wake(live, now);
-      }
-    } else if (event.kind == Kind::agent_registered || event.kind == Kind::agent_changed) {
-      const bool was_draining = drains_.contains(event.agent);
-      if (has_begun_to_drain(event.agent, now) || was_draining) mark_all_on(event.agent, now);
-      const AgentRecord* agent = state_.find(event.agent);
-      on_volumes(now, event.agent, {});
-      const bool may_lose_volumes = agent != nullptr && is_leaving(*agent);
-      for (auto& [name, live] : services_) {
-        const bool may_move = !live.volume_moves.empty() || (may_lose_volumes && live.is_ordered);
-        if (may_move || live.follows_agents || live.away.contains(event.agent)) wake(live, now);
-      }
-      balance_at_ = now + tuning_.balance_after;  // The agent may have joined.
+    } else if (event.kind == Kind::agent_lost || event.kind == Kind::agent_registered ||
+               event.kind == Kind::agent_changed) {
+      on_agent(now, event);
     }
   }
+}
+
+void ServiceCore::on_document(Time now, const std::string& document) {
+  if (const AgentId agent = agent_of_evacuation(document)) on_evacuation(now, agent);
+  if (booking_of_document(document)) on_bookings(now);
+  if (document.starts_with(migration_documents)) on_migration(now, document);
+  if (const auto owner = service_of_volumes(document)) wake(*owner, now);
+  const auto name = service_of_document(document);
+  if (!name) return;
+  if (state_.documents().contains(document)) return add(document, now);
+  services_.erase(*name);
+  agent_watchers_.erase(*name);
+  evacuation_watchers_.erase(*name);
+  keys_.reschedule(document, time_never);
+}
+
+void ServiceCore::on_agent(Time now, const ClusterEvent& event) {
+  const bool is_lost = event.kind == ClusterEvent::Kind::agent_lost;
+  if (follow_drain(event.agent, now) || is_lost) mark_all_on(event.agent, now);
+  on_volumes(now, event.agent, {});
+  for (const std::string& service : agent_watchers_) wake(service, now);
+  if (!is_lost) keys_.reschedule(master::own_key, now + tuning_.balance_after);  // It may be new.
 }
 
 void ServiceCore::on_report(Time now, const TaskKey& key, const TaskStatus& status) {
@@ -134,72 +134,56 @@ void ServiceCore::on_report(Time now, const TaskKey& key, const TaskStatus& stat
 
 void ServiceCore::on_result(Time now, const std::string& service, const Result<void>& result) {
   if (const AgentId agent = agent_of_evacuation(service)) evacuator_.on_result(now, agent, result);
-  const auto found = services_.find(service);
-  if (found == services_.end()) return;
-  found->second.is_waiting = false;
-  wake(found->second, result ? now : now + tuning_.refusal_interval);
+  const std::string key = document_of_service(service);
+  if (!keys_.is_held(key)) return;
+  wake(service, result ? now : now + tuning_.refusal_interval);
+  keys_.release(key);
   // An operator may have changed the record at the same time, which is no problem.
   if (!result) logger_.debug("proposal refused", "service", service, "why", result.error().context);
 }
 
-Time ServiceCore::deadline() const {
-  return std::min({next_due_, balance_at_, next_drain(), evacuator_.deadline()});
-}
-
-void ServiceCore::settle(master::Timestamp at, const StatusOf& status_of,
-                         const IsConnected& is_connected, ServiceEffects& effects,
-                         const AgentNews& news) {
-  end_drains(at.now, effects);
-  evacuator_.settle({state_, homes_, bookings_, tuning_, at, status_of, is_connected, news},
-                    effects);
-  Time turn = at.now;
-  const bool is_joined = at.now >= balance_at_;
-  if (is_joined) balance_at_ = time_never;
-  next_due_ = time_never;
-  for (auto& [name, live] : services_) {
-    if (is_joined) {
-      live.balance_at = turn;
-      live.unevenness.reset();
-      live.due = std::min(live.due, turn);
-      turn += tuning_.balance_interval;
-    }
-    if (live.is_waiting) continue;
-    if (live.due <= at.now) {
-      live.due = time_never;
-      if (!read_record(name, live)) continue;
-      Round round{.name = name,
-                  .live = live,
-                  .at = at,
-                  .status_of = status_of,
-                  .is_connected = is_connected,
-                  .news = news,
-                  .effects = effects,
-                  .service = live.stored->record};
-      examine(round);
-      live.due = std::min(live.due, round.next);
-      live.interval_end =
-          at.now + tuning_.settle_interval + live.instances * tuning_.settle_interval_each;
-    }
-    if (!live.is_waiting) next_due_ = std::min(next_due_, live.due);
+void ServiceCore::reconcile(const std::string& key, master::Timestamp at, const StatusOf& status_of,
+                            const IsConnected& is_connected, ServiceEffects& effects,
+                            const AgentNews& news) {
+  if (key == master::own_key) return begin_balancing(at.now);
+  if (key.starts_with(drain_keys)) return end_drain(key, at.now, effects);
+  if (const AgentId agent = agent_of_evacuation(key)) {
+    return evacuator_.reconcile(
+        agent, {state_, homes_, bookings_, tuning_, at, status_of, is_connected, news}, effects);
   }
+  const std::string name = *service_of_document(key);
+  Live& live = services_.at(name);
+  if (!read_record(name, live)) return;
+  Round round{.name = name,
+              .live = live,
+              .at = at,
+              .status_of = status_of,
+              .is_connected = is_connected,
+              .news = news,
+              .effects = effects,
+              .service = *live.stored};
+  examine(round);
+  wake(live, round.next);
+  live.interval_end =
+      at.now + tuning_.settle_interval + live.instances * tuning_.settle_interval_each;
+  agent_watchers_.erase(name);
+  evacuation_watchers_.erase(name);
+  if (live.follows_agents || !live.volume_moves.empty()) agent_watchers_.insert(name);
+  if (live.moves_with_set) evacuation_watchers_.insert(name);
 }
 
-// Reads the record if it has changed. Returns false if this version can't manage the service.
+// Returns false if this version can't manage the service.
 bool ServiceCore::read_record(const std::string& name, Live& live) {
-  const DocumentRecord* document = state_.documents().get(document_of_service(name));
+  const DocumentRecord* document = state_.documents().get(live.key);
   if (document == nullptr) return false;
-  if (document->revision != live.revision) {
-    live.revision = document->revision;
-    live.size = document->value.size();
-    auto stored = find_service(state_, name);
-    live.stored.reset();
-    if (stored) {
-      live.stored = *std::move(stored);
-    } else {
-      logger_.warning("service left as it is", "why", stored.error().message());
-    }
-  }
-  return live.stored.has_value();
+  const bool is_new = std::exchange(live.revision, document->revision) != document->revision;
+  live.size = document->value.size();
+  live.stored = documents::services.read(document);
+  if (!live.stored.is_foreign()) return true;
+  live.stored = {};
+  if (is_new)
+    logger_.warning("service left as it is", "why", find_service(state_, name).error().message());
+  return false;
 }
 
 void ServiceCore::examine(Round& round) {
@@ -207,7 +191,6 @@ void ServiceCore::examine(Round& round) {
   count_instances(round);
   keep_set_members(round);
   keep_versions_apart(round);
-  round.live.is_ordered = round.is_ordered;
   if (!round.service.is_stopping && registry::is_fenced(state_.tables(), round.name))
     return stop_fenced(round);
   if (check_volumes(round)) return;
@@ -427,16 +410,14 @@ bool ServiceCore::stop_leaving(Round& round, const std::vector<Part>& parts, std
 void ServiceCore::save(Round& round, const ServiceRecord& changed) {
   const bool has_same_goal = changed.instances == round.service.instances &&
                              intended_version(changed) == intended_version(round.service);
-  propose(round, SetDocument{.name = document_of_service(round.name),
-                             .value = Bytes(to_json(changed)),
-                             .replaces = round.live.revision,
-                             .jobs = {},
-                             .at = round.at.wall,
-                             .is_progress = has_same_goal});
+  SetDocument command =
+      documents::services.write(round.name, changed, round.live.revision, round.at.wall);
+  command.is_progress = has_same_goal;
+  propose(round, std::move(command));
 }
 
 void ServiceCore::propose(Round& round, ClusterCommand command) {
-  round.live.is_waiting = true;
+  keys_.hold(round.live.key);
   round.effects.proposals.push_back({.service = round.name, .command = std::move(command)});
 }
 

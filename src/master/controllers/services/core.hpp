@@ -17,7 +17,9 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,6 +27,7 @@
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
 #include "master/control/http.hpp"
+#include "master/control/key_queue.hpp"
 #include "master/controllers/services/balance.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/evacuation/evacuator.hpp"
@@ -113,10 +116,11 @@ struct ServiceEffects {
 
 class ServiceCore {
  public:
-  // `state` must outlive this object.
-  ServiceCore(const ClusterState& state, Time now, Logger logger, ServiceTuning tuning = {});
+  // The first two must outlive this object.
+  ServiceCore(const ClusterState& state, master::KeyQueue& keys, Time now, Logger logger,
+              ServiceTuning tuning = {});
 
-  // These only note which services to examine; `settle` does it once `deadline` is reached.
+  // These only wake keys.
   void on(Time now, const std::vector<ClusterEvent>&);          // After each applied entry.
   void on_report(Time now, const TaskKey&, const TaskStatus&);  // By the task's agent.
   void on_result(Time now, const std::string& service, const Result<void>&);  // A proposal ended.
@@ -125,9 +129,10 @@ class ServiceCore {
   // Call it once for each request.
   void on_volume_answer(Time now, const VolumeRequest&, const Result<wire::VolumeProgress>&);
 
-  void settle(master::Timestamp, const StatusOf&, const IsConnected&, ServiceEffects&,
-              const AgentNews& = {});
-  Time deadline() const;
+  // A key is the document of a service or an evacuation, a draining agent, or `own_key` to look for
+  // better places for all services.
+  void reconcile(const std::string& key, master::Timestamp, const StatusOf&, const IsConnected&,
+                 ServiceEffects&, const AgentNews& = {});
 
   // Returns the number of instances of each version that has some, as of the last examination.
   std::vector<wire::VersionCount> counts(const std::string& service) const;
@@ -139,8 +144,14 @@ class ServiceCore {
   struct Part;   // The instances of one version: which of them stay, and which leave.
   struct Number;
 
+  static constexpr std::string_view drain_keys = "drain/";
+
   // core.cpp
-  void wake(Live&, Time due);
+  void add(const std::string& document, Time now);
+  void wake(const Live& live, Time due) { keys_.wake(live.key, due); }
+  void wake(const std::string& service, Time due);
+  void on_document(Time now, const std::string& document);
+  void on_agent(Time now, const ClusterEvent&);
   // `index`: this instance has changed. `is_awaited`: it has become ready or has ended.
   void mark(const JobId&, Time now, std::optional<std::uint32_t> index, bool is_awaited = false);
   void mark_all_on(const AgentId&, Time now);
@@ -163,7 +174,7 @@ class ServiceCore {
   bool follow_agents(Round&);
 
   // evacuation/set_members.cpp
-  void on_evacuation(Time now);
+  void on_evacuation(Time now, const AgentId&);
   void keep_set_members(Round&);
   bool postpone_deployment(Round&);  // Returns true if the examination ends here.
 
@@ -206,9 +217,9 @@ class ServiceCore {
   void end(Round&, DeploymentState, const std::string& message);
 
   // upkeep.cpp
-  bool has_begun_to_drain(const AgentId&, Time now);
-  void end_drains(Time now, ServiceEffects&);
-  Time next_drain() const;
+  bool follow_drain(const AgentId&, Time now);
+  void end_drain(const std::string& key, Time now, ServiceEffects&);
+  void begin_balancing(Time now);
   void mark_moves(Round&, Instances&);
   bool plan_moves(Round&);
   bool adopt(Round&);
@@ -216,15 +227,16 @@ class ServiceCore {
   bool prune(Round&);
 
   const ClusterState& state_;
+  master::KeyQueue& keys_;
   const Logger logger_;
   const ServiceTuning tuning_;
   const jobs::Homes homes_;
   jobs::Bookings bookings_;
   Evacuator evacuator_;
   std::map<std::string, Live> services_;
-  Time next_due_ = time_never;      // No service that waits for nothing is due before.
-  std::map<AgentId, Time> drains_;  // Draining agents, and when their time is over.
-  Time balance_at_;                 // When to look for better places for all services.
+  // Any change of an agent, or of an evacuation, concerns these services.
+  std::set<std::string> agent_watchers_;
+  std::set<std::string> evacuation_watchers_;
   std::map<DeploymentState, std::uint64_t> ended_;  // Deployments of this term.
 };
 

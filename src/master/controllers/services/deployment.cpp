@@ -69,7 +69,7 @@ bool ServiceCore::check_dependencies(Round& round) {
   for (const std::string& name : round.settings().depends_on) {
     const auto other = services_.find(name);
     const Live* live = other == services_.end() || !other->second.stored ? nullptr : &other->second;
-    const ServiceRecord* record = live == nullptr ? nullptr : &live->stored->record;
+    const ServiceRecord* record = live == nullptr ? nullptr : live->stored.get();
     const bool is_changing = record != nullptr && is_deploying(*record);
     if (record != nullptr && record->current != 0 && !is_changing && live->is_healthy) continue;
     if (record != nullptr && record->current == 0 && !is_changing) {
@@ -152,7 +152,7 @@ bool ServiceCore::advance(Round& round) {
   }
   if (fresh.ready >= goal.count) {
     finish_batch(round);
-    return round.live.is_waiting;
+    return keys_.is_held(round.live.key);
   }
   // Instances that were ready may have failed since.
   const bool is_broken = fresh.wanted - fresh.down < goal.count;

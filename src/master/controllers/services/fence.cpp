@@ -23,10 +23,9 @@ void ServiceCore::stop_fenced(Round& round) {
   // Its dependents stop first, because they may have something left to write.
   for (const auto& [name, other] : services_) {
     if (project_of_name(name) != project_of_name(round.name) || other.instances == 0 ||
-        !other.stored || other.stored->record.versions.empty())
+        !other.stored || other.stored->versions.empty())
       continue;
-    if (std::ranges::count(other.stored->record.versions.back().settings.depends_on, round.name) >
-        0)
+    if (std::ranges::count(other.stored->versions.back().settings.depends_on, round.name) > 0)
       return round.wake(round.at.now + tuning_.settle_interval);
   }
   for (const auto& [version, now] : round.versions) {

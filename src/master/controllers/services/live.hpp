@@ -27,14 +27,13 @@ struct LiveMove {
 
 // Another leader's engine can do without.
 struct LiveService {
-  Time due = time_never;
+  std::string key;      // In the queue, where it is held during a proposal.
   Time interval_end{};  // Reports of tasks cause no examination before, except the last awaited.
   // How many instances had not followed the last command at the last examination, and have not
   // reported since.
   std::uint32_t awaited = 0;
-  bool is_waiting = false;  // For the result of a proposal.
-  // The record as it is stored. None: it can't be read.
-  std::optional<StoredService> stored;
+  // The record as of the last examination. Empty: this version cannot manage it.
+  TypedDocument<ServiceRecord> stored;
   std::uint64_t revision = 0;  // The revision of the document that was read last.
   std::size_t size = 0;        // The size of that document.
 
@@ -54,9 +53,7 @@ struct LiveService {
   std::uint32_t desired = 0;    // For metrics: without the extra instances of a deployment.
   std::uint32_t instances = 0;  // Includes those that are being stopped.
   bool is_healthy = false;      // Enough of them were ready.
-  bool is_ordered = false;
   bool follows_agents = false;
-  bool has_volumes = false;
   bool moves_with_set = false;  // An instance has yet to leave an agent with a `VolumeSet`.
   Time supersede_at{};          // Stale copies are not told again before.
 

@@ -16,7 +16,9 @@ namespace {
 constexpr int stores_max = 10;
 
 // Returns the rules that apply now; null: the service does not scale itself.
-const ScalingSettings* scaling_of(const ServiceRecord& service) {
+const ScalingSettings* scaling_of(const TypedDocument<ServiceRecord>& stored) {
+  if (stored.understood() == nullptr) return nullptr;
+  const ServiceRecord& service = *stored;
   if (service.is_stopping || service.current == 0) return nullptr;
   const bool is_going_on =
       is_deploying(service) && service.deployment->state != DeploymentState::rolling_back;
@@ -72,140 +74,83 @@ std::string label_text(const std::string& value) {
 
 }  // namespace
 
-ScalingManager::ScalingManager(runtime::Host& host, const ClusterState& state,
-                               master::MasterDriver& master, HttpClient http)
-    : host_(host),
-      state_(state),
-      master_(master),
-      logger_(host.logger().with_part("scaling")),
-      sources_(host, std::move(http), master::token_for_agents(host, master),
-               {master.own_endpoint()}),
-      alarm_(host.make_alarm([this] { wake(); })) {
-  for (const auto& [name, document] : state.documents()) {
-    if (const auto service = service_of_document(name)) services_[*service];
-  }
-  set_alarm();
+ScalingManager::ScalingManager(master::ControllerContext& context)
+    : context_(context),
+      sources_(context.host, context.surroundings.http,
+               master::token_for_agents(context.host, context.master),
+               context.surroundings.ask_agent) {
+  context.follow(documents::services.prefix);
 }
 
-void ScalingManager::on_applied(const std::vector<ClusterEvent>& events) {
-  bool has_changed = false;
-  for (const ClusterEvent& event : events) {
-    if (event.kind != ClusterEvent::Kind::document_changed) continue;
-    const auto name = service_of_document(event.document);
-    if (!name) continue;
-    if (state_.documents().contains(event.document)) {
-      services_[*name].due = host_.now();
-    } else {
-      services_.erase(*name);
-    }
-    has_changed = true;
-  }
-  if (has_changed) set_alarm();
-}
-
-void ScalingManager::set_alarm() {
-  Time next = time_never;
-  for (const auto& [name, service] : services_) {
-    if (!service.is_measuring) next = std::min(next, service.due);
-  }
-  alarm_->set(next);
-}
-
-void ScalingManager::wake() {
-  master_.act(lifeline_.guard([this](master::Timestamp at, master::Core* master, master::Effects&) {
-    if (master == nullptr) return;
-    std::vector<std::string> due;
-    for (const auto& [name, service] : services_) {
-      if (!service.is_measuring && service.due <= at.now) due.push_back(name);
-    }
-    for (const std::string& name : due) begin(name, at, *master);
-    set_alarm();
-  }));
-}
-
-void ScalingManager::begin(const std::string& name, master::Timestamp at,
-                           const master::Core& master) {
-  Scaled& service = services_[name];
-  const auto& stored = service.stored.find(state_, name);
-  const ScalingSettings* settings = stored ? scaling_of(stored->record) : nullptr;
+void ScalingManager::reconcile(const std::string& name, const master::ControllerTurn& turn) {
+  const auto stored = documents::services.find(context_.state, name);
+  const ScalingSettings* settings = scaling_of(stored);
   if (settings == nullptr) {
-    service = {.due = time_never};
+    services_.erase(name);
     return;
   }
+  Scaled& service = services_[name];
   // A record also changes for other reasons, which are none to measure sooner.
-  service.due = service.measured_at == Time() ? at.now : service.measured_at + settings->interval;
-  if (service.due > at.now) return;
-  service.measured_at = at.now;
-  service.due = at.now + settings->interval;
-  service.is_measuring = true;
-  std::vector<MeasuredInstance> instances = ready_instances(state_, stored->record, master);
+  const bool is_due =
+      service.measured_at == Time() || service.measured_at + settings->interval <= turn.at.now;
+  if (is_due) service.measured_at = turn.at.now;
+  context_.keys.wake(name, service.measured_at + settings->interval);
+  if (!is_due) return;
+  context_.keys.hold(name);
+  std::vector<MeasuredInstance> instances = ready_instances(context_.state, *stored, turn.master);
   service.ready = static_cast<std::uint32_t>(instances.size());
-  sources_.measure(
-      *settings, std::move(instances), service.rates,
-      lifeline_.guard([this, name](std::vector<ScalingSample> samples) {
-        // This may still be inside `act`.
-        host_.post(lifeline_.guard([this, name, samples = std::move(samples)]() mutable {
-          decide(name, std::move(samples));
-        }));
-      }),
-      registry::is_confined_service(state_, name));
+  sources_.measure(*settings, std::move(instances), service.rates,
+                   context_.guard([this, name](std::vector<ScalingSample> samples) {
+                     decide(name, std::move(samples));
+                     context_.keys.release(name);
+                   }),
+                   registry::is_confined_service(context_.state, name));
 }
 
 void ScalingManager::decide(const std::string& name, std::vector<ScalingSample> samples) {
-  const auto found = services_.find(name);
-  if (found == services_.end()) return;
-  Scaled& service = found->second;
-  service.is_measuring = false;
-  set_alarm();
-  const auto& stored = service.stored.find(state_, name);
-  const ScalingSettings* settings = stored ? scaling_of(stored->record) : nullptr;
+  Scaled& service = services_.at(name);
+  const auto stored = documents::services.find(context_.state, name);
+  const ScalingSettings* settings = scaling_of(stored);
   if (settings == nullptr || settings->rules.size() != samples.size()) return;
-  const std::uint32_t before = stored->record.instances;
-  ScalingResult result = service.core.decide(*settings, {.now = host_.now(),
-                                                         .wall = host_.wall_now(),
+  const std::uint32_t before = stored->instances;
+  ScalingResult result = service.core.decide(*settings, {.now = context_.host.now(),
+                                                         .wall = context_.host.wall_now(),
                                                          .instances = before,
                                                          .ready = service.ready,
                                                          .samples = std::move(samples)});
   service.readings = result.readings;
   if (result.instances != before) {
-    logger_.info("service scaled", "service", name, "from", before, "to", result.instances, "why",
-                 result.why);
+    context_.logger.info("service scaled", "service", name, "from", before, "to", result.instances,
+                         "why", result.why);
   }
   if (result.instances != before || result.is_doubt_lasting) store(name, result, before, 1);
 }
 
 void ScalingManager::store(const std::string& name, const ScalingResult& result,
                            std::uint32_t before, int tries) {
-  master_.act(
-      lifeline_.guard([this, name, result, before, tries](
-                          master::Timestamp at, master::Core* master, master::Effects& effects) {
-        auto stored = find_service(state_, name);
-        // Whoever has set another number meanwhile knows better.
-        if (master == nullptr || !stored || stored->record.instances != before) return;
-        ServiceRecord& service = stored->record;
-        if (result.instances != before) {
-          // The limits may be those of another version by now.
-          const ScalingSettings* settings = scaling_of(service);
-          if (settings == nullptr || result.instances < settings->instances_min ||
-              result.instances > settings->instances_max) {
-            return;
-          }
-          scale(service, result.instances, result.why, at.wall);
-        } else if (!note(service, result.doubt, at.wall)) {
-          return;
-        }
-        effects.propose(SetDocument{.name = document_of_service(name),
-                                    .value = Bytes(to_json(service)),
-                                    .replaces = stored->revision,
-                                    .jobs = {},
-                                    .at = at.wall,
-                                    .is_progress = service.instances == before},
-                        lifeline_.guard(master::if_refused(
-                            [this, name, result, before, tries](
-                                master::Timestamp, const std::string&, master::Effects&) {
-                              if (tries < stores_max) store(name, result, before, tries + 1);
-                            })));
-      }));
+  const auto stored = documents::services.find(context_.state, name);
+  // Whoever has set another number meanwhile knows better.
+  if (stored.understood() == nullptr || stored->instances != before) return;
+  ServiceRecord service = *stored;
+  const WallTime now = context_.host.wall_now();
+  if (result.instances != before) {
+    // The limits may be those of another version by now.
+    const ScalingSettings* settings = scaling_of(stored);
+    if (settings == nullptr || result.instances < settings->instances_min ||
+        result.instances > settings->instances_max) {
+      return;
+    }
+    scale(service, result.instances, result.why, now);
+  } else if (!note(service, result.doubt, now)) {
+    return;
+  }
+  SetDocument command = documents::services.write(name, service, stored.revision(), now);
+  command.is_progress = service.instances == before;
+  context_.propose(std::move(command),
+                   [this, name, result, before, tries](const Result<void>& applied) {
+                     const bool is_refused = !applied && applied.error().outcome != Outcome::maybe;
+                     if (is_refused && tries < stores_max) store(name, result, before, tries + 1);
+                   });
 }
 
 Metrics ScalingManager::metrics() const {

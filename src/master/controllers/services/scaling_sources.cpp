@@ -82,10 +82,11 @@ struct ScalingSources::Round {
 };
 
 ScalingSources::ScalingSources(runtime::Host& host, HttpClient http, std::string token,
-                               std::vector<Endpoint> masters)
+                               master::Surroundings::AskAgent ask_agent)
     : host_(host),
       http_(std::move(http)),
-      agents_(host, std::move(masters), std::nullopt, std::move(token)) {}
+      token_(std::move(token)),
+      ask_agent_(std::move(ask_agent)) {}
 
 void ScalingSources::measure(const ScalingSettings& settings,
                              std::vector<MeasuredInstance> instances,
@@ -157,7 +158,9 @@ void ScalingSources::ask_agents(const std::shared_ptr<Round>& round) {
       }
       round->close();
     };
-    agents_.ask_agent(agent, wire::GetUsage{}, source_patience).then(lifeline_.guard(use));
+    ask_agent_(
+        {.body = wire::GetUsage{}, .timeout = source_patience, .agent = agent, .token = token_},
+        lifeline_.guard(use));
   }
 }
 
@@ -195,7 +198,6 @@ void ScalingSources::ask_page(const std::shared_ptr<Round>& round, std::size_t r
 
 void ScalingSources::get(std::string url, bool is_remote_only,
                          std::function<void(const Result<std::string>& body)> done) {
-  if (!http_) return done(Error{Errc::unsupported, "this master cannot send HTTP requests"});
   http_({.url = std::move(url),
          .json_body = {},
          .timeout = source_patience,

@@ -13,10 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/admin/client.hpp"
 #include "api/model/service.hpp"
 #include "api/rules/scaling_core.hpp"
-#include "master/control/http.hpp"
+#include "master/control/surroundings.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::services {
@@ -52,10 +51,9 @@ class ScalingSources {
  public:
   using Done = std::function<void(std::vector<ScalingSample>)>;
 
-  // `http` may be empty. `token` proves to agents that a master asks. `masters` relay
-  // to agents that cannot be reached directly.
+  // `token` proves to agents that a master asks.
   ScalingSources(runtime::Host&, HttpClient http, std::string token,
-                 std::vector<Endpoint> masters = {});
+                 master::Surroundings::AskAgent ask_agent);
 
   // Calls `done` once with a sample for each rule, after some seconds at most, and perhaps inside
   // this call. Of many instances, only some are asked. `rates` belongs to the service.
@@ -74,7 +72,8 @@ class ScalingSources {
 
   runtime::Host& host_;
   const HttpClient http_;
-  admin::Client agents_;
+  const std::string token_;
+  const master::Surroundings::AskAgent ask_agent_;
   runtime::Lifeline lifeline_;
 };
 

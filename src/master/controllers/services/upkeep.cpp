@@ -15,35 +15,40 @@ constexpr Duration kill_interval = std::chrono::seconds(10);
 
 }  // namespace
 
-// Returns true if the agent drains and was not known to.
-bool ServiceCore::has_begun_to_drain(const AgentId& id, Time now) {
+// Keeps a timer for each draining agent. Returns true if the agent drains, or did until now.
+bool ServiceCore::follow_drain(const AgentId& id, Time now) {
+  const std::string key = std::string(drain_keys) + id.value();
   const AgentRecord* agent = state_.find(id);
-  if (agent == nullptr || agent->service != AgentRecord::Service::draining) {
-    drains_.erase(id);
-    return false;
-  }
-  return drains_.emplace(id, now + tuning_.drain_max).second;
+  const bool is_draining = agent != nullptr && agent->service == AgentRecord::Service::draining;
+  const bool was_draining = keys_.contains(key);
+  if (is_draining != was_draining)
+    keys_.reschedule(key, is_draining ? now + tuning_.drain_max : time_never);
+  return is_draining || was_draining;
 }
 
-// Kills what still runs on agents that drain for too long. The job scheduler starts it elsewhere.
-void ServiceCore::end_drains(Time now, ServiceEffects& effects) {
-  for (auto& [agent, end] : drains_) {
-    if (end > now) continue;
-    end = now + kill_interval;
-    const TasksOfAgent* its = state_.tasks_of(agent);
-    if (its == nullptr || is_evacuated(*state_.find(agent))) continue;
-    for (const TaskKey& key : its->keys) {
-      const TaskRecord& task = *state_.find(key);
-      if (is_terminal(task.status.state) || task.kill_requested || is_moving(task)) continue;
-      effects.proposals.push_back({.service = {}, .command = KillTask{key}});
-    }
+// Kills what still runs on an agent that drains for too long. The job scheduler starts it
+// elsewhere.
+void ServiceCore::end_drain(const std::string& key, Time now, ServiceEffects& effects) {
+  keys_.wake(key, now + kill_interval);
+  const AgentId agent(key.substr(drain_keys.size()));
+  const TasksOfAgent* its = state_.tasks_of(agent);
+  if (its == nullptr || is_evacuated(*state_.find(agent))) return;
+  for (const TaskKey& one : its->keys) {
+    const TaskRecord& task = *state_.find(one);
+    if (is_terminal(task.status.state) || task.kill_requested || is_moving(task)) continue;
+    effects.proposals.push_back({.service = {}, .command = KillTask{one}});
   }
 }
 
-Time ServiceCore::next_drain() const {
-  Time next = time_never;
-  for (const auto& [agent, end] : drains_) next = std::min(next, end);
-  return next;
+// A new machine may be a better place for any service. They take turns to find out.
+void ServiceCore::begin_balancing(Time now) {
+  Time turn = now;
+  for (auto& [name, live] : services_) {
+    live.balance_at = turn;
+    live.unevenness.reset();
+    wake(live, turn);
+    turn += tuning_.balance_interval;
+  }
 }
 
 void ServiceCore::mark_moves(Round& round, Instances& now) {

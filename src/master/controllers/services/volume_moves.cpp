@@ -105,8 +105,8 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
                     .avoided = round.live.failed_targets};
   if (round.news.features) search.features = round.news.features();
   for (const auto& [name, live] : services_) {
-    if (live.volume_moves.empty() || !live.stored || live.stored->record.versions.empty()) continue;
-    const JobRecord* job = state_.find(JobId(live.stored->record.versions.back().job));
+    if (live.volume_moves.empty() || !live.stored || live.stored->versions.empty()) continue;
+    const JobRecord* job = state_.find(JobId(live.stored->versions.back().job));
     for (const VolumeMove& other : homes_.of(name).volumes.moves) {
       // If two moves need the same room, the later one gives way.
       const bool is_before =

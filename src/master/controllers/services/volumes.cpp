@@ -30,19 +30,16 @@ void cancel_restored_moves(ServiceVolumes& volumes, std::uint64_t revision, std:
 
 void ServiceCore::on_volumes(Time now, const AgentId& agent, const std::set<std::string>& volumes) {
   evacuator_.on_volumes(now, agent);
-  std::set<std::string> owners;
-  for (const std::string& volume : volumes) owners.insert(owner_of_volume(volume).value_or(""));
-  for (auto& [name, live] : services_) {
-    if (!live.has_volumes) continue;
-    if (owners.contains(name) || has_home_on(homes_.of(name).volumes, agent)) wake(live, now);
+  for (const std::string& volume : volumes) {
+    if (const auto owner = owner_of_volume(volume)) wake(*owner, now);
   }
+  for (const std::string& service : homes_.services_on(agent)) wake(service, now);
 }
 
 // Brings the record of the volumes in line with the agents' reports.
 bool ServiceCore::check_volumes(Round& round) {
-  round.live.has_volumes = round.is_alone || round.is_ordered;
-  if (!round.live.has_volumes || state_.format() < registry::format_of_volume_identities)
-    return false;
+  const bool has_volumes = round.is_alone || round.is_ordered;
+  if (!has_volumes || state_.format() < registry::format_of_volume_identities) return false;
   if (round.are_homes_changing) return false;
   const jobs::Homes::Stored& stored = homes_.of(round.name);
   const Instances* version = round.find(round.goals.front().version);

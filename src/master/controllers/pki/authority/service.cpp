@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "replog/open.hpp"
 #include "runtime/net/tls/signing.hpp"
 
 namespace cluster::pki {
@@ -18,23 +17,19 @@ constexpr Duration sweep_interval = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Service::Service(runtime::ListenerId listener, registry::RegistryDriver& registry,
-                 MasterParts parts)
-    : parts_(std::move(parts)),
+Service::Service(runtime::ListenerId listener, master::ControllerParts parts,
+                 const master::ControllerHost& controllers)
+    : parts_(parts),
+      controllers_(controllers),
       listener_(listener),
+      trust_(parts.registry.state(), parts.log),
       alarm_(parts_.host.make_alarm([this] { on_alarm(); })) {
   parts_.host.transport().serve(listener_, runtime::Lane::enrollment, this);
-  registry.subscribe(lifeline_.guard(
+  parts_.registry.subscribe(lifeline_.guard(
       [this](Position, const std::vector<ClusterEvent>& events) { on_applied(events); }));
-  parts_.master.on_leading(lifeline_.guard([this](bool is_leading) {
-    leader_.reset();
-    if (is_leading)
-      leader_ = std::make_unique<Leader>(parts_, [this]() -> const Trust& { return trust(); });
-  }));
 }
 
 Service::~Service() {
-  leader_.reset();
   parts_.host.transport().serve(listener_, runtime::Lane::enrollment, nullptr);
 }
 
@@ -43,8 +38,7 @@ void Service::on_open(SessionId id, const Endpoint& peer) {
                   .key = net::fingerprint_of(parts_.host.transport().peer(id).unverified),
                   .deadline = parts_.host.now() + idle_max};
   // Strangers must not be able to keep revocations and renewals from the cluster's machines.
-  const auto identity = record_in<IdentityRecord>(
-      parts_.state.documents().get(identity_document(id_of(session.key))));
+  const auto identity = documents::identities.find(parts_.registry.state(), id_of(session.key));
   session.is_stranger = !identity || identity->key != session.key || identity->info.is_revoked;
   if (session.is_stranger) {
     if (strangers_.size() >= strangers_max ||
@@ -62,14 +56,17 @@ void Service::on_message(SessionId id, Bytes bytes) {
   if (!request || std::exchange(session.is_busy, true)) return drop(id);
   if ((request->verb == Verb::hello) == std::exchange(session.is_greeted, true)) return drop(id);
   if (request->verb == Verb::hello) {
-    trust();
-    return respond(id, {.now = parts_.host.wall_now(), .seen_as = session.from, .roots = roots_});
+    const auto authority = documents::authority.find(parts_.registry.state());
+    return respond(id, {.now = parts_.host.wall_now(),
+                        .seen_as = session.from,
+                        .roots = authority.or_empty().roots});
   }
   if (request->verb == Verb::watch) return watch(id, *request);
-  if (!leader_) return respond(id, redirect());
-  leader_->on_request(*std::move(request), parts_.host.transport().peer(id).unverified,
-                      session.from,
-                      [this, id](Response response) { respond(id, std::move(response)); });
+  auto* leader = controllers_.find<Leader>();
+  if (leader == nullptr) return respond(id, redirect());
+  leader->on_request(
+      *std::move(request), parts_.host.transport().peer(id).unverified, session.from,
+      lifeline_.guard([this, id](Response response) { respond(id, std::move(response)); }));
 }
 
 void Service::on_close(SessionId id, const Error&) {
@@ -81,7 +78,6 @@ void Service::on_applied(const std::vector<ClusterEvent>& events) {
     if (event.kind != ClusterEvent::Kind::document_changed ||
         !event.document.starts_with(document_prefix))
       continue;
-    if (leader_) leader_->on_document(event.document);
     if (event.document == authority_document || event.document == revocation_document)
       alarm_->set(parts_.host.now());
   }
@@ -89,7 +85,7 @@ void Service::on_applied(const std::vector<ClusterEvent>& events) {
 
 void Service::on_alarm() {
   const Time now = parts_.host.now();
-  const std::string version = trust().version;
+  const std::string version = trust_.get().version;
   const bool has_leader = static_cast<bool>(parts_.log.leadership().leader);
   for (auto next = sessions_.begin(); next != sessions_.end();) {
     const auto& [id, session] = *next++;
@@ -123,12 +119,12 @@ void Service::watch(SessionId id, const Request& request) {
 }
 
 Response Service::news_for(const Session& session, const std::string& version) {
-  const auto identity = record_in<IdentityRecord>(
-      parts_.state.documents().get(identity_document(id_of(session.key))));
-  if (!identity || identity->key != session.key || trust().step == 0)
+  const auto identity = documents::identities.find(parts_.registry.state(), id_of(session.key));
+  const Trust& trust = trust_.get();
+  if (!identity || identity->key != session.key || trust.step == 0)
     return refusal({Errc::not_found, "the cluster does not know this identity"});
   Response response{.identity = identity->info};
-  if (!identity->info.is_revoked && trust_.version != version) response.trust = trust_;
+  if (!identity->info.is_revoked && trust.version != version) response.trust = trust;
   return response;
 }
 
@@ -162,35 +158,6 @@ Response Service::redirect() {
                leader ? "the leading master is " + to_string(*leader) : "no master leads"});
   if (leader) response.leader = to_string(*leader);
   return response;
-}
-
-const Trust& Service::trust() {
-  const DocumentRecord* document = parts_.state.documents().get(authority_document);
-  if (document == nullptr) return trust_;
-  const DocumentRecord* revocations = parts_.state.documents().get(revocation_document);
-  const Members members = parts_.log.members();
-  std::string version = std::to_string(replog::cluster_of(parts_.log).value());
-  for (const auto part : {document->revision, revocations != nullptr ? revocations->revision : 0,
-                          members.since.value()})
-    version += "." + std::to_string(part);
-  if (version == trust_.version) return trust_;
-  const auto authority = record_in<AuthorityRecord>(document);
-  if (!authority) return trust_;
-  roots_ = authority->roots;
-  trust_ = {
-      .authorities = authority->trusted(),
-      .signer = authority->signer().certificate,
-      .signing_key = authority->signing_key,
-      .revoked = record_in<RevocationRecord>(revocations).value_or(RevocationRecord()).revoked,
-      .lifetime = authority->settings.certificate_lifetime,
-      .step = authority->step,
-      .epoch = authority->epoch,
-      .version = std::move(version)};
-  for (const MemberInfo& member : members.members) {
-    if (member.has_joined && member.role != MemberRole::witness)
-      trust_.masters.push_back(to_string(member.endpoint));
-  }
-  return trust_;
 }
 
 }  // namespace cluster::pki

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "master/control/host.hpp"
 #include "master/controllers/pki/authority/leader.hpp"
 #include "master/replica/driver.hpp"
 #include "runtime/transport.hpp"
@@ -16,7 +17,8 @@ namespace cluster::pki {
 
 class Service final : private runtime::SessionHandler {
  public:
-  Service(runtime::ListenerId, registry::RegistryDriver&, MasterParts);
+  // Requests go to the `Leader` among the controllers.
+  Service(runtime::ListenerId, master::ControllerParts, const master::ControllerHost&);
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
   ~Service() override;
@@ -45,15 +47,13 @@ class Service final : private runtime::SessionHandler {
   void forget_stranger(Session&);
   void drop(SessionId);
   Response redirect();
-  const Trust& trust();
 
-  const MasterParts parts_;
+  const master::ControllerParts parts_;
+  const master::ControllerHost& controllers_;
   runtime::ListenerId listener_;
   std::map<SessionId, Session> sessions_;
   std::multiset<std::string> strangers_;  // Their addresses.
-  Trust trust_;
-  std::vector<Root> roots_;
-  std::unique_ptr<Leader> leader_;
+  CurrentTrust trust_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };

@@ -63,17 +63,17 @@ std::optional<SetDocument> follow_new_volumes(const EvacuationRound& round,
 
 }  // namespace
 
-Evacuator::Evacuator(const ClusterState& state, const ServiceTuning& tuning, Time now,
-                     Logger logger)
-    : state_(state), tuning_(tuning), logger_(std::move(logger)) {
+Evacuator::Evacuator(const ClusterState& state, master::KeyQueue& keys, const ServiceTuning& tuning,
+                     Time now, Logger logger)
+    : state_(state), keys_(keys), tuning_(tuning), logger_(std::move(logger)) {
   const jobs::Evacuations evacuations(state);
   for (const auto& [agent, record] : evacuations.all()) wake(agent, now);
   for (const AgentId& agent : evacuations.unlisted()) wake(agent, now);
 }
 
 void Evacuator::wake(const AgentId& agent, Time due) {
-  Source& source = sources_[agent];
-  source.due = std::min(source.due, due);
+  sources_.try_emplace(agent);
+  keys_.wake(document_of_evacuation(agent), due);
 }
 
 void Evacuator::on(Time now, const ClusterEvent& event) {
@@ -89,9 +89,9 @@ void Evacuator::on_volumes(Time now, const AgentId& agent) {
 }
 
 void Evacuator::on_result(Time now, const AgentId& agent, const Result<void>& result) {
-  Source& source = sources_[agent];
-  if (source.proposals > 0) --source.proposals;
-  if (source.proposals == 0) source.proposed.reset();
+  const std::string key = document_of_evacuation(agent);
+  if (keys_.is_held(key)) keys_.release(key);
+  if (!keys_.is_held(key)) sources_[agent].proposed.reset();
   wake(agent, result ? now : now + tuning_.refusal_interval);
 }
 
@@ -105,34 +105,26 @@ void Evacuator::on_answer(Time now, const VolumeRequest& asked,
   }
 }
 
-Time Evacuator::deadline() const {
-  Time next = time_never;
-  for (const auto& [agent, source] : sources_) {
-    if (source.proposals == 0) next = std::min(next, source.due);
-  }
-  return next;
-}
-
-void Evacuator::settle(const EvacuationFacts& facts, ServiceEffects& effects) {
-  if (deadline() > facts.at.now) return;
-  const VolumeUsers users(state_);
+void Evacuator::reconcile(const AgentId& agent, const EvacuationFacts& facts,
+                          ServiceEffects& effects) {
+  if (std::exchange(users_at_, state_.applied()) != state_.applied() || !users_)
+    users_ = std::make_shared<const VolumeUsers>(state_);
   const auto records = facts.homes.evacuations().all();
   PlannedSets planned(records.begin(), records.end());
-  for (const auto& [agent, source] : sources_) {
-    if (source.proposed) planned[agent] = *source.proposed;
+  for (const auto& [other, source] : sources_) {
+    if (source.proposed) planned[other] = *source.proposed;
   }
-  for (auto& [agent, source] : sources_) {
-    if (source.proposals > 0 || source.due > facts.at.now) continue;
-    const std::size_t before = effects.proposals.size();
-    EvacuationRound round{facts, users, planned, agent, effects, logger_};
-    examine(round, source);
-    source.proposals = effects.proposals.size() - before;
-    source.due = round.next;
+  const std::size_t before = effects.proposals.size();
+  EvacuationRound round{facts, *users_, planned, agent, effects, logger_};
+  examine(round, sources_[agent]);
+  const std::string key = document_of_evacuation(agent);
+  for (std::size_t i = before; i < effects.proposals.size(); ++i) keys_.hold(key);
+  if (keys_.is_held(key) || registry::moves_volume_sets(state_.find(agent)) ||
+      state_.documents().contains(key)) {
+    return keys_.wake(key, round.next);
   }
-  std::erase_if(sources_, [&](const auto& one) {
-    return one.second.proposals == 0 && !registry::moves_volume_sets(state_.find(one.first)) &&
-           !state_.documents().contains(document_of_evacuation(one.first));
-  });
+  sources_.erase(agent);
+  if (sources_.empty()) users_.reset();
 }
 
 void Evacuator::examine(EvacuationRound& round, Source& source) const {

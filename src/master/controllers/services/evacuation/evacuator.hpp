@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,6 +14,7 @@
 #include "api/model/volume_set.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "cluster/logger.hpp"
+#include "master/control/key_queue.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::services {
@@ -22,6 +24,7 @@ struct EvacuationRound;
 struct ServiceEffects;
 struct ServiceTuning;
 struct VolumeRequest;
+struct VolumeUsers;
 
 // Says how far the present step of a set is. Another leader repeats the step.
 struct LiveSet {
@@ -33,22 +36,19 @@ struct LiveSet {
 
 class Evacuator {
  public:
-  // The first two must outlive this object.
-  Evacuator(const ClusterState&, const ServiceTuning&, Time now, Logger);
+  // The first three must outlive this object.
+  Evacuator(const ClusterState&, master::KeyQueue&, const ServiceTuning&, Time now, Logger);
 
   void on(Time now, const ClusterEvent&);
   void on_volumes(Time now, const AgentId&);  // The agent has changed, or has sent a report.
   void on_result(Time now, const AgentId&, const Result<void>&);
   void on_answer(Time now, const VolumeRequest&, const Result<wire::VolumeProgress>&);
 
-  // Its proposals and requests name the agent's document instead of a service.
-  void settle(const EvacuationFacts&, ServiceEffects&);
-  Time deadline() const;
+  // Its keys, proposals and requests name the agent's document instead of a service.
+  void reconcile(const AgentId&, const EvacuationFacts&, ServiceEffects&);
 
  private:
   struct Source {
-    Time due = time_never;
-    std::size_t proposals = 0;  // It is examined again when all have ended.
     std::optional<EvacuationRecord> proposed{};
     std::map<std::string, LiveSet> sets{};  // By the names of their parts.
   };
@@ -57,9 +57,12 @@ class Evacuator {
   void examine(EvacuationRound&, Source&) const;
 
   const ClusterState& state_;
+  master::KeyQueue& keys_;
   const ServiceTuning& tuning_;
   const Logger logger_;
   std::map<AgentId, Source> sources_;
+  std::shared_ptr<const VolumeUsers> users_;  // All agents share it until the state changes.
+  Position users_at_;
 };
 
 }  // namespace cluster::services

@@ -8,7 +8,7 @@
 
 namespace cluster::services {
 
-// Valid for one call of `ServiceCore::settle`.
+// Valid for one call of `ServiceCore::reconcile`.
 struct EvacuationFacts {
   const ClusterState& state;
   const jobs::Homes& homes;

@@ -12,9 +12,12 @@ constexpr const char* waits_for_volume_set = "waits until its volumes have left 
 
 }  // namespace
 
-void ServiceCore::on_evacuation(Time now) {
-  for (auto& [name, live] : services_) {
-    if (live.has_volumes || live.moves_with_set) wake(live, now);
+void ServiceCore::on_evacuation(Time now, const AgentId& agent) {
+  for (const std::string& service : homes_.services_on(agent)) wake(service, now);
+  for (const std::string& service : evacuation_watchers_) wake(service, now);
+  const auto record = documents::evacuations.find(state_, agent.value());
+  for (const VolumeSet& set : record.or_empty().sets) {
+    for (const std::string& service : set.demand.services) wake(service, now);
   }
 }
 
