@@ -38,6 +38,9 @@ class TypedDocument {
     return *this ? **this : empty;
   }
 
+  // Returns a copy to change: an empty record if there is no document, or the decoder's error.
+  Result<Record> copy() const { return exists() ? result() : Result<Record>(Record()); }
+
   bool exists() const { return decoded_ != nullptr; }
   std::uint64_t revision() const { return revision_; }  // 0: it does not exist.
   // True if it exists, but is unreadable or has fields of a newer version. It must stay as it is.

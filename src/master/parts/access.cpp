@@ -127,8 +127,7 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
 bool copies_for_move(const ClusterState& state, const Caller& caller, const AgentId& asking,
                      const wire::AccessQuery& question) {
   if (!is_agent(caller)) return false;
-  const auto record =
-      registry::read_evacuation(state.documents().get(document_of_evacuation(asking)));
+  const EvacuationRecord* record = documents::evacuations.find(state, asking.value()).understood();
   const auto is_its_target = [&](const VolumeSet& set) {
     return set.reserves_room() && set.has(question.volume) && may_be_agent(caller, set.to);
   };

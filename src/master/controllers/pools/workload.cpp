@@ -46,7 +46,7 @@ WallTime end_of_job(const JobRecord& job) {
 
 Workload::Workload(const ClusterState& state, const master::LiveView& live)
     : state_(state), live_(live) {
-  for (const auto& [name, document] : state.documents()) read_document(document);
+  read_documents();
   for (const auto& [id, job] : state.jobs()) read_job(job);
   read_evacuations();
   uses_built_images_ |= needs_.contains(need_of_built_images);
@@ -67,22 +67,17 @@ Workload::Workload(const ClusterState& state, const master::LiveView& live)
   }
 }
 
-void Workload::read_document(const DocumentRecord& document) {
-  if (const auto name = service_of_document(document.name)) {
-    if (auto service = parse_service_record(document.value.view()))
-      services_[*name] = *std::move(service);
-  } else if (service_of_volumes(document.name)) {
-    if (auto volumes = parse_service_volumes(document.value.view()))
-      volumes_.push_back(*std::move(volumes));
-  } else if (document.name.starts_with(migration_documents)) {
+void Workload::read_documents() {
+  for (const auto& service : documents::services.all(state_)) services_[service.key()] = *service;
+  for (const auto& volumes : documents::volumes.all(state_)) volumes_.push_back(*volumes);
+  for (const auto& migration : documents::migrations.all(state_)) {
     // Agents do not report a copy before it is complete.
-    const auto migration = decode_migration(document.value.view());
-    if (!migration || migration->info.state != MigrationState::receiving) return;
+    if (migration->info.state != MigrationState::receiving) continue;
     for (const MigratedVolume& volume : migration->volumes) receiving_.insert(AgentId(volume.to));
-  } else if (!uses_built_images_ && schedule_of_document(document.name)) {
-    const auto schedule = parse_schedule_record(document.value.view());
-    const auto encoded = schedule ? from_base64(schedule->job) : std::nullopt;
-    if (!encoded) return;
+  }
+  for (const auto& schedule : documents::schedules.all(state_)) {
+    const auto encoded = uses_built_images_ ? std::nullopt : from_base64(schedule->job);
+    if (!encoded) continue;
     const auto job = wire::decode_job_spec(ByteView(*encoded));
     uses_built_images_ = job && has_built_image(*job);
   }

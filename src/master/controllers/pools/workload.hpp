@@ -56,7 +56,7 @@ class Workload {
   bool uses_task_network() const { return uses_task_network_; }
 
  private:
-  void read_document(const DocumentRecord&);
+  void read_documents();
   void read_job(const JobRecord&);
   void read_evacuations();
   void add_volumes(const AgentRecord&, AgentLoad&) const;

@@ -11,6 +11,7 @@
 
 #include "api/calendar/times.hpp"
 #include "base/check.hpp"
+#include "master/state/document_index.hpp"
 
 namespace cluster::schedules {
 namespace {
@@ -68,15 +69,17 @@ WallTime free_time(const ClusterState& state, const ScheduleRecord& record,
   return time;
 }
 
+IndexTerms followed_names(const ScheduleRecord& record) {
+  IndexTerms names;
+  for (const FollowedSchedule& other : record.followed) names.push_back(other.name);
+  return names;
+}
+constexpr DocumentIndex<documents::schedules, followed_names> schedules_by_followed{
+    "schedules by those they follow"};
+
 // Returns the schedules that this one follows, as its record has them.
 std::vector<std::string> followed_by(const ClusterState& state, const std::string& schedule) {
-  std::vector<std::string> names;
-  const DocumentRecord* document = state.documents().get(document_of_schedule(schedule));
-  if (document == nullptr) return names;
-  const auto record = parse_schedule_record(document->value.view());
-  if (!record) return names;
-  for (const FollowedSchedule& other : record->followed) names.push_back(other.name);
-  return names;
+  return followed_names(documents::schedules.find(state, schedule).or_empty());
 }
 
 // Returns true if `schedule` follows `wanted`, directly or through others.
@@ -215,17 +218,8 @@ std::vector<WallTime> take_successes(const ClusterState& state, ScheduleRecord& 
 
 std::vector<std::string> followers_of(const ClusterState& state, const std::string& schedule) {
   std::vector<std::string> names;
-  const std::string prefix = document_of_schedule("");
-  auto document = state.documents().lower_bound(prefix);
-  for (; document != state.documents().end() && document->first.starts_with(prefix); ++document) {
-    const ByteView text = document->second.value.view();
-    if (text.find("\"followed\"") == text.npos) continue;  // Reading all records would take long.
-    const auto record = parse_schedule_record(text);
-    if (!record) continue;
-    const auto& followed = record->followed;
-    const auto found = std::ranges::find(followed, schedule, &FollowedSchedule::name);
-    if (found != followed.end()) names.push_back(record->name);
-  }
+  for (const auto& record : schedules_by_followed.lookup(state, schedule))
+    names.push_back(record->name);
   return names;
 }
 

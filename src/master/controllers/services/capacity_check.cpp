@@ -129,10 +129,9 @@ class CapacityCheck {
 
   void collect_reservations() {
     const jobs::Homes homes(state_);
-    for (const auto& [name, document] : state_.documents()) {
-      const auto service = service_of_volumes(name);
-      if (!service || *service == next_.service) continue;
-      for (const auto& one : jobs::reservations_of(state_, homes, *service)) {
+    for (const std::string& service : documents::volumes.keys(state_)) {
+      if (service == next_.service) continue;
+      for (const auto& one : jobs::reservations_of(state_, homes, service)) {
         Resources& sum = reserved_[one.agent];
         if (sum.compatible(one.resources)) sum += one.resources;
       }

@@ -410,15 +410,14 @@ std::string problem_of_scale(const ClusterState& state, const ServiceRecord& ser
 }  // namespace
 
 Result<StoredService> find_service(const ClusterState& state, const std::string& name) {
-  const DocumentRecord* document = state.documents().get(document_of_service(name));
-  if (document == nullptr) return Error{Errc::not_found, "no service " + name};
-  auto record = parse_service_record(document->value.view());
-  if (!record) return std::move(record).error();
-  if (!record->newer.empty()) {
+  const auto record = documents::services.find(state, name);
+  if (!record.exists()) return Error{Errc::not_found, "no service " + name};
+  if (!record) return record.result().error();
+  if (record.is_foreign()) {
     return Error{Errc::unsupported,
                  "a newer version manages service " + name + "; start all masters with it"};
   }
-  return StoredService{.record = *std::move(record), .revision = document->revision};
+  return StoredService{.record = *record, .revision = record.revision()};
 }
 
 const Result<StoredService>& KnownService::find(const ClusterState& state,

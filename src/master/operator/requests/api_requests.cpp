@@ -38,7 +38,7 @@ void set_api(const Call& call, const wire::SetApiRequest& set) {
     return call.reply(wire::Done{});
   const auto make = [set](const DocumentRecord* known) -> Result<ChangedDocument> {
     if (set.port == 0) return ChangedDocument();
-    auto setting = parse_api_setting(known == nullptr ? "{}" : known->value.view());
+    auto setting = documents::apis.read(known).copy();
     if (!setting) return setting.error();
     setting->port = set.port;
     if (set.sets_packages) setting->packages = set.packages;

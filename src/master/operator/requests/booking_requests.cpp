@@ -50,7 +50,7 @@ Result<ChangedDocument> make_booking(const ClusterState& state, const DocumentRe
                                      BookingRecord booking, WallTime now,
                                      const std::string& managed, bool wants_record) {
   if (known != nullptr) {
-    const auto old = parse_booking_record(known->value.view());
+    const auto old = documents::bookings.read(known);
     if (!old || old->state != BookingState::ended) {
       return wrong_booking("there is a reservation " + booking.name +
                            " already; remove it first, or choose another name");
@@ -81,11 +81,7 @@ std::string audit_text(const wire::ChangeBookingRequest& change) {
 RequestNeeds needs_for(const Context& context, const wire::ChangeBookingRequest& change) {
   std::string role = change.booking.role;
   if (change.is_removal) {
-    const DocumentRecord* known =
-        context.state.documents().get(document_of_booking(change.booking.name));
-    const auto booking = known == nullptr ? Result<BookingRecord>(BookingRecord())
-                                          : parse_booking_record(known->value.view());
-    role = booking ? booking->role : "";
+    role = documents::bookings.find(context.state, change.booking.name).or_empty().role;
   }
   return needs(audit_text(change), Right::agents, {.role = std::move(role)});
 }

@@ -149,11 +149,9 @@ std::string problem_of_job_network(const ClusterState& state, const JobRecord& j
 
 // A stored job may be retried, so its document stays.
 void remove_stale_job_networks(const Call& call) {
-  const auto& documents = call.state.documents();
-  for (auto one = documents.lower_bound(std::string(job_network_documents));
-       one != documents.end() && one->first.starts_with(job_network_documents); ++one) {
-    if (call.state.find(job_of_network_document(one->first)) == nullptr)
-      call.effects.propose(RemoveDocument{.name = one->first, .replaces = one->second.revision});
+  for (const DocumentRecord* row : documents::job_networks.rows(call.state)) {
+    if (call.state.find(job_of_network_document(row->name)) == nullptr)
+      call.effects.propose(RemoveDocument{.name = row->name, .replaces = row->revision});
   }
 }
 

@@ -61,12 +61,8 @@ RequestNeeds needs_for(const Context&, const wire::GetMigrations&) {
 
 void get_migrations(const Call& call, const wire::GetMigrations& request) {
   const auto rights = registry::AccessControl(call.state).rights_of(call.request.caller);
-  const auto& documents = call.state.documents();
-  const std::string prefix = migration_documents;
   wire::MigrationRows response;
-  for (auto one = documents.lower_bound(prefix);
-       one != documents.end() && one->first.starts_with(prefix); ++one) {
-    const std::string project = one->first.substr(prefix.size());
+  for (const std::string& project : documents::migrations.keys(call.state)) {
     if (!request.project.empty() && project != request.project) continue;
     if (!rights.allows(Right::view, object_of_project(call.state, project)) &&
         !rights.allows(Right::agents, {}))

@@ -122,7 +122,7 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
   const std::string& name = request.name;
   const bool exists = document != nullptr || name == default_project;
   Result<ProjectRecord> project = ProjectRecord{.name = name};
-  if (document != nullptr) project = parse_project_record(document->value.view());
+  if (document != nullptr) project = documents::projects.read(document).copy();
   if (!project || !project->newer.empty())
     return Error{Errc::failed,
                  "a newer version manages project " + name + "; start all masters with it"};

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "api/model/document_kind.hpp"
 #include "api/wire/backup_messages.hpp"
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
@@ -21,16 +22,24 @@ constexpr std::size_t backup_records_size_max = 256 << 10;
 constexpr std::size_t backup_row_size_max = 2000;
 constexpr std::size_t backup_changes_max = 2000;
 
-Result<wire::VolumeBackupRows> decode_volume_backups(const DocumentRecord* document) {
+Result<wire::VolumeBackupRows> decode_volume_backups(std::string_view json) {
   wire::VolumeBackupRows records;
-  if (document == nullptr) return records;
-  const auto object = fields::parse_object(document->value.view(), "the records of backups");
+  const auto object = fields::parse_object(json, "the records of backups");
   if (!object) return object.error();
   fields::Reader reader;
   reader.read(*object, records);
   if (reader.problem.empty()) return records;
   return Error{Errc::unsupported, "a later version has recorded backups: " + reader.problem};
 }
+
+std::string encode_volume_backups(const wire::VolumeBackupRows& records) {
+  return printed(fields::json_of(records));
+}
+
+constexpr DocumentKind<wire::VolumeBackupRows> volume_backup_records{
+    .prefix = volume_backups_document,
+    .decode = decode_volume_backups,
+    .encode = encode_volume_backups};
 
 // Callers can invent subroles, so these share the space of their top role.
 std::string owner_of_backup(const VolumeBackupInfo& row) {
@@ -86,7 +95,7 @@ RequestNeeds needs_for(const Context&, const wire::GetVolumeBackups&) {
 }
 
 void get_volume_backups(const Call& call, const wire::GetVolumeBackups&) {
-  auto records = decode_volume_backups(call.state.documents().get(volume_backups_document));
+  auto records = volume_backup_records.find(call.state).copy();
   if (!records) return call.reply(wire::Failure{records.error()});
   const auto rights = registry::AccessControl(call.state).rights_of(call.request.caller);
   std::erase_if(records->rows, [&](const VolumeBackupInfo& row) {
@@ -147,7 +156,7 @@ void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequ
            rights.allows(row.is_dump ? Right::exec : Right::run, object_of_backup(row));
   };
   const auto make = [change, may_forget](const DocumentRecord* known) -> Result<ChangedDocument> {
-    auto records = decode_volume_backups(known);
+    auto records = volume_backup_records.read(known).copy();
     if (!records) return records.error();
     for (const VolumeBackupInfo& removed : change.removed) {
       std::erase_if(records->rows, [&](const VolumeBackupInfo& row) {
@@ -157,7 +166,7 @@ void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequ
     records->rows.insert(records->rows.begin(), change.added.begin(), change.added.end());
     trim_volume_backups(records->rows);
     if (records->rows.empty()) return ChangedDocument();
-    return ChangedDocument{.value = Bytes(printed(fields::json_of(*records)))};
+    return ChangedDocument{.value = Bytes(encode_volume_backups(*records))};
   };
   call.change_document(
       volume_backups_document,

@@ -12,10 +12,8 @@ namespace {
 
 PoolInfo describe_pool(const ClusterView& state, const std::string& name,
                        const DocumentRecord& document) {
-  const DocumentRecord* stored = state.documents.get(pool_document<PoolStatusRecord>(name));
-  const auto record = parse_pool_document<PoolRecord>(document.value.view());
-  const auto status =
-      parse_pool_document<PoolStatusRecord>(stored == nullptr ? "{}" : stored->value.view());
+  const auto record = documents::pools.read(&document).copy();
+  const auto status = documents::pool_statuses.find(state, name).copy();
   PoolInfo pool{.spec = {.name = name}, .revision = document.revision};
   if (!record || !status) {
     pool.problems.push_back((record ? status.error() : record.error()).context);
@@ -42,23 +40,20 @@ PoolInfo describe_pool(const ClusterView& state, const std::string& name,
 wire::PoolRows pool_rows(const View& view, const wire::GetPools& request,
                          const registry::CallerRights&) {
   std::map<std::string, PoolInfo> pools;
-  for (const auto& [key, document] : view.state.documents) {
-    if (!key.starts_with(PoolRecord::prefix)) continue;
-    const std::string name = key.substr(PoolRecord::prefix.size());
+  for (const DocumentRecord* row : documents::pools.rows(view.state, request.name)) {
+    const std::string name = row->name.substr(PoolRecord::prefix.size());
     if (request.name.empty() || name == request.name)
-      pools[name] = describe_pool(view.state, name, document);
+      pools[name] = describe_pool(view.state, name, *row);
   }
-  for (const auto& [key, document] : view.state.documents) {
-    if (!key.starts_with(PoolMachineRecord::prefix)) continue;
-    auto machine = parse_pool_document<PoolMachineRecord>(document.value.view());
-    if (!machine || !pools.contains(machine->pool)) continue;
+  for (const auto& machine : documents::pool_machines.all(view.state)) {
+    if (!pools.contains(machine->pool)) continue;
     const PoolMachineState state = machine->info.state;
     if (state == PoolMachineState::deleted) continue;
     PoolInfo& pool = pools.at(machine->pool);
     pool.is_settled &= machine->must_leave.empty() &&
                        (state == PoolMachineState::joined || state == PoolMachineState::unknown);
     pool.cost_per_hour += machine->info.price;
-    pool.machines.push_back(std::move(machine->info));
+    pool.machines.push_back(machine->info);
   }
   wire::PoolRows response;
   for (auto& [name, pool] : pools) response.rows.push_back(std::move(pool));

@@ -40,14 +40,12 @@ RequestNeeds needs_for(const Context&, const wire::ChangePoolRequest& request) {
 }
 
 bool pool_has_machines(const ClusterState& state, const std::string& pool) {
-  const std::string prefix = pool_document<PoolMachineRecord>(pool);
-  const auto& all = state.documents();
-  for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix); ++at) {
-    const auto machine = parse_pool_document<PoolMachineRecord>(at->second.value.view());
-    if (!machine || (machine->pool == pool && machine->info.state != PoolMachineState::deleted))
-      return true;
-  }
-  return false;
+  return std::ranges::any_of(
+      documents::pool_machines.rows(state, pool), [&](const DocumentRecord* row) {
+        const auto machine = documents::pool_machines.read(row);
+        return !machine ||
+               (machine->pool == pool && machine->info.state != PoolMachineState::deleted);
+      });
 }
 
 Result<ChangedDocument> changed_pool(const ClusterState& state,
@@ -56,7 +54,7 @@ Result<ChangedDocument> changed_pool(const ClusterState& state,
   const std::string& name = request.pool.name;
   if (known == nullptr && request.action != PoolAction::set)
     return Error{Errc::not_found, "no pool " + name};
-  auto pool = parse_pool_document<PoolRecord>(known == nullptr ? "{}" : known->value.view());
+  auto pool = documents::pools.read(known).copy();
   if (!pool) return std::move(pool).error();
   if (request.action == PoolAction::set) {
     if (known != nullptr && pool->spec.provider != request.pool.provider &&
@@ -90,7 +88,7 @@ Result<ChangedDocument> leaving_machine(const wire::ChangePoolRequest& request,
   const Error missing{Errc::not_found,
                       "pool " + request.pool.name + " has no machine " + request.subject};
   if (known == nullptr) return missing;
-  auto machine = parse_pool_document<PoolMachineRecord>(known->value.view());
+  auto machine = documents::pool_machines.read(known).copy();
   if (!machine) return std::move(machine).error();
   if (machine->pool != request.pool.name) return missing;
   if (machine->info.state == PoolMachineState::unknown && !request.is_forced) {

@@ -14,18 +14,16 @@ wire::ScheduleRows schedule_rows(const View& view, const wire::GetSchedules& req
   wire::ScheduleRows response;
   std::map<JobId, std::size_t> latest;  // The rows by their latest runs.
   const bool sees_all = rights.allows(Right::view, {});
-  for (const auto& [name, document] : view.state.documents) {
-    const auto schedule = schedule_of_document(name);
-    if (!schedule || (!request.name.empty() && request.name != *schedule)) continue;
-    auto record = parse_schedule_record(document.value.view());
-    if (!record) continue;
+  for (const auto& document : documents::schedules.all(view.state, request.name)) {
+    if (!request.name.empty() && request.name != document.key()) continue;
+    auto record = document.copy();
     if (!sees_all && !rights.allows(Right::view, registry::object_of(*record))) continue;
     if (request.name.empty()) {
       record->job.clear();
       record->notes.clear();
     }
     if (!record->runs.empty()) latest.emplace(record->runs.back(), response.rows.size());
-    response.rows.push_back({.record = *std::move(record), .revision = document.revision});
+    response.rows.push_back({.record = *std::move(record), .revision = document.revision()});
   }
   for (wire::ScheduleRow& row : response.rows) add_coming_times(row, response.rows.size());
   if (latest.empty()) return response;

@@ -15,7 +15,7 @@ namespace cluster::operators {
 namespace {
 
 Result<ScheduleRecord> schedule_in(const DocumentRecord& document) {
-  auto record = parse_schedule_record(document.value.view());
+  auto record = documents::schedules.read(&document).copy();
   if (!record || record->newer.empty()) return record;
   return Error{Errc::failed,
                "a newer version manages schedule " + record->name + "; start all masters with it"};

@@ -27,8 +27,8 @@ std::map<std::string, std::string> leaving_volumes(const View& view, bool may_na
   std::map<std::string, std::string> found;
   for (const auto& [id, agent] : view.state.agents) {
     if (agent.service == AgentRecord::Service::active) continue;
-    const auto record =
-        registry::read_evacuation(view.state.documents.get(document_of_evacuation(id)));
+    const EvacuationRecord* record =
+        documents::evacuations.find(view.state, id.value()).understood();
     if (!record) {
       if (registry::moves_volume_sets(&agent)) found[id.value()] = "its volumes are not listed yet";
       continue;
@@ -55,23 +55,22 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
   if (request.volumes && request.name.empty() && rights.allows(Right::agents, {})) {
     response.unassigned = unassigned_volumes(view.live);
   }
-  for (const auto& [name, document] : view.state.documents) {
-    if (request.volumes && service_of_volumes(name)) {
-      auto volumes = parse_service_volumes(document.value.view());
-      if (volumes && rights.allows(Right::view, registry::object_of_volumes(view.state, *volumes)))
-        response.volumes.push_back(*std::move(volumes));
-      continue;
+  if (request.volumes) {
+    for (const auto& volumes : documents::volumes.all(view.state)) {
+      if (rights.allows(Right::view, registry::object_of_volumes(view.state, *volumes)))
+        response.volumes.push_back(*volumes);
     }
-    const auto service = service_of_document(name);
-    if (!service || (!request.name.empty() && request.name != *service)) continue;
-    auto record = parse_service_record(document.value.view());
-    if (!record || !rights.allows(Right::view, registry::object_of(view.state, *record))) continue;
-    wire::ServiceRow row{.record = *std::move(record), .revision = document.revision};
-    if (row.record.deployment && registry::is_fenced(view.state, *service))
-      row.record.deployment->message = registry::migration_notice(project_of_name(*service));
+  }
+  for (const auto& record : documents::services.all(view.state, request.name)) {
+    const std::string& service = record.key();
+    if (!request.name.empty() && request.name != service) continue;
+    if (!rights.allows(Right::view, registry::object_of(view.state, *record))) continue;
+    wire::ServiceRow row{.record = *record, .revision = record.revision()};
+    if (row.record.deployment && registry::is_fenced(view.state, service))
+      row.record.deployment->message = registry::migration_notice(project_of_name(service));
     row.standing = standing_of(view.state, row.record);
     row.restarts = registry::restarts_of(view.state, row.record);
-    const auto counts = view.services.find(*service);
+    const auto counts = view.services.find(service);
     if (counts != view.services.end()) row.counts = counts->second;
     response.rows.push_back(std::move(row));
   }

@@ -214,9 +214,7 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest&
                            registry::object_of_service(context.state, change.name));
   if (change.action != wire::ServiceAction::rollback) return all;
   // An earlier version may have another role.
-  const DocumentRecord* document = context.state.documents().get(document_of_service(change.name));
-  const auto service = document == nullptr ? Result<ServiceRecord>(ServiceRecord())
-                                           : parse_service_record(document->value.view());
+  const auto service = documents::services.find(context.state, change.name);
   if (!service) return all;
   for (const ServiceVersion& version : service->versions) {
     const JobRecord* job = context.state.find(JobId(version.job));
