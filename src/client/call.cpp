@@ -6,14 +6,8 @@
 
 #include "api/model/format.hpp"
 #include "api/model/project.hpp"
-#include "api/model/project_scope.hpp"
 #include "api/model/task_token.hpp"
 #include "api/wire/member_messages.hpp"
-#include "api/wire/pool_messages.hpp"
-#include "api/wire/project_messages.hpp"
-#include "api/wire/resource_messages.hpp"
-#include "api/wire/service_messages.hpp"
-#include "api/wire/task_messages.hpp"
 #include "client/connection.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
@@ -28,24 +22,6 @@ constexpr Duration format_poll_interval = std::chrono::milliseconds(200);
 constexpr Duration token_poll_interval = std::chrono::milliseconds(100);
 // Longer times could overflow the clock.
 constexpr Duration call_time_max = std::chrono::hours(24 * 3650);
-
-// Masters that know no guards close the connection on these requests.
-bool needs_current_masters(const wire::AdminBody& body) {
-  const auto is_new = [](const wire::DeployRequest& request) {
-    const ServiceSettings& settings = request.settings;
-    return !project_of(request.job).empty() || !settings.more_routes.empty() ||
-           settings.every_agent || (settings.expose && !is_basic_route(*settings.expose));
-  };
-  if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
-    return !project_of(submit->job).empty();
-  if (const auto* deploy = body.get_if<wire::DeployRequest>()) return is_new(*deploy);
-  if (const auto* agent = body.get_if<wire::ChangeAgentRequest>())
-    return std::holds_alternative<AgentLabelChange>(agent->to);
-  if (const auto* plan = body.get_if<wire::PlanRequest>())
-    return plan->deploy && is_new(*plan->deploy);
-  return body.is<wire::ChangePoolRequest, wire::ChangeProjectRequest, wire::SetApiRequest>();
-}
-static_assert(registry::format_of_projects == registry::format_of_guards);
 
 struct ForwardStop {
   std::stop_source* to;
@@ -233,7 +209,47 @@ Op<void> Call::blocking(std::function<Result<void>()> work) const {
 }
 
 Op<wire::AdminBody> Call::ask_leader(wire::AdminBody request, Duration timeout) const {
-  return send({.body = std::move(request), .timeout = timeout});
+  const std::uint32_t format = wire::describe_request(request).format;
+  admin::Envelope envelope{.body = std::move(request), .timeout = timeout};
+  if (format <= state_->connection->format()) return send(std::move(envelope));
+  return send_after_format(*this, format, std::move(envelope));
+}
+
+Op<wire::AdminBody> Call::send_after_format(Call call, std::uint32_t format,
+                                            admin::Envelope envelope) {
+  const auto ready = co_await await_format(call, format);
+  if (!ready) co_return ready.error();
+  Op<wire::AdminBody> sent = call.send(std::move(envelope));
+  co_return co_await sent;
+}
+
+Op<std::uint32_t> Call::read_format(Call call, std::uint32_t wanted) {
+  std::atomic<std::uint32_t>& known = call.state_->connection->format();
+  if (known >= wanted) co_return known.load();
+  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+  if (!status) co_return status.error();
+  if (status->format > known) known = status->format;
+  co_return status->format;
+}
+
+Op<bool> masters_know(Call call, wire::AdminBody request) {
+  const std::uint32_t wanted = wire::describe_request(request).format;
+  const auto format = co_await Call::read_format(call, wanted);
+  if (!format) co_return format.error();
+  co_return *format >= wanted;
+}
+
+Op<void> await_format(Call call, std::uint32_t wanted) {
+  const Time deadline = call.host().now() + call.timeout() / 2;
+  for (;;) {
+    const auto format = co_await Call::read_format(call, wanted);
+    if (!format) co_return format.error();
+    if (*format >= wanted) co_return Result<void>();
+    if (*format == 0 || call.host().now() >= deadline)
+      co_return Error{Errc::unsupported, wire::format_is_too_old};
+    const auto slept = co_await call.sleep(format_poll_interval);
+    if (!slept) co_return slept;
+  }
 }
 
 Op<wire::AdminBody> Call::send_to(const Endpoint& at, wire::AdminBody request,
@@ -320,19 +336,14 @@ Op<wire::AdminBody> Call::send_change(wire::AdminBody request, const ChangeOptio
 
 // Released masters ignore a guard, so one that the user has asked for must not reach them.
 Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelope) {
-  Connection& connection = *call.state_->connection;
-  const bool needs_guards =
-      needs_current_masters(envelope.body) ||
-      (envelope.guard && (envelope.guard->is_users_key || envelope.guard->has_revision));
-  const wire::AdminBody get_status = wire::GetStatus{};
+  std::uint32_t wanted = wire::describe_request(envelope.body).format;
+  if (envelope.guard && (envelope.guard->is_users_key || envelope.guard->has_revision))
+    wanted = std::max(wanted, registry::format_of_guards);
   std::optional<Time> deadline;
   for (;;) {
-    if (needs_guards && !connection.has_guards()) {
-      const auto status = co_await call.ask<wire::MasterStatus>(get_status);
-      if (!status) co_return status.error();
-      if (status->format >= registry::format_of_guards) connection.on_guards_supported();
-    }
-    if (!needs_guards || connection.has_guards()) {
+    const auto format = co_await read_format(call, wanted);
+    if (!format) co_return format.error();
+    if (*format >= wanted) {
       Op<wire::AdminBody> sent = call.send(envelope);
       auto response = co_await sent;
       if (response || response.error().context != wire::format_is_too_old) co_return response;

@@ -14,6 +14,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -70,7 +71,8 @@ class Call {
   Call(std::shared_ptr<Connection>, const CallOptions&, std::string token,
        std::string project = {});
 
-  // Asks the leader, and repeats the request after a failover.
+  // Asks the leader, and repeats the request after a failover. It first waits for the `format` of
+  // the request's descriptor.
   template <class Answer>
   Response<Answer> ask(wire::AdminBody request, Duration timeout = {}) const {
     return Response<Answer>(ask_leader(std::move(request), timeout));
@@ -127,6 +129,8 @@ class Call {
  private:
   struct State;
   struct Pending;
+  friend Op<bool> masters_know(Call, wire::AdminBody);
+  friend Op<void> await_format(Call, std::uint32_t);
 
   Op<wire::AdminBody> ask_leader(wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send_to(const Endpoint&, wire::AdminBody, Duration timeout) const;
@@ -135,8 +139,17 @@ class Call {
   Op<wire::AdminBody> send_once(admin::Envelope) const;
   static Op<wire::AdminBody> send_with_token_file(Call, admin::Envelope);
   static Op<wire::AdminBody> send_when_supported(Call, admin::Envelope);
+  static Op<wire::AdminBody> send_after_format(Call, std::uint32_t format, admin::Envelope);
+  // Asks for the format of the state, unless it is known to have reached `wanted`.
+  static Op<std::uint32_t> read_format(Call, std::uint32_t wanted);
 
   std::shared_ptr<State> state_;
 };
+
+// Yields false if some masters are too old for this request, so that a list can be empty instead.
+Op<bool> masters_know(Call, wire::AdminBody request);
+// Waits until the state has this format, which new masters reach in their first seconds. Fails with
+// `unsupported` if some masters are too old.
+Op<void> await_format(Call, std::uint32_t format);
 
 }  // namespace cluster::calls

@@ -46,9 +46,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Runs `work` on a new thread, for which the runtime's destructor waits.
   void run_on_thread(std::function<Result<void>()> work, Promise<void>);
   std::shared_ptr<void>& exec_sessions() { return exec_sessions_; }
-  // True once all masters are known to respect `wire::ChangeGuard`.
-  bool has_guards() const { return has_guards_; }
-  void on_guards_supported() { has_guards_ = true; }
+  // The newest format of the state that a master has reported.
+  std::atomic<std::uint32_t>& format() { return format_; }
   // Is set once `wire::MasterStatus::has_receipts` has been seen.
   std::atomic<bool>& has_receipts() { return has_receipts_; }
 
@@ -61,7 +60,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<void> exec_sessions_;
   std::stop_source closing_;
   std::atomic<std::size_t> threads_ = 0;
-  std::atomic<bool> has_guards_ = false;
+  std::atomic<std::uint32_t> format_ = 0;
   std::atomic<bool> has_receipts_ = false;
 };
 

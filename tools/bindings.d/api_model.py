@@ -67,6 +67,7 @@ class Method:
     options: list[Type]
     result: Type | None
     is_stream: bool
+    route_verb: str = ""  # "GET" or "POST", if the descriptor of a request gives it a route.
 
     def parameter_types(self) -> list[Type]:
         return [parameter.type for parameter in self.required] + self.options
@@ -98,6 +99,10 @@ class Api:
         self._words = {name: re.findall(r'"([^"]*)"', words) for text in texts
                        for name, words in re.findall(r"struct [\w:]*Words<([\w:]+)> \{(.*?)\};", text, re.S)}
         self.methods = self._read_methods()
+        verbs = {name: verb for path in root.glob("src/api/wire/*_messages.hpp")
+                 for verb, name in re.findall(r'\.http =\s+"(\w+) [^"]*",\s+\.call = "(\w+)"', path.read_text())}
+        for method in self.methods:
+            method.route_verb = verbs.get(method.name, "")
         inputs = [one for method in self.methods for one in method.parameter_types()] + [self._type("JobFileOptions")]
         self.inputs = reachable(inputs)
         self.used = self.inputs | reachable([method.result for method in self.methods if method.result])

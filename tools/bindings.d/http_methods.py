@@ -1,31 +1,22 @@
 """Says which methods of `Client` the route calls/METHOD offers, and when a client may repeat them.
 
-The leader runs these methods itself, so none of them may use a file or an address that the caller names. A method that
-is in no list is not offered.
+The leader runs these methods itself, so none of them may use a file or an address that the caller names. A method is
+offered if the descriptor of a request gives it a route, or if it is in READS or CHANGES.
 """
 from api_model import Method
 
 READS = """
-    projects project resolve_name export_project migrations jobs find_jobs job job_spec wait_job watch_job results
-    schedules schedule plan plan_drain why wait_deployment watch_deployment services service service_spec diff_versions
-    instances watch_instances routes scaling demand tasks task processes file_changes wait_task usage usage_history logs
-    search_logs files read_file volumes wait_move watch_volume_move volume_backups agents agent drain_status
-    wait_until_drained frameworks wait_for_framework_tasks roles role reservations pools pool wait_for_pool secrets
-    secret jobs_using_secret grants tokens who_am_i check_permission host_privileges audit join_tokens identities
-    authority wait_until_rotated status masters members backup_schedule wait_backup apis metrics events event_history
-    watch_event_history diagnose""".split()
+    resolve_name jobs find_jobs job job_spec watch_job results schedules plan plan_drain why services
+    service service_spec instances watch_instances demand tasks task processes file_changes wait_task files
+    read_file wait_move watch_volume_move agents agent drain_status wait_until_drained frameworks
+    wait_for_framework_tasks roles reservations wait_for_pool jobs_using_secret grants tokens who_am_i
+    check_permission audit wait_until_rotated status wait_backup events diagnose""".split()
 CHANGES = """
-    create_project create_team change_project remove_project submit release_image change_job_network stop_job retry_job
-    set_schedule pause_schedule resume_schedule run_schedule remove_schedule deploy scale rollback restart promote
-    pause_deployment resume_deployment cancel_deployment remove_service kill_task signal_task pause_task resume_task
-    exec remove_volume assign_volume share_volume use_volume grow_volume move_volume cancel_volume_move snapshot_volumes
-    copy_volume forget_volume_backup drain_agent deactivate_agent activate_agent label_agent schedule_maintenance
-    cancel_maintenance remove_agent stop_agent reserve_resources unreserve_resources remove_framework set_weight
-    set_quota remove_quota remove_role reserve_agents remove_reservation set_pool pause_pool resume_pool remove_pool
-    remove_pool_machine drain_agents activate_agents set_secret remove_secret reseal_secrets grant set_grant revoke
-    create_token remove_token create_login_link enforce_host_privileges create_join_token remove_join_token
-    revoke_identity configure_authority rotate_authority import_authority add_member change_members transfer_leadership
-    set_backup_schedule remove_backup_schedule enable_api disable_api""".split()
+    create_team submit release_image stop_job retry_job set_schedule pause_schedule resume_schedule
+    run_schedule remove_schedule deploy scale rollback restart promote pause_deployment resume_deployment
+    cancel_deployment remove_service kill_task signal_task pause_task resume_task exec copy_volume
+    drain_agent deactivate_agent activate_agent remove_agent set_weight set_quota remove_role drain_agents
+    activate_agents grant set_grant revoke create_token remove_token create_login_link""".split()
 NOT_OFFERED = {name: reason for reason, names in {
     "it uses files of the caller's machine": """
         deploy_application build_image store_image download_outputs copy_to_task copy_from_task back_up_masters
@@ -47,7 +38,8 @@ RESUMED = {"events": ("cursor", "cursor"), "watch_event_history": ("after", "pos
 
 def refusal(method: Method) -> str:
     """Returns why the method is not offered, or an empty text."""
-    return "" if method.name in READS + CHANGES else NOT_OFFERED.get(method.name, "the masters do not offer it")
+    is_offered = method.route_verb or method.name in READS + CHANGES
+    return "" if is_offered else NOT_OFFERED.get(method.name, "the masters do not offer it")
 
 
 def kind(method: Method) -> str:
@@ -55,7 +47,7 @@ def kind(method: Method) -> str:
     "once" for one that is repeated only with a key of its caller."""
     if method.name in RESTARTED or method.name in RESUMED:
         return "watch"
-    if method.name in READS or method.name == "exec_output":
+    if method.route_verb == "GET" or method.name in READS or method.name == "exec_output":
         return "read"
     is_keyed = method.name not in WITHOUT_RANDOM_KEY and any(one.name == "ChangeOptions" for one in method.options)
     return "keyed" if is_keyed else "once"

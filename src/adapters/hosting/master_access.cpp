@@ -85,7 +85,7 @@ Result<std::shared_ptr<Client>> MasterAccess::client_for(const Caller& sender, b
   for (const Peer& member : parts_->master.members()) options.masters.push_back(member.endpoint);
   if (options.masters.size() <= 1) options.masters = {parts_->master.own_endpoint()};
   const auto filter = [is_plain](const wire::AdminBody& request) -> Result<void> {
-    if (!is_plain || !request.is<wire::SetSecretRequest>()) return {};
+    if (!is_plain || !wire::describe_request(request).has_secret) return {};
     return Error{Errc::invalid_argument,
                  "the secret has passed a network in plain text, and was not stored; use HTTPS"};
   };

@@ -24,10 +24,6 @@ using runtime::SessionId;
 constexpr Duration attempt_max = std::chrono::seconds(3);
 constexpr Duration retry_pause = std::chrono::milliseconds(100);
 constexpr Duration attempt_min = std::chrono::milliseconds(500);
-// In a large cluster it takes some time to simulate a deployment.
-constexpr Duration planning_max = std::chrono::seconds(30);
-constexpr Duration image_lookup_max = std::chrono::seconds(6);  // Before a deployment.
-constexpr Duration commit_max = std::chrono::seconds(4);  // For a command that a master forwards.
 // A peer that has been silent for this long is pinged, and has the same time again to respond.
 constexpr Duration silence_max = std::chrono::milliseconds(500);
 constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the request itself may wait.
@@ -35,17 +31,8 @@ constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the reques
 // Returns how long a live peer may wait before it responds, beyond the time that any request may
 // take.
 Duration wait_of(const wire::AdminBody& request) {
-  if (auto* get_job = request.get_if<wire::GetJob>()) return get_job->wait;
-  const bool is_planning = request.is<wire::PlanRequest, wire::GetExplanation>();
-  if (is_planning) return planning_max;
-  if (request.is<wire::DeployRequest>()) return image_lookup_max;
-  if (auto* read = request.get_if<wire::ReadTaskLog>()) return read->wait;
-  if (auto* watch = request.get_if<wire::WatchKeys>()) return watch->wait + commit_max;
-  if (auto* changes = request.get_if<wire::GetChanges>()) return changes->wait;
-  if (auto* services = request.get_if<wire::GetServices>()) return services->wait;
-  if (auto* instances = request.get_if<wire::GetInstances>()) return instances->wait;
-  if (auto* volume = request.get_if<wire::ChangeVolume>()) return volume->wait;
-  return {};
+  const wire::RequestDescriptor descriptor = wire::describe_request(request);
+  return descriptor.wait + descriptor.work_max;
 }
 
 // Returns what is wrong with a request. A master closes the session if it cannot decode one, and
@@ -66,7 +53,7 @@ Result<void> check(const wire::AdminBody& request) {
 // time is left, half of it is kept for another master.
 Duration attempt_of(const wire::AdminBody& request, Duration left) {
   if (!request.is<wire::AskKeys>()) return attempt_max + wait_of(request);
-  return std::clamp<Duration>(left / 2, attempt_min, attempt_max + commit_max);
+  return std::clamp<Duration>(left / 2, attempt_min, attempt_max + wire::forwarded_commit_max);
 }
 
 Duration silence_of(const wire::AdminBody& request) {
@@ -85,14 +72,11 @@ bool is_transient(Errc code) {
 }  // namespace
 
 Duration requested_wait(const wire::AdminBody& request) {
-  if (const auto* read = request.get_if<wire::ReadExec>()) return read->wait;
-  const bool only_computes =
-      request.is<wire::PlanRequest, wire::GetExplanation, wire::DeployRequest>();
-  return only_computes ? Duration{} : wait_of(request);
+  return wire::describe_request(request).wait;
 }
 
 Duration answer_time_max(const wire::AdminBody& request) {
-  return attempt_max + commit_max + wait_of(request);
+  return attempt_max + wire::forwarded_commit_max + wait_of(request);
 }
 
 // Lives on the node thread.

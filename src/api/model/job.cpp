@@ -340,6 +340,14 @@ std::uint32_t format_for(const JobSpec& job) {
   return format;
 }
 
+void clear_admission_fields(JobSpec& job) {
+  job.host_network_stages.clear();
+  for (StageSpec& stage : job.stages) {
+    stage.assumed_resources = {};
+    if (!stage.settings.project.empty()) stage.settings.role.clear();
+  }
+}
+
 std::string_view to_string(JobState state) {
   switch (state) {
     case JobState::active: return "active";

@@ -30,6 +30,9 @@ std::string problem_of(const JobSpec&);
 std::string problem_of_applied(const JobSpec&, std::uint32_t format);
 // Returns the format of the state that a job needs, because earlier ones would ignore part of it.
 std::uint32_t format_for(const JobSpec&);
+
+// Clears what the leader fills in when it admits a job.
+void clear_admission_fields(JobSpec&);
 // True for services, and for batches with aliases or published ports.
 bool is_discoverable(const JobSpec&);
 

@@ -145,15 +145,116 @@ struct AcmeSecret {
   friend bool operator==(const AcmeSecret&, const AcmeSecret&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetAccess&) {
+  return {.is_read_only = true, .permission = for_everybody()};
+}
+
+inline RequestDescriptor descriptor_of(const SetGrantRequest& request) {
+  return {.permission = for_cluster(Right::permissions),
+          .leader_format = has_right_of_format_11(request.grant.rights) ? 11U : 8U,
+          .row = {RowTable::grants, grant_id(request.grant)}};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveGrantRequest& request) {
+  return {.permission = for_cluster(Right::permissions),
+          .leader_format = 8,
+          .row = {RowTable::grants, request.grant}};
+}
+
+inline RequestDescriptor descriptor_of(const MakeTokenRequest&) {
+  return {.permission = for_cluster(Right::permissions), .leader_format = 8, .yields_secret = true};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveTokenRequest&) {
+  return {.permission = for_cluster(Right::permissions), .leader_format = 8};
+}
+
+inline RequestDescriptor descriptor_of(const CheckAccess& request) {
+  return {.is_read_only = true,
+          .permission = for_everybody(),
+          .format = request.right == Right::host || request.right == Right::ingress ? 11U : 0U};
+}
+
+inline RequestDescriptor descriptor_of(const SetSecretRequest& request) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST secrets/{name}", .call = "set_secret", .summary = "Store a secret"}};
+  return {.permission = for_object(Right::secrets),
+          .leader_format = 8,
+          .row = {RowTable::secrets, request.name},
+          .has_secret = true,
+          .routes = {"Secrets", routes}};
+}
+inline void normalize_for_receipt(SetSecretRequest& request) {
+  request.value = Bytes(std::to_string(request.value.size()));
+}
+
+inline RequestDescriptor descriptor_of(const ResealSecretRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST reseal-secrets",
+                                            .call = "reseal_secrets",
+                                            .summary = "Encrypt all secrets with the newest key"}};
+  return {.permission = for_object(Right::secrets),
+          .leader_format = 8,
+          .row = {RowTable::secrets, request.name},
+          .routes = {"Secrets", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveSecretRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST secrets/{name}/remove",
+                                            .call = "remove_secret",
+                                            .summary = "Remove a secret"}};
+  return {.permission = for_object(Right::secrets),
+          .leader_format = 8,
+          .row = {RowTable::secrets, request.name},
+          .routes = {"Secrets", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetSecrets&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET secrets", .call = "secrets", .summary = "List secrets", .takes_project = true},
+      {.http = "GET secrets/{name}", .call = "secret", .summary = "Describe a secret"}};
+  return {
+      .is_read_only = true, .permission = for_some(Right::secrets), .routes = {"Secrets", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetAudit&) {
+  return {.is_read_only = true, .permission = for_cluster(Right::view, "read the audit trail")};
+}
+
+inline RequestDescriptor descriptor_of(const GetAcmeSecret&) {
+  return {.is_read_only = true,
+          .permission = for_object(Right::secrets, Right::ingress),
+          .leader_format = 8,
+          .no_route = "only ingresses send it"};
+}
+
+inline RequestDescriptor descriptor_of(const GetHostPrivileges&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET host-privileges",
+                                            .call = "host_privileges",
+                                            .summary = "List what relies on host privileges"}};
+  return {.is_read_only = true,
+          .permission = for_some(Right::view, "list host privileges"),
+          .format = 11,
+          .routes = {"Permissions", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const SetHostPolicy&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST host-privileges",
+                                            .call = "enforce_host_privileges",
+                                            .summary = "Enforce the permission host"}};
+  return {.permission = for_cluster(Right::permissions),
+          .format = 11,
+          .routes = {"Permissions", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using AccessRequests =
-    NamedTypes<ReadOnly<"getAccess", GetAccess>, Named<"setGrant", SetGrantRequest>,
+    NamedTypes<Named<"getAccess", GetAccess>, Named<"setGrant", SetGrantRequest>,
                Named<"removeGrant", RemoveGrantRequest>, Named<"makeToken", MakeTokenRequest>,
-               Named<"removeToken", RemoveTokenRequest>, ReadOnly<"checkAccess", CheckAccess>,
+               Named<"removeToken", RemoveTokenRequest>, Named<"checkAccess", CheckAccess>,
                Named<"setSecret", SetSecretRequest>, Named<"resealSecret", ResealSecretRequest>,
-               Named<"removeSecret", RemoveSecretRequest>, ReadOnly<"getSecrets", GetSecrets>,
-               ReadOnly<"getAudit", GetAudit>, ReadOnly<"getAcmeSecret", GetAcmeSecret>,
-               ReadOnly<"getHostPrivileges", GetHostPrivileges>,
+               Named<"removeSecret", RemoveSecretRequest>, Named<"getSecrets", GetSecrets>,
+               Named<"getAudit", GetAudit>, Named<"getAcmeSecret", GetAcmeSecret>,
+               Named<"getHostPrivileges", GetHostPrivileges>,
                Named<"setHostPolicy", SetHostPolicy>>;
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,

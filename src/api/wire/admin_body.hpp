@@ -9,7 +9,10 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "api/wire/request_descriptor.hpp"
 #include "base/compiled_variant.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
@@ -34,10 +37,10 @@ struct AdminRedirect {
 using CommonAnswers =
     NamedTypes<Named<"done", Done>, Named<"failure", Failure>, Named<"redirect", AdminRedirect>>;
 
-// Replaces `Named` for a request that changes nothing, so that it may be repeated and lost.
+// Replaces `Named` for a response whose member of the schema is a text with JSON.
 template <FixedText name, class T>
-struct ReadOnly : Named<name, T> {
-  static constexpr bool is_read_only = true;
+struct JsonAnswer : Named<name, T> {
+  static constexpr bool is_json = true;
 };
 
 // The header of each subject adds its own messages.
@@ -92,7 +95,11 @@ struct AdminMessage {
   friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
 };
 
+RequestDescriptor describe_request(const AdminBody&);  // A response has the default one.
 bool is_read_only(const AdminBody&);
+std::string_view message_name(const AdminBody&);  // Its member of the schema: "getTasks".
+std::vector<AdminBody> all_requests();  // Returns the default value of each type of request.
+Bytes encode_for_receipt(AdminBody);    // See `normalize_for_receipt`.
 
 Bytes encode(const AdminMessage&);
 Result<AdminMessage> decode_admin_message(ByteView);

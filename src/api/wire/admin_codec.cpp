@@ -1,11 +1,12 @@
 // Encodes the messages of the admin lane from the lists of their fields. Only types that their
 // schema describes in another way have functions here.
-#include <array>
 #include <utility>
+#include <vector>
 
 #include "api/wire/admin_messages.hpp"
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
+#include "api/wire/message_json.hpp"
 #include "schema/admin.capnp.h"
 
 namespace cluster::wire {
@@ -129,50 +130,44 @@ Result<ScheduleSettings> parse_schedule(std::string_view json) {
   return json.empty() ? ScheduleSettings() : parse_schedule_settings(json);
 }
 
-template <class Message>
-CustomForm json_form() {
-  return text_form<Message, to_json<Message>, parse_message<Message>>();
+void write_json_message(capnp::AnyPointer::Builder out, const Shape& shape, const void* value) {
+  out.setAs<capnp::Text>(to_text(print_message(shape, value)));
 }
 
-std::span<const CustomForm> admin_forms() {
-  static const std::array forms{
+void read_json_message(Decoding& decoding, capnp::AnyPointer::Reader in, const Shape& shape,
+                       void* value) {
+  const auto done = read_message(from_text(in.getAs<capnp::Text>()), shape, value);
+  if (!done) decoding.fail(done.error().context);
+}
+
+template <class Entry>
+void add_json_form(std::vector<CustomForm>& forms) {
+  using Message = typename Entry::Type;
+  constexpr bool is_request = !In<Message, AdminAnswers>;
+  if constexpr (is_request || requires { Entry::is_json; }) {
+    if (is_request && !describe_request(Message()).is_json) return;
+    forms.push_back({.shape = &shape_of<Message>(),
+                     .write_pointer =
+                         [](capnp::AnyPointer::Builder out, const void* value) {
+                           write_json_message(out, shape_of<Message>(), value);
+                         },
+                     .read_pointer =
+                         [](Decoding& decoding, capnp::AnyPointer::Reader in, void* value) {
+                           read_json_message(decoding, in, shape_of<Message>(), value);
+                         }});
+  }
+}
+
+template <class... Entries>
+std::vector<CustomForm> admin_forms(const NamedTypes<Entries...>&) {
+  std::vector<CustomForm> forms{
       struct_form<MemberEdit, admin::MemberEdit, write_edit, read_edit>(),
       struct_form<ChangeAgentRequest, admin::ChangeAgent, write_change, read_change>(),
       struct_form<BackupBegun, admin::BackupBegun, write_backup, read_backup>(),
       text_form<JoinToken, print_token, parse_join_token>(),
       text_form<ServiceSettings, print_settings, parse_service_settings>(),
-      text_form<ScheduleSettings, print_schedule, parse_schedule>(),
-      json_form<GetServices>(),
-      json_form<ChangeServiceRequest>(),
-      json_form<ServiceRows>(),
-      json_form<GetInstances>(),
-      json_form<InstanceRows>(),
-      json_form<GetExplanation>(),
-      json_form<Explanation>(),
-      json_form<Deployed>(),
-      json_form<PlanAnswer>(),
-      json_form<GetEventHistory>(),
-      json_form<EventHistory>(),
-      json_form<GetVersionDiff>(),
-      json_form<VersionDiff>(),
-      json_form<GetSchedules>(),
-      json_form<ChangeScheduleRequest>(),
-      json_form<ScheduleRows>(),
-      json_form<GetProjects>(),
-      json_form<ChangeProjectRequest>(),
-      json_form<ProjectRows>(),
-      json_form<GetPools>(),
-      json_form<ChangePoolRequest>(),
-      json_form<PoolRows>(),
-      json_form<GetMigrations>(),
-      json_form<DescribeProject>(),
-      json_form<PlanMigration>(),
-      json_form<ChangeMigration>(),
-      json_form<MigrationRows>(),
-      json_form<ProjectReport>(),
-      json_form<GetBookings>(),
-      json_form<ChangeBookingRequest>(),
-      json_form<BookingRows>()};
+      text_form<ScheduleSettings, print_schedule, parse_schedule>()};
+  (add_json_form<Entries>(forms), ...);
   return forms;
 }
 
@@ -186,9 +181,10 @@ unsigned expected_words(const AdminBody& body) {
 }
 
 const FieldCodec& admin_codec() {
-  // This is never destroyed, like the description.
-  static const FieldCodec& codec = *new FieldCodec(
-      shape_of<AdminMessage>(), capnp::Schema::from<admin::AdminMessage>(), admin_forms());
+  // These are never destroyed, like the description.
+  static const auto& forms = *new std::vector<CustomForm>(admin_forms(AdminBodies()));
+  static const FieldCodec& codec =
+      *new FieldCodec(shape_of<AdminMessage>(), capnp::Schema::from<admin::AdminMessage>(), forms);
   return codec;
 }
 
@@ -207,10 +203,6 @@ Result<AdminMessage> decode_admin_message(ByteView bytes) {
                                           admin_codec().read(decoding, in, &message);
                                           return message;
                                         });
-}
-
-bool is_read_only(const AdminBody& body) {
-  return body.visit([]<class T>(const T&) { return IsReadOnly<T>; });
 }
 
 VariantKinds AdminBodyTypes::kinds() { return kinds_of(AdminBodies()); }

@@ -43,14 +43,6 @@ using AdminAnswers =
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 
-template <class T, class... Entries>
-constexpr bool is_read_only_in(const NamedTypes<Entries...>&) {
-  return ((std::is_same_v<T, typename Entries::Type> && requires { Entries::is_read_only; }) ||
-          ...);
-}
-template <class T>
-concept IsReadOnly = is_read_only_in<T>(AdminBodies());
-
 }  // namespace cluster::wire
 
 template <>

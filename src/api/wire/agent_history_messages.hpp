@@ -117,10 +117,36 @@ struct LogMatchRows {
   friend bool operator==(const LogMatchRows&, const LogMatchRows&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetUsageHistory&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET usage-history",
+                                            .call = "usage_history",
+                                            .summary = "Show what tasks have used over time",
+                                            .options = "job agent since until step",
+                                            .takes_project = true}};
+  return {.is_read_only = true, .permission = for_some(Right::view), .routes = {"Tasks", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ListLoggedTasks&) {
+  return {.is_read_only = true, .permission = for_some(Right::output), .part_of = "search_logs"};
+}
+
+inline RequestDescriptor descriptor_of(const SearchLogs&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET log-search",
+       .call = "search_logs",
+       .summary = "Search the output of a service, job or project",
+       .note = "It includes ended tasks, merges the lines by time, and names agents that do not "
+               "respond.",
+       .options = "name pattern ignore_case since until tail follow standard_output standard_error "
+                  "container",
+       .takes_project = true}};
+  return {.is_read_only = true, .permission = for_some(Right::output), .routes = {"Tasks", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using AgentHistoryRequests =
-    NamedTypes<ReadOnly<"getUsageHistory", GetUsageHistory>,
-               ReadOnly<"listLoggedTasks", ListLoggedTasks>, ReadOnly<"searchLogs", SearchLogs>>;
+    NamedTypes<Named<"getUsageHistory", GetUsageHistory>, Named<"listLoggedTasks", ListLoggedTasks>,
+               Named<"searchLogs", SearchLogs>>;
 using AgentHistoryAnswers =
     NamedTypes<Named<"usageHistory", UsageHistoryRows>, Named<"loggedTasks", LoggedTasks>,
                Named<"logMatches", LogMatchRows>>;

@@ -47,11 +47,65 @@ struct RecordVolumeBackupsRequest {
                          const RecordVolumeBackupsRequest&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetBackupSchedule&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET backup-schedule",
+       .call = "backup_schedule",
+       .summary = "Describe the schedule of backups",
+       .note = "It includes the result of the latest attempt."}};
+  return {.is_read_only = true,
+          .permission = for_cluster(Right::view, "see the schedule of backups"),
+          .format = 10,
+          .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const SetBackupScheduleRequest&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST backup-schedule",
+       .call = "set_backup_schedule",
+       .summary = "Schedule backups to S3",
+       .note = "`place` is s3://BUCKET/PATH/. A directory of the masters cannot be set over HTTP.",
+       .options = "schedule time_zone keep credentials_secret"}};
+  return {.permission = for_cluster(Right::members), .format = 10, .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveBackupScheduleRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST backup-schedule/remove",
+                                            .call = "remove_backup_schedule",
+                                            .summary = "End the scheduled backups"}};
+  return {.permission = for_cluster(Right::members, "remove the schedule of backups"),
+          .format = 10,
+          .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetVolumeBackups&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET volume-backups",
+                                            .call = "volume_backups",
+                                            .summary = "List recorded backups of volumes",
+                                            .options = "name",
+                                            .takes_project = true}};
+  return {.is_read_only = true,
+          .permission = for_some(Right::view, "see backups of volumes"),
+          .format = 10,
+          .routes = {"Volumes", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RecordVolumeBackupsRequest&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST volume-backups/{name}/forget",
+       .call = "forget_volume_backup",
+       .summary = "Remove the record of a backup",
+       .note = "A dump needs `exec` for its service instead."}};
+  return {.permission = for_object(Right::run, Right::agents),
+          .format = 10,
+          .routes = {"Volumes", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
-using BackupRequests = NamedTypes<ReadOnly<"getBackupSchedule", GetBackupSchedule>,
+using BackupRequests = NamedTypes<Named<"getBackupSchedule", GetBackupSchedule>,
                                   Named<"setBackupSchedule", SetBackupScheduleRequest>,
                                   Named<"removeBackupSchedule", RemoveBackupScheduleRequest>,
-                                  ReadOnly<"getVolumeBackups", GetVolumeBackups>,
+                                  Named<"getVolumeBackups", GetVolumeBackups>,
                                   Named<"recordVolumeBackups", RecordVolumeBackupsRequest>>;
 using BackupAnswers =
     NamedTypes<Named<"backupSchedule", BackupSchedule>, Named<"volumeBackups", VolumeBackupRows>>;

@@ -29,11 +29,43 @@ struct GetVersionDiff {
   friend bool operator==(const GetVersionDiff&, const GetVersionDiff&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetEventHistory&) {
+  constexpr const char* event_filters = "since until service job agent kind severity limit after";
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET events/history",
+       .call = "event_history",
+       .summary = "List past deployments, failures and elections",
+       .options = event_filters,
+       .takes_project = true},
+      {.http = "GET events/watch",
+       .call = "watch_event_history",
+       .summary = "Follow the event history",
+       .options = event_filters,
+       .takes_project = true}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "list events"),
+          .format = 10,
+          .routes = {"Monitoring", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetVersionDiff&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET services/{name}/diff",
+                                            .call = "diff_versions",
+                                            .summary = "Compare two versions of a service",
+                                            .options = "from to"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "see services"),
+          .format = 10,
+          .routes = {"Services", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
-using EventRequests = NamedTypes<ReadOnly<"getEventHistory", GetEventHistory>,
-                                 ReadOnly<"getVersionDiff", GetVersionDiff>>;
+using EventRequests =
+    NamedTypes<Named<"getEventHistory", GetEventHistory>, Named<"getVersionDiff", GetVersionDiff>>;
 using EventAnswers =
-    NamedTypes<Named<"eventHistory", EventHistory>, Named<"versionDiff", VersionDiff>>;
+    NamedTypes<JsonAnswer<"eventHistory", EventHistory>, JsonAnswer<"versionDiff", VersionDiff>>;
 template <In<EventRequests, EventAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

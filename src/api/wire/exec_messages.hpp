@@ -127,9 +127,28 @@ struct ExecOutput {
   friend bool operator==(const ExecOutput&, const ExecOutput&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const StartExec&) {
+  return {.permission = for_object(Right::exec)};
+}
+
+inline RequestDescriptor descriptor_of(const WriteExec&) {
+  return {.permission = for_object(Right::exec), .part_of = "exec"};
+}
+
+inline RequestDescriptor descriptor_of(const ReadExec& request) {
+  return {.is_read_only = true,
+          .permission = for_object(Right::exec),
+          .wait = request.wait,
+          .part_of = "exec"};
+}
+
+inline RequestDescriptor descriptor_of(const ControlExec&) {
+  return {.permission = for_object(Right::exec), .part_of = "exec"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using ExecRequests = NamedTypes<Named<"startExec", StartExec>, Named<"writeExec", WriteExec>,
-                                ReadOnly<"readExec", ReadExec>, Named<"controlExec", ControlExec>>;
+                                Named<"readExec", ReadExec>, Named<"controlExec", ControlExec>>;
 using ExecAnswers = NamedTypes<Named<"execOutput", ExecOutput>>;
 template <In<ExecRequests, ExecAnswers> T>
 inline constexpr bool is_admin_body<T> = true;

@@ -91,10 +91,38 @@ struct HostPaths {
   friend bool operator==(const HostPaths&, const HostPaths&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const ListFiles&) {
+  return {.is_read_only = true, .permission = for_object(Right::output)};
+}
+
+inline RequestDescriptor descriptor_of(const ReadFile&) {
+  return {.is_read_only = true, .permission = for_object(Right::output)};
+}
+
+inline RequestDescriptor descriptor_of(const ReadTaskLog& request) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET logs/{name}",
+       .call = "logs",
+       .summary = "Stream the output of a task, job or service",
+       .note = "With `follow`, it includes tasks that start later.",
+       .options = "follow standard_output standard_error tail since timestamps all_attempts stage "
+                  "container"}};
+  return {.is_read_only = true,
+          .permission = for_object(Right::output),
+          .wait = request.wait,
+          .routes = {"Tasks", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetHostPaths&) {
+  return {.is_read_only = true,
+          .permission = for_object(Right::run),
+          .no_route = "it serves calls that use the caller's files"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using FileRequests =
-    NamedTypes<ReadOnly<"listFiles", ListFiles>, ReadOnly<"readFile", ReadFile>,
-               ReadOnly<"readTaskLog", ReadTaskLog>, ReadOnly<"getHostPaths", GetHostPaths>>;
+    NamedTypes<Named<"listFiles", ListFiles>, Named<"readFile", ReadFile>,
+               Named<"readTaskLog", ReadTaskLog>, Named<"getHostPaths", GetHostPaths>>;
 using FileAnswers = NamedTypes<Named<"files", FileRows>, Named<"logChunk", LogChunk>,
                                Named<"hostPaths", HostPaths>>;
 template <In<FileRequests, FileAnswers> T>

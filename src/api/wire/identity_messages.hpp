@@ -68,9 +68,75 @@ struct AuthorityAnswer {
   friend bool operator==(const AuthorityAnswer&, const AuthorityAnswer&) = default;
 };
 
+inline constexpr std::string_view identity_rights_note =
+    "Those of agents need the right `agents`, and all others `permissions`.";
+
+// The response has only what the caller may see.
+inline RequestDescriptor descriptor_of(const GetAuthority&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET join-tokens", .call = "join_tokens", .summary = "List join tokens"},
+      {.http = "GET identities",
+       .call = "identities",
+       .summary = "List the machines and users that have joined"},
+      {.http = "GET ca", .call = "authority", .summary = "Describe the cluster's CA"}};
+  return {.is_read_only = true, .permission = for_everybody(), .routes = {"Certificates", routes}};
+}
+
+// An earlier master would grant no scoped rights, and knows no `host` and `ingress`.
+inline RequestDescriptor descriptor_of(const AddJoinTokenRequest& request) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST join-tokens",
+       .call = "create_join_token",
+       .summary = "Create a join token",
+       .note = identity_rights_note,
+       .options = "kind user rights lifetime uses addresses role project"}};
+  return {.permission = for_object(),
+          .format = request.scoped_rights.empty() ? 0U : 11U,
+          .leader_format = has_right_of_format_11(request.rights) ? 11U : 0U,
+          .routes = {"Certificates", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveJoinTokenRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST join-tokens/{id}/remove",
+                                            .call = "remove_join_token",
+                                            .summary = "Remove a join token",
+                                            .note = identity_rights_note}};
+  return {.permission = for_object(), .routes = {"Certificates", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RevokeIdentityRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST identities/{name}/revoke",
+                                            .call = "revoke_identity",
+                                            .summary = "Revoke an identity",
+                                            .note = identity_rights_note}};
+  return {.permission = for_object(), .routes = {"Certificates", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeAuthorityRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST ca",
+                                            .call = "configure_authority",
+                                            .summary = "Configure the CA",
+                                            .options = "certificate_lifetime renewal_grace",
+                                            .spread = "settings"},
+                                           {.http = "POST ca/rotate",
+                                            .call = "rotate_authority",
+                                            .summary = "Rotate the CA",
+                                            .options = "disconnect force"}};
+  return {.permission = for_cluster(Right::permissions), .routes = {"Certificates", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ImportAuthorityRequest&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST ca/import", .call = "import_authority", .summary = "Import a CA"}};
+  return {.permission = for_cluster(Right::permissions, "import a CA"),
+          .format = 10,
+          .has_secret = true,
+          .routes = {"Certificates", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using IdentityRequests =
-    NamedTypes<ReadOnly<"getAuthority", GetAuthority>, Named<"addJoinToken", AddJoinTokenRequest>,
+    NamedTypes<Named<"getAuthority", GetAuthority>, Named<"addJoinToken", AddJoinTokenRequest>,
                Named<"removeJoinToken", RemoveJoinTokenRequest>,
                Named<"revokeIdentity", RevokeIdentityRequest>,
                Named<"changeAuthority", ChangeAuthorityRequest>,

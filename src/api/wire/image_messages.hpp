@@ -74,11 +74,37 @@ struct KeepImage {
   friend bool operator==(const KeepImage&, const KeepImage&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const LocateImages&) {
+  return {.is_read_only = true,
+          .permission = for_some(Right::run),
+          .format = 10,
+          .no_route = "images are built on the caller's machine"};
+}
+
+inline RequestDescriptor descriptor_of(const HoldImage&) {
+  return {.permission = for_object(Right::run), .format = 10, .part_of = "call_method"};
+}
+
+inline RequestDescriptor descriptor_of(const PutImageBlob&) {
+  return {.permission = for_object(Right::run),
+          .no_route = "images are built on the caller's machine"};
+}
+
+inline RequestDescriptor descriptor_of(const ReadImageBlob&) {
+  return {.is_read_only = true,
+          .permission = for_cluster(Right::agents),
+          .no_route = "only agents send it"};
+}
+
+inline RequestDescriptor descriptor_of(const KeepImage&) {
+  return {.permission = for_object(Right::run),
+          .no_route = "images are built on the caller's machine"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
-using ImageQueries =
-    NamedTypes<ReadOnly<"locateImages", LocateImages>, Named<"holdImage", HoldImage>>;
+using ImageQueries = NamedTypes<Named<"locateImages", LocateImages>, Named<"holdImage", HoldImage>>;
 using ImageRequests =
-    NamedTypes<Named<"putImageBlob", PutImageBlob>, ReadOnly<"readImageBlob", ReadImageBlob>,
+    NamedTypes<Named<"putImageBlob", PutImageBlob>, Named<"readImageBlob", ReadImageBlob>,
                Named<"keepImage", KeepImage>>;
 using ImageAnswers = NamedTypes<Named<"imageLocations", ImageLocations>>;
 template <In<ImageQueries, ImageRequests, ImageAnswers> T>

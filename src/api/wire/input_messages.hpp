@@ -37,9 +37,21 @@ struct ReadTaskInput {
   friend bool operator==(const ReadTaskInput&, const ReadTaskInput&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const PutUploadChunk&) {
+  return {.permission = for_object(Right::run), .format = 10};
+}
+inline void normalize_for_receipt(PutUploadChunk& request) { request.role.clear(); }
+
+inline RequestDescriptor descriptor_of(const ReadTaskInput&) {
+  return {.is_read_only = true,
+          .permission = for_object(),
+          .leader_format = 10,
+          .no_route = "only agents send it"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using InputRequests =
-    NamedTypes<Named<"putUploadChunk", PutUploadChunk>, ReadOnly<"readTaskInput", ReadTaskInput>>;
+    NamedTypes<Named<"putUploadChunk", PutUploadChunk>, Named<"readTaskInput", ReadTaskInput>>;
 template <In<InputRequests> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -211,15 +211,116 @@ struct KeyEvents {
   friend bool operator==(const KeyEvents&, const KeyEvents&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetStatus&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET masters",
+       .call = "masters",
+       .summary = "List the masters with their status",
+       .needs_leader = false},
+      {.http = "GET apis", .call = "apis", .summary = "List the optional APIs"}};
+  return {.is_read_only = true, .permission = for_everybody(), .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetMetrics&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET metrics",
+                                            .call = "metrics",
+                                            .summary = "Collect the metrics of all processes"}};
+  return {.is_read_only = true,
+          .permission = for_cluster(Right::view, "read metrics"),
+          .routes = {"Monitoring", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetNode&) {
+  return {.is_read_only = true,
+          .permission = for_everybody(),
+          .no_route = "only a node's own socket answers it"};
+}
+
+inline RequestDescriptor descriptor_of(const GetMembers&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET members",
+                                            .call = "members",
+                                            .summary = "List the members of the log",
+                                            .needs_leader = false}};
+  return {.is_read_only = true,
+          .permission = for_some(Right::view, "list members"),
+          .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeMembersRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST members/change",
+                                            .call = "change_members",
+                                            .summary = "Promote, remove or move members",
+                                            .options = "promote remove move catch_up_timeout",
+                                            .spread = "change"}};
+  return {.permission = for_cluster(Right::members, "change the members"),
+          .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const AddMemberRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST members",
+                                            .call = "add_member",
+                                            .summary = "Add a member",
+                                            .options = "is_witness"}};
+  return {.permission = for_cluster(Right::members), .routes = {"Masters", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const TransferLeadershipRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST members/{member}/lead",
+                                            .call = "transfer_leadership",
+                                            .summary = "Transfer the leadership"}};
+  return {.permission = for_cluster(Right::members), .routes = {"Masters", routes}};
+}
+
+// A backup has everything that the masters store.
+inline RequestDescriptor descriptor_of(const BeginBackup&) {
+  return {.is_read_only = true, .permission = for_cluster(Right::members, "take a backup")};
+}
+
+inline RequestDescriptor descriptor_of(const ReadSnapshot&) {
+  return {.is_read_only = true,
+          .permission = for_cluster(Right::members, "take a backup"),
+          .part_of = "back_up_masters"};
+}
+
+inline RequestDescriptor descriptor_of(const ReadEntries&) {
+  return {.is_read_only = true,
+          .permission = for_cluster(Right::members, "take a backup"),
+          .part_of = "back_up_masters"};
+}
+
+// The time for a command that a master forwards to the leader.
+inline constexpr Duration forwarded_commit_max = std::chrono::seconds(4);
+
+inline RequestDescriptor descriptor_of(const AskKeys&) {
+  return {.permission = for_cluster(Right::keys)};
+}
+
+inline RequestDescriptor descriptor_of(const WatchKeys& request) {
+  return {.is_read_only = true,
+          .permission = for_cluster(Right::keys),
+          .wait = request.wait + forwarded_commit_max};
+}
+
+inline RequestDescriptor descriptor_of(const SetApiRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST apis/{name}/enable",
+                                            .call = "enable_api",
+                                            .summary = "Serve the API of Docker, ECS or DC/OS",
+                                            .options = "port"},
+                                           {.http = "POST apis/{name}/disable",
+                                            .call = "disable_api",
+                                            .summary = "Stop serving an optional API"}};
+  return {.permission = for_cluster(Right::members), .format = 10, .routes = {"Masters", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using MemberRequests =
-    NamedTypes<ReadOnly<"getStatus", GetStatus>, ReadOnly<"getMetrics", GetMetrics>,
-               ReadOnly<"getNode", GetNode>, ReadOnly<"getMembers", GetMembers>,
+    NamedTypes<Named<"getStatus", GetStatus>, Named<"getMetrics", GetMetrics>,
+               Named<"getNode", GetNode>, Named<"getMembers", GetMembers>,
                Named<"changeMembers", ChangeMembersRequest>, Named<"addMember", AddMemberRequest>,
                Named<"transferLeadership", TransferLeadershipRequest>,
-               ReadOnly<"beginBackup", BeginBackup>, ReadOnly<"readSnapshot", ReadSnapshot>,
-               ReadOnly<"readEntries", ReadEntries>, Named<"askKeys", AskKeys>,
-               ReadOnly<"watchKeys", WatchKeys>, Named<"setApi", SetApiRequest>>;
+               Named<"beginBackup", BeginBackup>, Named<"readSnapshot", ReadSnapshot>,
+               Named<"readEntries", ReadEntries>, Named<"askKeys", AskKeys>,
+               Named<"watchKeys", WatchKeys>, Named<"setApi", SetApiRequest>>;
 using MemberAnswers =
     NamedTypes<Named<"masterStatus", MasterStatus>, Named<"metrics", MetricsAnswer>,
                Named<"node", NodeAnswer>, Named<"members", MembersAnswer>,

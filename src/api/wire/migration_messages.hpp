@@ -111,13 +111,53 @@ struct ChangeMigration {
   friend bool operator==(const ChangeMigration&, const ChangeMigration&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetMigrations&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET migrations",
+       .call = "migrations",
+       .summary = "List the migrations from and to this cluster"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "list migrations"),
+          .format = 10,
+          .routes = {"Projects", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const DescribeProject&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET projects/{name}/export",
+       .call = "export_project",
+       .summary = "Get a project's services and schedules as job files"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_object(Right::run),
+          .format = 10,
+          .leader_format = 10,
+          .routes = {"Projects", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const PlanMigration&) {
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_object(),
+          .format = 10,
+          .leader_format = 10,
+          .no_route = "a migration needs the credentials of two clusters"};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeMigration&) {
+  return {.is_json = true,
+          .permission = for_object(),
+          .format = 10,
+          .no_route = "a migration needs the credentials of two clusters"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using MigrationRequests =
-    NamedTypes<ReadOnly<"getMigrations", GetMigrations>,
-               ReadOnly<"describeProject", DescribeProject>,
-               ReadOnly<"planMigration", PlanMigration>, Named<"changeMigration", ChangeMigration>>;
+    NamedTypes<Named<"getMigrations", GetMigrations>, Named<"describeProject", DescribeProject>,
+               Named<"planMigration", PlanMigration>, Named<"changeMigration", ChangeMigration>>;
 using MigrationAnswers =
-    NamedTypes<Named<"migrations", MigrationRows>, Named<"projectReport", ProjectReport>>;
+    NamedTypes<JsonAnswer<"migrations", MigrationRows>, JsonAnswer<"projectReport", ProjectReport>>;
 template <In<MigrationRequests, MigrationAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -141,11 +141,68 @@ struct StopAgent {
   friend bool operator==(const StopAgent&, const StopAgent&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetUsage&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET usage",
+                                            .call = "usage",
+                                            .summary = "Measure what all running tasks use",
+                                            .options = "job"}};
+  return {.is_read_only = true, .permission = for_some(Right::view), .routes = {"Tasks", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetVolumes&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET volumes",
+                                            .call = "volumes",
+                                            .summary = "List volumes",
+                                            .options = "agent",
+                                            .takes_project = true}};
+  return {.is_read_only = true, .permission = for_some(Right::view), .routes = {"Volumes", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveVolume&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST volumes/{volume}/remove",
+                                            .call = "remove_volume",
+                                            .summary = "Delete a volume",
+                                            .options = "agent"}};
+  return {.permission = for_object(Right::run, Right::agents), .routes = {"Volumes", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const StopAgent&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST agents/{agent}/stop",
+                                            .call = "stop_agent",
+                                            .summary = "Stop an agent's process",
+                                            .note = "`agent` is an id or a host name.",
+                                            .options = "kill_tasks"}};
+  return {.permission = for_cluster(Right::agents), .routes = {"Agents", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetNames&) {
+  return {.is_read_only = true, .permission = for_some(Right::view)};
+}
+
+inline RequestDescriptor descriptor_of(const ResolveImage&) {
+  return {.is_read_only = true,
+          .permission = for_object(),
+          .no_route = "only the leader and migrations send it"};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeVolume& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST volumes/{volume}/assign",
+                                            .call = "assign_volume",
+                                            .summary = "Give a volume to a role",
+                                            .options = "agent"},
+                                           {.http = "POST volumes/{volume}/share",
+                                            .call = "share_volume",
+                                            .summary = "Share a volume with all roles",
+                                            .options = "agent"}};
+  return {
+      .permission = for_object(Right::agents), .wait = request.wait, .routes = {"Volumes", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using MonitorRequests =
-    NamedTypes<ReadOnly<"getUsage", GetUsage>, ReadOnly<"getVolumes", GetVolumes>,
+    NamedTypes<Named<"getUsage", GetUsage>, Named<"getVolumes", GetVolumes>,
                Named<"removeVolume", RemoveVolume>, Named<"stopAgent", StopAgent>,
-               ReadOnly<"getNames", GetNames>, ReadOnly<"resolveImage", ResolveImage>,
+               Named<"getNames", GetNames>, Named<"resolveImage", ResolveImage>,
                Named<"changeVolume", ChangeVolume>>;
 using MonitorAnswers =
     NamedTypes<Named<"usage", UsageRows>, Named<"volumes", VolumeRows>, Named<"names", NameRows>,

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/pool.hpp"
 #include "api/wire/admin_body.hpp"
 #include "cluster/client/pools.hpp"
 #include "cluster/fields.hpp"
@@ -46,10 +47,48 @@ struct PoolRows {
   friend bool operator==(const PoolRows&, const PoolRows&) = default;
 };
 
+// The reasons of machines name jobs of all roles.
+inline RequestDescriptor descriptor_of(const GetPools&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET pools", .call = "pools", .summary = "List node pools with their machines"},
+      {.http = "GET pools/{name}", .call = "pool", .summary = "Describe a node pool"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_cluster(Right::view, "list pools"),
+          .format = 10,
+          .routes = {"Node pools", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangePoolRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST pools",
+                                            .call = "set_pool",
+                                            .summary = "Create or replace a node pool",
+                                            .note = "It also needs the right `members`."},
+                                           {.http = "POST pools/{name}/pause",
+                                            .call = "pause_pool",
+                                            .summary = "Stop adding and removing machines"},
+                                           {.http = "POST pools/{name}/resume",
+                                            .call = "resume_pool",
+                                            .summary = "Add and remove machines again"},
+                                           {.http = "POST pools/{name}/remove",
+                                            .call = "remove_pool",
+                                            .summary = "Drain and delete all machines of a pool",
+                                            .options = "force"},
+                                           {.http = "POST pools/{name}/machines/{machine}/remove",
+                                            .call = "remove_pool_machine",
+                                            .summary = "Drain and delete one machine",
+                                            .options = "force"}};
+  return {.is_json = true,
+          .permission = for_cluster(Right::agents),
+          .format = 10,
+          .row = {RowTable::documents, pool_document<PoolRecord>(request.pool.name)},
+          .routes = {"Node pools", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using PoolRequests =
-    NamedTypes<ReadOnly<"getPools", GetPools>, Named<"changePool", ChangePoolRequest>>;
-using PoolAnswers = NamedTypes<Named<"pools", PoolRows>>;
+    NamedTypes<Named<"getPools", GetPools>, Named<"changePool", ChangePoolRequest>>;
+using PoolAnswers = NamedTypes<JsonAnswer<"pools", PoolRows>>;
 template <In<PoolRequests, PoolAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

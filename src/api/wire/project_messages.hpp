@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/project.hpp"
 #include "api/wire/admin_body.hpp"
 #include "cluster/client/projects.hpp"
 #include "cluster/fields.hpp"
@@ -45,10 +46,45 @@ struct ProjectRows {
   friend bool operator==(const ProjectRows&, const ProjectRows&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetProjects&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET projects", .call = "projects", .summary = "List projects"},
+      {.http = "GET projects/{name}", .call = "project", .summary = "Describe a project"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "list projects"),
+          .format = 10,
+          .routes = {"Projects", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeProjectRequest& request) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST projects",
+       .call = "create_project",
+       .summary = "Create a project",
+       .options = "role allow_from notes default_resources"},
+      {.http = "POST projects/{name}",
+       .call = "change_project",
+       .summary = "Change the settings of a project",
+       .options = "allow disallow notes default_resources",
+       .spread = "change"},
+      {.http = "POST projects/{name}/remove",
+       .call = "remove_project",
+       .summary = "Stop and remove a project",
+       .note = "Responds when its tasks have ended. `volumes` also needs `view` and `secrets`.",
+       .options = "volumes"}};
+  return {.is_json = true,
+          .permission = for_object(Right::run),
+          .format = request.change.default_resources.empty() ? 10U : 11U,
+          .row = {RowTable::documents, document_of_project(request.name)},
+          .routes = {"Projects", routes}};
+}
+inline void normalize_for_receipt(ChangeProjectRequest& request) { request.role.clear(); }
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using ProjectRequests =
-    NamedTypes<ReadOnly<"getProjects", GetProjects>, Named<"changeProject", ChangeProjectRequest>>;
-using ProjectAnswers = NamedTypes<Named<"projects", ProjectRows>>;
+    NamedTypes<Named<"getProjects", GetProjects>, Named<"changeProject", ChangeProjectRequest>>;
+using ProjectAnswers = NamedTypes<JsonAnswer<"projects", ProjectRows>>;
 template <In<ProjectRequests, ProjectAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

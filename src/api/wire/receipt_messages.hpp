@@ -53,8 +53,16 @@ inline AdminBody unpack_response(const Bytes& packed) {
   return std::move(message->body);
 }
 
+inline RequestDescriptor descriptor_of(const GetReceipt&) {
+  return {.is_read_only = true, .permission = for_everybody(), .part_of = "remove_volume"};
+}
+
+inline RequestDescriptor descriptor_of(const KeepNote&) {
+  return {.permission = for_object(), .leader_format = 11, .part_of = "remove_volume"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
-using ReceiptRequests = NamedTypes<ReadOnly<"getReceipt", GetReceipt>, Named<"keepNote", KeepNote>>;
+using ReceiptRequests = NamedTypes<Named<"getReceipt", GetReceipt>, Named<"keepNote", KeepNote>>;
 using ReceiptAnswers = NamedTypes<Named<"receipt", Receipt>>;
 template <In<ReceiptRequests, ReceiptAnswers> T>
 inline constexpr bool is_admin_body<T> = true;

@@ -156,16 +156,127 @@ struct RoleRows {
   friend bool operator==(const RoleRows&, const RoleRows&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetAgents&) {
+  return {.is_read_only = true, .permission = for_some(Right::view, "list agents")};
+}
+
+inline RequestDescriptor descriptor_of(const GetFrameworks&) {
+  return {.is_read_only = true, .permission = for_some(Right::view, "list frameworks")};
+}
+
+inline RequestDescriptor descriptor_of(const GetRoles&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET roles/{role}", .call = "role", .summary = "Describe a role"}};
+  return {.is_read_only = true,
+          .permission = for_some(Right::view, "list roles"),
+          .routes = {"Roles and frameworks", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeAgentRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST agents/{agent}/labels",
+                                            .call = "label_agent",
+                                            .summary = "Set or remove labels of an agent",
+                                            .options = "labels remove",
+                                            .spread = "change"},
+                                           {.http = "POST agents/{agent}/maintenance",
+                                            .call = "schedule_maintenance",
+                                            .summary = "Set a maintenance window",
+                                            .options = "begins ends",
+                                            .spread = "window",
+                                            .required = "begins ends"},
+                                           {.http = "POST agents/{agent}/cancel-maintenance",
+                                            .call = "cancel_maintenance",
+                                            .summary = "Remove a maintenance window"}};
+  return {.permission = for_cluster(Right::agents),
+          .format = std::holds_alternative<AgentLabelChange>(request.to) ? 10U : 0U,
+          .row = {RowTable::agents, request.agent.value()},
+          .routes = {"Agents", routes}};
+}
+inline void normalize_for_receipt(ChangeAgentRequest& request) {
+  auto* window = std::get_if<ChangeAgentRequest::Window>(&request.to);
+  if (window != nullptr && *window)
+    **window = {.ends = WallTime((*window)->ends - (*window)->begins)};
+}
+
+inline RequestDescriptor descriptor_of(const SetWeightRequest& request) {
+  return {.permission = for_object(Right::agents), .row = {RowTable::roles, request.role}};
+}
+
+inline RequestDescriptor descriptor_of(const SetQuotaRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST roles/{role}/remove-quota",
+                                            .call = "remove_quota",
+                                            .summary = "Remove the quota of a role"}};
+  const bool limits_importance =
+      (request.sets_class && request.importance.task_class != TaskClass::standard) ||
+      (request.sets_priority && request.importance.has_priority);
+  return {.permission = for_object(Right::agents),
+          .leader_format = limits_importance ? 9U : 0U,
+          .row = {RowTable::roles, request.role},
+          .routes = {"Roles and frameworks", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const RemoveFrameworkRequest&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST frameworks/{framework}/remove",
+                                            .call = "remove_framework",
+                                            .summary = "Remove a framework"}};
+  return {.permission = for_object(Right::framework), .routes = {"Roles and frameworks", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeReservationRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST agents/{agent}/reserve",
+                                            .call = "reserve_resources",
+                                            .summary = "Reserve a part of an agent",
+                                            .options = "holders resources",
+                                            .spread = "reservation",
+                                            .required = "holders resources"},
+                                           {.http = "POST agents/{agent}/unreserve",
+                                            .call = "unreserve_resources",
+                                            .summary = "Release a part of an agent",
+                                            .options = "holders resources",
+                                            .spread = "reservation",
+                                            .required = "holders resources"}};
+  return {.permission = for_object(Right::agents),
+          .leader_format = 9,
+          .row = {RowTable::agents, request.agent.value()},
+          .routes = {"Agents", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const GetBookings&) {
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "list reservations")};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeBookingRequest&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST reservations",
+       .call = "reserve_agents",
+       .summary = "Reserve whole agents",
+       .options = "role count resources attributes begins ends name",
+       .spread = "spec",
+       .required = "role"},
+      {.http = "POST reservations/{name}/remove",
+       .call = "remove_reservation",
+       .summary = "Remove a reservation"}};
+  return {.is_json = true,
+          .permission = for_object(Right::agents),
+          .leader_format = 8,
+          .routes = {"Roles and frameworks", routes}};
+}
+inline void normalize_for_receipt(ChangeBookingRequest& request) {
+  request.booking.from = request.booking.until = {};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using ResourceRequests =
-    NamedTypes<ReadOnly<"getAgents", GetAgents>, ReadOnly<"getFrameworks", GetFrameworks>,
-               ReadOnly<"getRoles", GetRoles>, Named<"changeAgent", ChangeAgentRequest>,
+    NamedTypes<Named<"getAgents", GetAgents>, Named<"getFrameworks", GetFrameworks>,
+               Named<"getRoles", GetRoles>, Named<"changeAgent", ChangeAgentRequest>,
                Named<"setWeight", SetWeightRequest>, Named<"setQuota", SetQuotaRequest>,
                Named<"removeFramework", RemoveFrameworkRequest>,
                Named<"changeReservation", ChangeReservationRequest>,
-               ReadOnly<"getBookings", GetBookings>, Named<"changeBooking", ChangeBookingRequest>>;
+               Named<"getBookings", GetBookings>, Named<"changeBooking", ChangeBookingRequest>>;
 using ResourceAnswers = NamedTypes<Named<"agents", AgentRows>, Named<"frameworks", FrameworkRows>,
-                                   Named<"roles", RoleRows>, Named<"bookings", BookingRows>>;
+                                   Named<"roles", RoleRows>, JsonAnswer<"bookings", BookingRows>>;
 template <In<ResourceRequests, ResourceAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

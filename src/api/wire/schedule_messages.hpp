@@ -50,10 +50,26 @@ struct ScheduleRows {
   friend bool operator==(const ScheduleRows&, const ScheduleRows&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetSchedules&) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET schedules/{name}", .call = "schedule", .summary = "Describe a schedule"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "list schedules"),
+          .routes = {"Schedules", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const ChangeScheduleRequest& request) {
+  return {.is_json = true,
+          .permission = for_object(Right::run),
+          .leader_format = 8,
+          .row = {RowTable::documents, document_of_schedule(request.name)}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
-using ScheduleRequests = NamedTypes<ReadOnly<"getSchedules", GetSchedules>,
-                                    Named<"changeSchedule", ChangeScheduleRequest>>;
-using ScheduleAnswers = NamedTypes<Named<"schedules", ScheduleRows>>;
+using ScheduleRequests =
+    NamedTypes<Named<"getSchedules", GetSchedules>, Named<"changeSchedule", ChangeScheduleRequest>>;
+using ScheduleAnswers = NamedTypes<JsonAnswer<"schedules", ScheduleRows>>;
 template <In<ScheduleRequests, ScheduleAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

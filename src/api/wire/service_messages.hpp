@@ -3,6 +3,8 @@
 // are ignored.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -10,10 +12,13 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/job.hpp"
+#include "api/model/project_scope.hpp"
 #include "api/model/schedule.hpp"
 #include "api/model/service.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/admin_body.hpp"
+#include "api/wire/message_json.hpp"
 #include "api/wire/network_rows.hpp"
 #include "api/wire/task_standing.hpp"
 #include "base/task/task_settings_fields.hpp"
@@ -247,21 +252,125 @@ struct PlanRequest {
 using cluster::PlannedStep;
 using PlanAnswer = ChangePlan;
 
-// Conversions of the messages above, except DeployRequest and PlanRequest, and of those about
-// schedules.
-template <class Message>
-std::string to_json(const Message&);
-template <class Message>
-Result<Message> parse_message(std::string_view json);
+inline RequestDescriptor descriptor_of(const GetServices& request) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "GET services/{name}/scaling",
+       .call = "scaling",
+       .summary = "Describe the autoscaling of a service"},
+      {.http = "GET services/{service}/wait",
+       .call = "wait_deployment",
+       .summary = "Wait for a deployment",
+       .note = "`goal=version` waits for the `version` that a change has returned, and "
+               "`goal=instances` "
+               "until all instances are ready. A failed deployment has status 409.",
+       .options = "goal version instances",
+       .spread = "deployment",
+       .required = "goal"},
+      {.http = "GET services/{service}/watch",
+       .call = "watch_deployment",
+       .summary = "Follow a deployment",
+       .note = "Sends each step. The last one has an `outcome` other than `open`.",
+       .options = "goal version instances",
+       .spread = "deployment",
+       .required = "goal"}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "see services"),
+          .wait = request.wait,
+          .routes = {"Services", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const DeployRequest& request) {
+  constexpr Duration image_lookup_max = std::chrono::seconds(6);
+  const ServiceSettings& settings = request.settings;
+  const std::string& name = request.job.name;
+  const bool is_service = request.schedule.times.empty();
+  const bool is_new = !project_of(request.job).empty() || !settings.more_routes.empty() ||
+                      settings.every_agent ||
+                      (settings.expose && !is_basic_route(*settings.expose));
+  const std::uint32_t stored = is_service ? 8U : std::max(8U, format_for(request.job));
+  return {.permission = for_object(Right::run),
+          .format = is_new ? 10U : 0U,
+          .leader_format = settings.parallel_start || !settings.pin_images ? 10U : stored,
+          .row = {RowTable::documents,
+                  is_service ? document_of_service(name) : document_of_schedule(name)},
+          .work_max = image_lookup_max};
+}
+inline void normalize_for_receipt(DeployRequest& request) {
+  clear_admission_fields(request.job);
+  request.job.id = {};
+  request.images.clear();
+  request.image_problem.clear();
+  request.image_volumes.clear();
+}
+
+inline RequestDescriptor descriptor_of(const ChangeServiceRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST volumes/{volume}/grow",
+                                            .call = "grow_volume",
+                                            .summary = "Enlarge a volume",
+                                            .options = "agent"},
+                                           {.http = "POST volumes/{volume}/use",
+                                            .call = "use_volume",
+                                            .summary = "Choose between copies of a volume",
+                                            .options = "agent empty instance"},
+                                           {.http = "POST volumes/{volume}/move",
+                                            .call = "move_volume",
+                                            .summary = "Move an instance with its volumes",
+                                            .options = "to"},
+                                           {.http = "POST volumes/{volume}/cancel-move",
+                                            .call = "cancel_volume_move",
+                                            .summary = "Cancel a move"}};
+  return {.is_json = true,
+          .permission = for_object(Right::run),
+          .leader_format = request.action == ServiceAction::use_volume ? 10U : 8U,
+          .row = {RowTable::documents, document_of_service(request.name)},
+          .fallback_row = {RowTable::jobs, request.name},
+          .routes = {"Volumes", routes}};
+}
+inline void normalize_for_receipt(ChangeServiceRequest& request) {
+  const VolumeHome home = request.volume;
+  request.volume = {.instance = home.instance, .volume = home.volume, .agent = home.agent};
+}
+
+inline RequestDescriptor descriptor_of(const GetInstances& request) {
+  static constexpr MethodRoute routes[] = {{.http = "GET routes",
+                                            .call = "routes",
+                                            .summary = "List ingress routes",
+                                            .options = "service",
+                                            .takes_project = true}};
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view),
+          .wait = request.wait,
+          .routes = {"Services", routes}};
+}
+
+// In a large cluster it takes some time to simulate a deployment.
+inline constexpr Duration planning_max = std::chrono::seconds(30);
+
+inline RequestDescriptor descriptor_of(const GetExplanation&) {
+  return {.is_read_only = true,
+          .is_json = true,
+          .permission = for_some(Right::view, "see services"),
+          .work_max = planning_max};
+}
+
+inline RequestDescriptor descriptor_of(const PlanRequest& request) {
+  return {.is_read_only = true,
+          .permission = for_object(Right::run),
+          .format = request.deploy ? descriptor_of(*request.deploy).format : 0U,
+          .work_max = planning_max};
+}
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using ServiceRequests =
-    NamedTypes<ReadOnly<"getServices", GetServices>, Named<"deploy", DeployRequest>,
-               Named<"changeService", ChangeServiceRequest>, ReadOnly<"getInstances", GetInstances>,
-               ReadOnly<"explain", GetExplanation>, ReadOnly<"plan", PlanRequest>>;
-using ServiceAnswers = NamedTypes<Named<"services", ServiceRows>, Named<"instances", InstanceRows>,
-                                  Named<"explanation", Explanation>,
-                                  Named<"planAnswer", PlanAnswer>, Named<"deployed", Deployed>>;
+    NamedTypes<Named<"getServices", GetServices>, Named<"deploy", DeployRequest>,
+               Named<"changeService", ChangeServiceRequest>, Named<"getInstances", GetInstances>,
+               Named<"explain", GetExplanation>, Named<"plan", PlanRequest>>;
+using ServiceAnswers =
+    NamedTypes<JsonAnswer<"services", ServiceRows>, JsonAnswer<"instances", InstanceRows>,
+               JsonAnswer<"explanation", Explanation>, JsonAnswer<"planAnswer", PlanAnswer>,
+               JsonAnswer<"deployed", Deployed>>;
 template <In<ServiceRequests, ServiceAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "api/model/job.hpp"
+#include "api/model/project_scope.hpp"
 #include "api/model/records.hpp"
+#include "api/model/service.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/task_span.hpp"
 #include "api/wire/task_standing.hpp"
@@ -145,13 +147,79 @@ struct ChangesAnswer {
   friend bool operator==(const ChangesAnswer&, const ChangesAnswer&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const GetTasks&) {
+  return {.is_read_only = true, .permission = for_some(Right::view, "list tasks")};
+}
+
+inline RequestDescriptor descriptor_of(const GetJobs&) {
+  return {.is_read_only = true, .permission = for_some(Right::view, "list jobs")};
+}
+
+inline RequestDescriptor descriptor_of(const GetJob& request) {
+  static constexpr MethodRoute routes[] = {{.http = "GET jobs/{id}/wait",
+                                            .call = "wait_job",
+                                            .summary = "Wait for the end of a job",
+                                            .note = "`state` and `exit_code` say how it has ended.",
+                                            .spread = "job"}};
+  return {.is_read_only = true,
+          .permission = for_object(Right::view),
+          .wait = request.wait,
+          .routes = {"Jobs", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const SubmitJobRequest& request) {
+  return {.permission = for_object(Right::run),
+          .format = project_of(request.job).empty() ? 0U : 10U,
+          .leader_format = format_for(request.job),
+          .row = {RowTable::jobs, request.job.id.value()}};
+}
+inline void normalize_for_receipt(SubmitJobRequest& request) {
+  clear_admission_fields(request.job);
+  request.job.settings.deadline.clear();
+}
+
+inline RequestDescriptor descriptor_of(const StopJobRequest& request) {
+  return {.permission = for_object(Right::run),
+          .row = {RowTable::jobs, request.job.value()},
+          .fallback_row = {RowTable::documents, document_of_service(request.job.value())}};
+}
+
+inline RequestDescriptor descriptor_of(const KillTaskRequest&) {
+  return {.permission = for_object(Right::kill)};
+}
+
+inline RequestDescriptor descriptor_of(const GetTask&) {
+  return {.is_read_only = true, .permission = for_some(Right::view)};
+}
+
+inline RequestDescriptor descriptor_of(const GetChanges& request) {
+  return {.is_read_only = true,
+          .permission = for_some(Right::view, "follow changes"),
+          .wait = request.wait};
+}
+
+inline RequestDescriptor descriptor_of(const RetryJobRequest& request) {
+  return {.permission = for_object(Right::run),
+          .leader_format = 9,
+          .row = {RowTable::jobs, request.job.value()}};
+}
+
+inline RequestDescriptor descriptor_of(const SetJobNetwork&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST jobs/{id}/network",
+                                            .call = "change_job_network",
+                                            .summary = "Change the network of a running batch",
+                                            .options = "segments aliases links internal",
+                                            .spread = "network"}};
+  return {.permission = for_object(Right::run), .routes = {"Jobs", routes}};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using TaskRequests =
-    NamedTypes<ReadOnly<"getTasks", GetTasks>, ReadOnly<"getJobs", GetJobs>,
-               ReadOnly<"getJob", GetJob>, Named<"submitJob", SubmitJobRequest>,
-               Named<"stopJob", StopJobRequest>, Named<"killTask", KillTaskRequest>,
-               ReadOnly<"getTask", GetTask>, ReadOnly<"getChanges", GetChanges>,
-               Named<"retryJob", RetryJobRequest>, Named<"setJobNetwork", SetJobNetwork>>;
+    NamedTypes<Named<"getTasks", GetTasks>, Named<"getJobs", GetJobs>, Named<"getJob", GetJob>,
+               Named<"submitJob", SubmitJobRequest>, Named<"stopJob", StopJobRequest>,
+               Named<"killTask", KillTaskRequest>, Named<"getTask", GetTask>,
+               Named<"getChanges", GetChanges>, Named<"retryJob", RetryJobRequest>,
+               Named<"setJobNetwork", SetJobNetwork>>;
 using TaskAnswers =
     NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>, Named<"jobs", JobRows>,
                Named<"task", TaskAnswer>, Named<"changes", ChangesAnswer>>;

@@ -102,6 +102,18 @@ struct VolumeOperationStatus {
   friend bool operator==(const VolumeOperationStatus&, const VolumeOperationStatus&) = default;
 };
 
+inline RequestDescriptor descriptor_of(const StartVolumeOperation&) {
+  static constexpr MethodRoute routes[] = {{.http = "POST volumes/{source}/snapshot",
+                                            .call = "snapshot_volumes",
+                                            .summary = "Take a snapshot",
+                                            .options = "name agent"}};
+  return {.permission = for_object(Right::run, Right::agents), .routes = {"Volumes", routes}};
+}
+
+inline RequestDescriptor descriptor_of(const StepVolumeOperation&) {
+  return {.permission = for_object(), .part_of = "snapshot_volumes"};
+}
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using VolumeRequests = NamedTypes<Named<"startVolumeOperation", StartVolumeOperation>,
                                   Named<"stepVolumeOperation", StepVolumeOperation>>;

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
@@ -15,24 +14,13 @@
 namespace cluster::calls {
 namespace {
 
-// Earlier masters close the connection on a request or a right that they do not know.
-Op<bool> masters_know_host_right(Call call) {
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
-  co_return status->format >= registry::format_of_teams;
-}
-
 Op<HostPrivilegeReport> get_host_privileges(Call call) {
-  const auto known = co_await await_format(call, registry::format_of_teams);
-  if (!known) co_return known.error();
   auto rows = co_await call.ask<wire::HostPrivilegeRows>(wire::GetHostPrivileges());
   if (!rows) co_return rows.error();
   co_return std::move(rows->report);
 }
 
 Op<void> change_host_policy(Call call, bool is_enforced, ChangeOptions options) {
-  auto known = co_await await_format(call, registry::format_of_teams);
-  if (!known) co_return known;
   const wire::SetHostPolicy request{is_enforced};
   co_return co_await call.change<void>(request, options);
 }
@@ -71,7 +59,7 @@ Finding finding_of_host_report(const HostPrivilegeReport& report) {
 }  // namespace
 
 Op<PermissionCheck> check_host_right(Call call, AccessObject object) {
-  const auto is_known = co_await masters_know_host_right(call);
+  const auto is_known = co_await masters_know(call, wire::GetHostPrivileges());
   if (!is_known) co_return is_known.error();
   const wire::CheckAccess query{.right = *is_known ? Right::host : Right::view, .object = object};
   auto answer = co_await call.ask<wire::AccessAnswer>(query);
@@ -86,7 +74,7 @@ Op<std::vector<Finding>> advise_host_enforcement(Call call) {
   std::vector<Finding> findings;
   const auto access = co_await call.ask<wire::AccessAnswer>(wire::CheckAccess());
   if (!access || !access->is_enforced) co_return findings;
-  const auto is_known = co_await masters_know_host_right(call);
+  const auto is_known = co_await masters_know(call, wire::GetHostPrivileges());
   if (!is_known || !*is_known) co_return findings;
   const auto report = co_await get_host_privileges(call);
   if (!report) co_return report.error();

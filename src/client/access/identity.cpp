@@ -5,7 +5,6 @@
 #include <limits>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/group_names.hpp"
 #include "client/access/host_privileges.hpp"
 #include "client/agents/plain_calls.hpp"
@@ -42,10 +41,6 @@ Op<PermissionCheck> check_own_permission(Call call, std::string name, Permission
   const wire::CheckAccess query{
       .right = *right, .object = {.role = scope.role, .job = scope.job, .user = scope.user}};
   if (*right == Right::host) co_return co_await check_host_right(call, query.object);
-  if (*right == Right::ingress) {  // Earlier masters would close the connection.
-    const auto known = co_await await_format(call, registry::format_of_teams);
-    if (!known) co_return known.error();
-  }
   const auto answer = co_await call.ask<wire::AccessAnswer>(query);
   if (!answer) co_return answer.error();
   co_return PermissionCheck{.is_allowed = answer->refusal.empty(),

@@ -15,10 +15,10 @@ namespace cluster::calls {
 
 // Older masters have no pools, and would close the connection.
 Op<std::vector<PoolInfo>> list_pools(Call call, std::string name) {
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
-  if (status->format < format_of_pools) co_return std::vector<PoolInfo>();
   const wire::GetPools request{.name = name};
+  const auto is_known = co_await masters_know(call, request);
+  if (!is_known) co_return is_known.error();
+  if (!*is_known) co_return std::vector<PoolInfo>();
   auto pools = co_await call.ask<wire::PoolRows>(request);
   if (!pools) co_return pools.error();
   co_return std::move(pools->rows);

@@ -12,14 +12,10 @@ constexpr Duration backup_poll_interval = std::chrono::milliseconds(200);
 
 Op<BackupSchedule> set_backup_schedule_call(Call call, wire::SetBackupScheduleRequest request,
                                             ChangeOptions options) {
-  const auto supported = co_await await_backup_support(call, call.timeout());
-  if (!supported) co_return supported.error();
   co_return co_await call.change<BackupSchedule>(request, options);
 }
 
 Op<void> remove_backup_schedule_call(Call call, ChangeOptions options) {
-  const auto supported = co_await await_backup_support(call, call.timeout());
-  if (!supported) co_return supported;
   const wire::RemoveBackupScheduleRequest request;
   co_return co_await call.change<void>(request, options);
 }
@@ -41,25 +37,23 @@ Op<BackupSchedule> wait_backup_call(Call call, BackupSchedule before) {
 
 }  // namespace
 
-Op<void> await_backup_support(Call call, Duration wait) {
+Op<void> await_backup_support(Call call) {
   const wire::GetStatus request;
-  for (const Time deadline = call.host().now() + wait;;) {
+  for (const Time deadline = call.host().now() + call.timeout();;) {
     const auto status = co_await call.ask<wire::MasterStatus>(request);
     if (!status) co_return status.error();
-    if (status->format >= operators::format_of_backup_schedules) co_return Result<void>();
+    if (status->format >= wire::descriptor_of(wire::GetBackupSchedule()).format)
+      co_return Result<void>();
+    if (status->leader) co_return Error{Errc::unsupported, wire::format_is_too_old};
     // A master that has just started has not applied its log yet.
-    const Duration grace = status->leader ? Duration() : call.timeout();
-    if (call.host().now() >= deadline + grace) {
-      if (!status->leader) co_return Error{Errc::no_leader, "no master leads"};
-      co_return Error{Errc::unsupported, wire::format_is_too_old};
-    }
+    if (call.host().now() >= deadline) co_return Error{Errc::no_leader, "no master leads"};
     const auto slept = co_await call.sleep(backup_poll_interval);
     if (!slept) co_return slept;
   }
 }
 
 Op<BackupSchedule> get_backup_schedule(Call call) {
-  const auto supported = co_await await_backup_support(call, Duration());
+  const auto supported = co_await await_backup_support(call);
   if (!supported && supported.error().code != Errc::unsupported) co_return supported.error();
   if (!supported) co_return operators::no_backup_schedule();
   const wire::GetBackupSchedule request;

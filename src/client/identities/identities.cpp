@@ -1,7 +1,6 @@
 // The calls of `Client` about the cluster's own CA.
 #include <algorithm>
 
-#include "api/model/format.hpp"
 #include "api/pki/records.hpp"
 #include "api/pki/token.hpp"
 #include "api/wire/identity_messages.hpp"
@@ -45,8 +44,7 @@ Op<void> scope_join_token(Call call, wire::AddJoinTokenRequest* request) {
     if (!project) co_return project.error();
     if (project->role != "*") request->role = project->role;
   }
-  // An earlier leader would create a token without rights.
-  co_return co_await await_format(call, registry::format_of_teams);
+  co_return Result<void>();
 }
 
 CallKey join_token_key(const Call& call, const JoinTokenOptions& settings) {

@@ -5,7 +5,6 @@
 
 #include "api/images/image_transfer.hpp"
 #include "api/model/built_images.hpp"
-#include "api/model/format.hpp"
 #include "api/wire/image_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/transfers/buildah.hpp"
@@ -14,11 +13,6 @@
 
 namespace cluster::calls {
 namespace {
-
-// Older masters close the connection on `LocateImages`.
-Result<void> await_image_format(const Call& call) {
-  return await_format(call, registry::format_of_projects).get();
-}
 
 // Waits a while for agents, because they reconnect after a failover.
 Result<std::vector<wire::ImagePeer>> find_image_peers(const Call& call,
@@ -77,8 +71,7 @@ Result<BuiltImage> store_held_image(const Call& call, const std::string& project
   const auto size = transfers::size_of_image(layout, image.digest);
   if (!size) return size.error();
   built.bytes = *size;
-  auto done = await_image_format(call);
-  if (done) done = store_image(call, layout, image, built);
+  auto done = store_image(call, layout, image, built);
   if (done) done = set_image_hold(call, project, built.image, true);
   if (!done) return done.error();
   return built;
@@ -120,7 +113,6 @@ Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
   }
   // A missing permission should not show only after a long build.
   if (options.store) {
-    if (const auto ready = await_image_format(call); !ready) return failure("store", ready.error());
     if (const auto peers = find_image_peers(call, image); !peers)
       return failure("store", peers.error());
   }

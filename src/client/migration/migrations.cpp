@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/wire/member_messages.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
@@ -90,9 +89,9 @@ MigrationOrder order_to_abort(std::string project, AbortMigrationOptions options
 
 Result<std::vector<MigrationInfo>> list_migrations(const Call& call) {
   std::vector<MigrationInfo> all;
-  const auto status = call.ask<wire::MasterStatus>(wire::GetStatus()).get();
-  if (!status) return status.error();
-  if (status->format < registry::format_of_projects) return all;
+  const auto is_known = masters_know(call, wire::GetMigrations()).get();
+  if (!is_known) return is_known.error();
+  if (!*is_known) return all;
   const auto found = call.ask<wire::MigrationRows>(wire::GetMigrations{call.project()}).get();
   if (!found) return found.error();
   for (const wire::MigrationRow& row : found->rows) all.push_back(row.record.info);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/model/built_images.hpp"
-#include "api/model/format.hpp"
 #include "api/model/job.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/uploads.hpp"
@@ -83,10 +82,6 @@ std::vector<std::string> export_warnings(const operators::ProjectWorkloads& work
 
 Result<ProjectExport> export_project_call(const Call& call, const std::string& name,
                                           const ProjectExportOptions& options) {
-  const auto status = call.ask<wire::MasterStatus>(wire::GetStatus()).get();
-  if (!status) return status.error();
-  if (status->format < registry::format_of_projects)
-    return Error{Errc::unsupported, wire::format_is_too_old};
   const auto report = call.ask<wire::ProjectReport>(wire::DescribeProject{name}).get();
   if (!report) return report.error();
   const auto workloads = operators::decode_workloads(name, report->contents);

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/wire/event_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
@@ -16,21 +15,6 @@ namespace {
 
 constexpr Duration event_poll_interval = std::chrono::milliseconds(500);
 
-// Released masters close the connection on these requests. New ones raise the format in their
-// first seconds.
-Op<void> await_event_format(Call call) {
-  const wire::GetStatus get;
-  const Time deadline = call.host().now() + call.timeout() / 2;
-  for (;;) {
-    const auto status = co_await call.ask<wire::MasterStatus>(get);
-    if (!status) co_return status.error();
-    if (status->format >= registry::format_of_events) co_return Result<void>();
-    if (call.host().now() >= deadline) co_return Error{Errc::unsupported, wire::format_is_too_old};
-    const auto slept = co_await call.sleep(event_poll_interval);
-    if (!slept) co_return slept.error();
-  }
-}
-
 wire::GetEventHistory event_request(const Call& call, EventHistoryOptions filter) {
   filter.service = qualified_name(call.project(), filter.service);
   filter.job = qualified_name(call.project(), filter.job);
@@ -40,8 +24,6 @@ wire::GetEventHistory event_request(const Call& call, EventHistoryOptions filter
 }
 
 Op<EventHistory> get_event_history(Call call, EventHistoryOptions filter) {
-  const auto supported = co_await await_event_format(call);
-  if (!supported) co_return supported.error();
   const wire::GetEventHistory get = event_request(call, std::move(filter));
   co_return co_await call.ask<EventHistory>(get);
 }
@@ -86,8 +68,6 @@ class EventHistoryWatch final : public Source<EventHistory> {
 
 Op<VersionDiff> get_version_diff(Call call, std::string name, VersionDiffOptions versions) {
   if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
-  const auto supported = co_await await_event_format(call);
-  if (!supported) co_return supported.error();
   const wire::GetVersionDiff get{
       .service = qualified_name(call.project(), name), .from = versions.from, .to = versions.to};
   co_return co_await call.ask<VersionDiff>(get);

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "api/jobfile/job_defaults.hpp"
-#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/member_messages.hpp"
@@ -22,9 +21,9 @@ namespace {
 
 // Older masters have only the default project, and would close the connection.
 Op<std::vector<ProjectInfo>> list_projects(Call call, wire::GetProjects request) {
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
-  if (status->format < registry::format_of_projects) {
+  const auto is_known = co_await masters_know(call, request);
+  if (!is_known) co_return is_known.error();
+  if (!*is_known) {
     const ProjectInfo only{.name = std::string(default_project)};
     co_return std::vector<ProjectInfo>(1, only);
   }
@@ -78,10 +77,6 @@ Op<ProjectInfo> get_project(Call call, std::string name) {
 
 Op<ProjectInfo> change_project(Call call, wire::ChangeProjectRequest request,
                                ChangeOptions options) {
-  if (!request.change.default_resources.empty()) {  // An older leader would ignore them.
-    const auto ready = co_await await_format(call, registry::format_of_teams);
-    if (!ready) co_return ready.error();
-  }
   const auto done = co_await commit_with_row(call, request, options);
   if (!done) co_return done.error();
   auto project = co_await get_project(call, request.name);

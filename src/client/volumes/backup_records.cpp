@@ -14,7 +14,7 @@ namespace {
 
 Result<std::vector<VolumeBackupInfo>> volume_backups_call(const Call& call,
                                                           const std::string& name) {
-  if (const auto supported = await_backup_support(call, {}).get(); !supported) {
+  if (const auto supported = await_backup_support(call).get(); !supported) {
     if (supported.error().code != Errc::unsupported) return supported.error();
     return std::vector<VolumeBackupInfo>();
   }
@@ -56,7 +56,7 @@ VolumeBackupInfo backup_record(const backups::Part& part, const std::string& pla
 Result<void> record_backups(const Call& call, const std::vector<VolumeBackupInfo>& added,
                             const std::vector<std::string>& removed) {
   if (added.empty()) return {};
-  if (const auto supported = await_backup_support(call, {}).get(); !supported) {
+  if (const auto supported = await_backup_support(call).get(); !supported) {
     return supported.error().code == Errc::unsupported ? Result<void>() : supported;
   }
   wire::RecordVolumeBackupsRequest request{.added = added};

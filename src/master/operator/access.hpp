@@ -1,7 +1,6 @@
 // Says which right a request of an operator's tool needs, for all protocols. Pure.
 //
-// The right of a request stands beside its action (requests/request_kinds.hpp), in the table of
-// queries, or in access.cpp. A request without any is allowed only to administrators.
+// The right is in the descriptor of the request, or beside its action (requests/request_kinds.hpp).
 #pragma once
 
 #include <optional>

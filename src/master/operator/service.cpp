@@ -16,25 +16,13 @@
 #include "master/operator/port_admission.hpp"
 #include "master/operator/queries/state_metrics.hpp"
 #include "master/operator/queries/visible_counts.hpp"
+#include "master/operator/requests/request_kinds.hpp"
 #include "master/operator/requests/requests.hpp"
 #include "master/state/access_control.hpp"
 #include "registry/service/key_service.hpp"
 
 namespace cluster::operators {
 namespace {
-
-// True for requests about the log, which forwards changes to its leader.
-bool is_about_log(const wire::AdminBody& body) {
-  return body.is<wire::GetMembers, wire::ChangeMembersRequest, wire::AddMemberRequest,
-                 wire::TransferLeadershipRequest, wire::BeginBackup, wire::ReadSnapshot,
-                 wire::ReadEntries>();
-}
-
-// True for those of them that belong into the audit trail.
-bool is_recorded(const wire::AdminBody& body) {
-  return body.is<wire::ChangeMembersRequest, wire::AddMemberRequest,
-                 wire::TransferLeadershipRequest, wire::BeginBackup>();
-}
 
 // Returns the jobs, services and tasks that the queries ask about.
 std::set<std::string> names_in(const std::vector<Query>& queries) {
@@ -144,7 +132,9 @@ void Service::handle(Request request, Reply reply) {
     return reply(status_for(request.caller));
   }
   const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
-  if (is_about_keys || is_about_log(body) || body.is<wire::GetMetrics>()) {
+  const AnsweredBy part = request_kind_of(body).answered_by;
+  const bool is_about_log = part == AnsweredBy::log || part == AnsweredBy::audited_log;
+  if (is_about_keys || is_about_log || body.is<wire::GetMetrics>()) {
     return answer_after_catch_up(std::move(request), std::move(reply));
   }
   parts_.master.act(lifeline_.guard(
@@ -227,7 +217,7 @@ void Service::answer_here(Request request, Reply reply, bool is_current) {
       reply(result ? *std::move(result) : wire::Failure{std::move(result).error()});
     });
   }
-  if (!is_recorded(body)) {
+  if (request_kind_of(body).answered_by != AnsweredBy::audited_log) {
     log_requests_.on(body, reply);
     return;
   }

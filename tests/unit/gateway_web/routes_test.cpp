@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include "api/wire/admin_messages.hpp"
 #include "cluster/gateway.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/calls/by_name.hpp"
@@ -32,31 +31,14 @@ std::string arguments_for(const char* method, const char* target, const char* bo
 }  // namespace
 
 TEST_CASE("every request of an operator has a route", "[gateway][routes]") {
-  std::set<std::string> offered = {
-      "readTaskInput",  // Only agents send it.
-      "getAcmeSecret",  // Only ingresses send it.
-      "resolveImage",   // Only the leader sends it.
-      "getNode",        // Only a node's own socket answers it.
-      "readImageBlob",  // Only agents send it.
-      // These serve calls that run buildah, or write files, on the caller's own machine.
-      "locateImages",
-      "putImageBlob",
-      "keepImage",
-      "holdImage",
-      "getHostPaths",
-      // A migration needs the credentials of two clusters, which no master has.
-      "planMigration",
-      "changeMigration",
-  };
-  for (const WebRoute& route : web_routes()) {
-    for (const std::string& request : route_words(route.requests)) offered.insert(request);
+  for (const wire::AdminBody& request : wire::all_requests()) {
+    const std::string_view name = wire::message_name(request);
+    const wire::RequestDescriptor descriptor = wire::describe_request(request);
+    INFO("the descriptor of " << name << " needs `routes`, `part_of` or `no_route`");
+    const bool has_route = std::ranges::count(web_routes(), name, &WebRoute::request) > 0 ||
+                           std::ranges::count(web_routes(), descriptor.part_of, &WebRoute::id) > 0;
+    CHECK(has_route == descriptor.no_route.empty());
   }
-  for (const std::string_view request :
-       JoinedTypes<wire::MasterRequests, wire::AgentRequests>::List::names) {
-    INFO("add a route that `offers` " << request << " to src/node/gateway/web/routes");
-    CHECK(offered.erase(std::string(request)) == 1);
-  }
-  CHECK(offered == std::set<std::string>());
 }
 
 TEST_CASE("each route is one operation of OpenAPI, and agrees with its method",

@@ -1,31 +1,20 @@
 #include "master/operator/queries/queries.hpp"
 
 #include <algorithm>
-#include <array>
-#include <type_traits>
 #include <utility>
 
 #include "api/lists/standing.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/task/spec_rules.hpp"
-#include "master/controllers/pki/requests/authority_query.hpp"
-#include "master/controllers/pools/requests/pool_query.hpp"
-#include "master/controllers/schedules/requests/schedule_queries.hpp"
-#include "master/controllers/services/requests/service_queries.hpp"
-#include "master/operator/migration/arrival_plan.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
-#include "master/operator/queries/diff_query.hpp"
 #include "master/operator/queries/event_query.hpp"
 #include "master/operator/queries/host_privilege_query.hpp"
-#include "master/operator/queries/image_query.hpp"
 #include "master/operator/queries/offer_holders.hpp"
-#include "master/operator/queries/project_queries.hpp"
 #include "master/operator/queries/role_queries.hpp"
-#include "master/operator/queries/task_query.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/operator/request.hpp"
+#include "master/operator/requests/request_kinds.hpp"
 #include "master/planner/explanation.hpp"
-#include "master/planner/plan.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::operators {
@@ -157,23 +146,6 @@ wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, cons
   return response;
 }
 
-wire::SecretRows secret_rows(const View& view, const CallerRights& rights) {
-  wire::SecretRows response;
-  for (const auto& [name, secret] : view.state.secrets) {
-    const bool is_shared =
-        name.starts_with(wire::acme_secrets) && rights.allows(Right::ingress, {});
-    if (!is_shared && !rights.allows(Right::secrets, registry::object_of_secret(view.state, name)))
-      continue;
-    response.rows.push_back({.name = name,
-                             .value = {.key = secret.value.key, .data = {}},
-                             .size = secret.size,
-                             .set_at = secret.set_at,
-                             .set_by = secret.set_by,
-                             .revision = secret.revision});
-  }
-  return response;
-}
-
 // Everybody sees the grants that concern them, and their own tokens.
 wire::AccessRows access_rows(const View& view, const CallerRights& rights) {
   const bool sees_all = rights.allows(Right::permissions, {});
@@ -192,106 +164,34 @@ wire::AccessRows access_rows(const View& view, const CallerRights& rights) {
   return response;
 }
 
-wire::AdminBody job_row(const View& view, const wire::GetJob& request, const CallerRights& rights) {
-  const JobRecord* record = view.state.jobs.get(request.job);
-  if (record == nullptr) return no_job(request.job);
-  wire::JobAnswer response{*record};
-  if (rights.allows(Right::output, object_of(record->spec))) return response;
-  for (JobTasks& tasks : response.job.tasks) {
-    JobTasks without_results;
-    tasks.for_each_run([&](std::size_t, std::size_t count, JobTask task) {
-      task.output = StageOutput{.agent = task.output->agent, .result = {}};
-      without_results.append(count, task);
-    });
-    tasks = std::move(without_results);
-  }
-  return response;
-}
-
-wire::AdminBody task_row(const View& view, const wire::GetTask& request,
-                         const CallerRights& rights) {
-  return answer(request, view, rights);
-}
-
-wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
-                        const CallerRights& rights) {
-  auto planned = planner::plan(view.state, view.live, request, rights);
-  if (!planned) return wire::Failure{std::move(planned).error()};
-  if (request.deploy) planned->changes = planned_changes(view.state, *request.deploy, rights);
-  return *std::move(planned);
-}
-
-wire::AdminBody arrival_plan_of(const View& view, const wire::PlanMigration& request,
-                                const CallerRights&) {
-  auto planned = plan_arrival(view.state, view.live, request, view.live.at);
-  if (!planned) return wire::Failure{std::move(planned).error()};
-  return *std::move(planned);
-}
-
-struct QueryKind {
-  QueryAccess access;
-  bool (*matches)(const wire::AdminBody&);
-  wire::AdminBody (*answer)(const wire::AdminBody&, const View&, const CallerRights&);
-};
-
-// `rows` takes the view, the request if it has fields, and the caller's rights.
-template <class Get, auto rows>
-constexpr QueryKind query_kind(std::string_view what = {}, Right right = Right::view) {
-  return {{what, right},
-          [](const wire::AdminBody& body) { return body.is<Get>(); },
-          []([[maybe_unused]] const wire::AdminBody& body, const View& view,
-             const CallerRights& rights) {
-            if constexpr (std::is_empty_v<Get>) {
-              return wire::AdminBody(rows(view, rights));
-            } else {
-              return wire::AdminBody(rows(view, body.get<Get>(), rights));
-            }
-          }};
-}
-
-constexpr std::array query_kinds = {
-    query_kind<wire::GetAgents, agent_rows>("list agents"),
-    query_kind<wire::GetFrameworks, framework_rows>("list frameworks"),
-    query_kind<wire::GetTasks, task_rows>("list tasks"),
-    query_kind<wire::GetTask, task_row>(),
-    query_kind<wire::GetJobs, job_rows>("list jobs"),
-    query_kind<wire::GetJob, job_row>(),
-    query_kind<wire::GetProjects, project_rows>("list projects"),
-    query_kind<wire::GetPools, pool_rows>(),
-    query_kind<wire::GetRoles, role_rows>("list roles"),
-    query_kind<wire::GetBookings, booking_rows>("list reservations"),
-    query_kind<wire::GetServices, service_rows>(),
-    query_kind<wire::GetExplanation, explanation>("see services"),
-    query_kind<wire::PlanRequest, plan_of>(),
-    query_kind<wire::PlanMigration, arrival_plan_of>(),
-    query_kind<wire::GetVersionDiff, version_diff>("see services"),
-    query_kind<wire::GetEventHistory, event_history>("list events"),
-    query_kind<wire::GetSchedules, schedule_rows>("list schedules"),
-    query_kind<wire::GetSecrets, secret_rows>("list secrets", Right::secrets),
-    query_kind<wire::LocateImages, image_locations>(),
-    query_kind<wire::GetAuthority, authority_answer>(),
-    query_kind<wire::GetHostPrivileges, host_privilege_rows>("list host privileges"),
-    query_kind<wire::GetAccess, access_rows>(),
-    query_kind<wire::GetAudit, audit_rows>()};
-
-const QueryKind* kind_of_query(const wire::AdminBody& body) {
-  for (const QueryKind& kind : query_kinds) {
-    if (kind.matches(body)) return &kind;
-  }
-  return nullptr;
-}
-
 }  // namespace
 
-const QueryAccess* find_query(const wire::AdminBody& body) {
-  const QueryKind* kind = kind_of_query(body);
-  return kind != nullptr ? &kind->access : nullptr;
+wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights) {
+  const auto rows = request_kind_of(query).answer;
+  if (rows == nullptr) return failure(Errc::invalid_argument, "this is no query");
+  return rows(query, view, rights);
 }
 
-wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights) {
-  const QueryKind* kind = kind_of_query(query);
-  if (kind == nullptr) return failure(Errc::invalid_argument, "this is no query");
-  return kind->answer(query, view, rights);
+RequestKind handle_with(Handler<wire::GetAgents> handler) { return handler.answers<agent_rows>(); }
+RequestKind handle_with(Handler<wire::GetFrameworks> handler) {
+  return handler.answers<framework_rows>();
 }
+RequestKind handle_with(Handler<wire::GetTasks> handler) { return handler.answers<task_rows>(); }
+RequestKind handle_with(Handler<wire::GetJobs> handler) { return handler.answers<job_rows>(); }
+RequestKind handle_with(Handler<wire::GetRoles> handler) { return handler.answers<role_rows>(); }
+RequestKind handle_with(Handler<wire::GetBookings> handler) {
+  return handler.answers<booking_rows>();
+}
+RequestKind handle_with(Handler<wire::GetExplanation> handler) {
+  return handler.answers<explanation>();
+}
+RequestKind handle_with(Handler<wire::GetEventHistory> handler) {
+  return handler.answers<event_history>();
+}
+RequestKind handle_with(Handler<wire::GetHostPrivileges> handler) {
+  return handler.answers<host_privilege_rows>();
+}
+RequestKind handle_with(Handler<wire::GetAccess> handler) { return handler.answers<access_rows>(); }
+RequestKind handle_with(Handler<wire::GetAudit> handler) { return handler.answers<audit_rows>(); }
 
 }  // namespace cluster::operators

@@ -4,7 +4,6 @@
 
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "api/wire/admin_body.hpp"
@@ -29,14 +28,6 @@ struct View {
   std::vector<master::OutstandingOffer> offers;
 };
 
-// The caller of a query needs this right for some role or job.
-struct QueryAccess {
-  // For the audit trail: "list agents". Empty: a `RequestKind` or access.cpp names the right.
-  std::string_view what;
-  Right right = Right::view;
-};
-// Returns null unless `answer` answers the request.
-const QueryAccess* find_query(const wire::AdminBody&);
 // Returns the response, which is a `Failure` if the requested object does not exist. Lists have
 // only the rows that the caller may see.
 wire::AdminBody answer(const wire::AdminBody& query, const View&,

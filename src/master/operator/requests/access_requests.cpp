@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "api/model/aws_access_key.hpp"
-#include "api/model/format.hpp"
 #include "api/model/group_names.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/bytes/sha256.hpp"
@@ -34,14 +33,12 @@ RequestNeeds needs_for(const Context&, const wire::SetGrantRequest& set) {
 }
 
 void set_grant(const Call& call, const wire::SetGrantRequest& set) {
-  if (!call.has_format(registry::format_of_access)) return;
   GrantRecord grant = set.grant;
   grant.principal = stored_principal(grant.principal);
   grant.id = grant_id(grant);
   grant.set_at = call.at.wall;
   grant.set_by = call.request.who;
   if (!call.is_valid(problem_of(grant))) return;
-  if (has_right_of_format_11(grant.rights) && !call.has_format(registry::format_of_teams)) return;
   if (!registry::AccessControl(call.state).is_enforced()) {
     if (call.request.is_plain) return call.fail(Errc::unsupported, needs_tls);
     const Caller& caller = call.request.caller;
@@ -64,7 +61,6 @@ RequestNeeds needs_for(const Context&, const wire::RemoveGrantRequest& remove) {
 }
 
 void remove_grant(const Call& call, const wire::RemoveGrantRequest& remove) {
-  if (!call.has_format(registry::format_of_access)) return;
   if (!call.state.grants().contains(remove.grant)) {
     return call.fail(Errc::not_found, "there is no grant to " + remove.grant);
   }
@@ -90,7 +86,6 @@ RequestNeeds needs_for(const Context& context, const wire::MakeTokenRequest& mak
 }
 
 void make_token(const Call& call, const wire::MakeTokenRequest& make) {
-  if (!call.has_format(registry::format_of_access)) return;
   if (call.request.is_plain) return call.fail(Errc::unsupported, needs_tls);
   if (!call.random) return call.fail(Errc::unsupported, "this master makes no tokens");
   if (make.lifetime < token_lifetime_min || make.lifetime > token_lifetime_max) {
@@ -129,7 +124,6 @@ RequestNeeds needs_for(const Context& context, const wire::RemoveTokenRequest& r
 }
 
 void remove_token(const Call& call, const wire::RemoveTokenRequest& remove) {
-  if (!call.has_format(registry::format_of_access)) return;
   const TokenRecord* token = call.state.tokens().get(remove.token);
   if (!token) return call.fail(Errc::not_found, "there is no token " + remove.token);
   call.propose("remove token " + token->id + " of " + token->principal, RemoveToken{token->id},
@@ -146,7 +140,7 @@ RequestNeeds needs_for(const Context&, const wire::SetHostPolicy& set) {
 }
 
 void set_host_policy(const Call& call, const wire::SetHostPolicy& set) {
-  if (!call.has_format(registry::format_of_teams) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (set.is_enforced == registry::enforces_host_privileges(call.state.tables()))
     return call.reply(wire::Done{});
   if (set.is_enforced && !registry::AccessControl(call.state).is_enforced()) {
@@ -160,9 +154,6 @@ void set_host_policy(const Call& call, const wire::SetHostPolicy& set) {
         return ChangedDocument{.value = Bytes(std::string(registry::host_policy_value))};
       });
 }
-
-// Everybody may see what they may do.
-RequestNeeds needs_for(const Context&, const wire::CheckAccess&) { return {}; }
 
 void check_access(const Call& call, const wire::CheckAccess& check) {
   const registry::AccessControl access(call.state);
@@ -180,16 +171,23 @@ void check_access(const Call& call, const wire::CheckAccess& check) {
 
 }  // namespace
 
-RequestKinds access_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::SetGrantRequest, needs_for, set_grant>(),
-      request_kind<wire::RemoveGrantRequest, needs_for, remove_grant>(),
-      request_kind<wire::MakeTokenRequest, needs_for, make_token>(),
-      request_kind<wire::RemoveTokenRequest, needs_for, remove_token>(),
-      request_kind<wire::SetHostPolicy, needs_for, set_host_policy>(),
-      request_kind<wire::CheckAccess, needs_for, check_access>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::SetGrantRequest> handler) {
+  return handler.needs<needs_for>().performs<set_grant>();
+}
+RequestKind handle_with(Handler<wire::RemoveGrantRequest> handler) {
+  return handler.needs<needs_for>().performs<remove_grant>();
+}
+RequestKind handle_with(Handler<wire::MakeTokenRequest> handler) {
+  return handler.needs<needs_for>().performs<make_token>();
+}
+RequestKind handle_with(Handler<wire::RemoveTokenRequest> handler) {
+  return handler.needs<needs_for>().performs<remove_token>();
+}
+RequestKind handle_with(Handler<wire::SetHostPolicy> handler) {
+  return handler.needs<needs_for>().performs<set_host_policy>();
+}
+RequestKind handle_with(Handler<wire::CheckAccess> handler) {
+  return handler.performs<check_access>();
 }
 
 }  // namespace cluster::operators

@@ -2,7 +2,6 @@
 // reservations and volumes.
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/holdings.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
@@ -83,7 +82,6 @@ void change_agent(const Call& call, const Change& change) {
   if (agent == nullptr) return call.fail(Errc::not_found, "no agent " + change.agent.value());
   if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
     if (!call.is_valid(problem_of_labels(*labels))) return;
-    if (!call.has_format(registry::format_of_agent_labels)) return;
   }
   if (is_done(agent, change)) return call.reply(wire::Done{});
   call.propose(text_of(change), command_of(change, call.at.wall),
@@ -135,7 +133,6 @@ void change_reservation(const Call& call, const wire::ChangeReservationRequest& 
       !call.is_valid(rules::problem_of_id("the volume's id", volume))) {
     return;
   }
-  if (!call.has_format(registry::format_of_reservations)) return;
   // Only the removal of a volume is stored for a while.
   const std::string id = "operator-" + std::to_string(call.at.wall.time_since_epoch().count()) +
                          "-" + std::to_string(crc32c(change.agent.value() + "/" + volume));
@@ -150,12 +147,11 @@ void change_reservation(const Call& call, const wire::ChangeReservationRequest& 
 
 }  // namespace
 
-RequestKinds agent_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::ChangeAgentRequest, needs_for, change_agent>(),
-      request_kind<wire::ChangeReservationRequest, needs_for, change_reservation>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::ChangeAgentRequest> handler) {
+  return handler.needs<needs_for>().performs<change_agent>();
+}
+RequestKind handle_with(Handler<wire::ChangeReservationRequest> handler) {
+  return handler.needs<needs_for>().performs<change_reservation>();
 }
 
 }  // namespace cluster::operators

@@ -1,5 +1,4 @@
 // The request that enables and disables optional APIs.
-#include <array>
 #include <string>
 
 #include "api/model/api_setting.hpp"
@@ -31,8 +30,7 @@ RequestNeeds needs_for(const Context&, const wire::SetApiRequest& set) {
 }
 
 void set_api(const Call& call, const wire::SetApiRequest& set) {
-  if (!call.is_valid(problem_of_api(set)) || !call.has_format(format_of_apis) || !call.has_room())
-    return;
+  if (!call.is_valid(problem_of_api(set)) || !call.has_room()) return;
   const std::string document = document_of_api(set.name);
   if (set.port == 0 && call.state.documents().get(document) == nullptr)
     return call.reply(wire::Done{});
@@ -49,9 +47,8 @@ void set_api(const Call& call, const wire::SetApiRequest& set) {
 
 }  // namespace
 
-RequestKinds api_requests() {
-  static constexpr std::array kinds = {request_kind<wire::SetApiRequest, needs_for, set_api>()};
-  return kinds;
+RequestKind handle_with(Handler<wire::SetApiRequest> handler) {
+  return handler.needs<needs_for>().performs<set_api>();
 }
 
 }  // namespace cluster::operators

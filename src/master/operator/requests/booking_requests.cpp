@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "api/lists/amounts.hpp"
-#include "api/model/format.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/bookings/booking_choice.hpp"
@@ -98,7 +97,7 @@ std::string managed_role(const Call& call, std::string role) {
 }
 
 void change_booking(const Call& call, const wire::ChangeBookingRequest& change) {
-  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (change.is_removal) {
     const std::string& name = change.booking.name;
     return call.change_document(document_of_booking(name), audit_text(change),
@@ -132,11 +131,8 @@ void change_booking(const Call& call, const wire::ChangeBookingRequest& change) 
 
 }  // namespace
 
-RequestKinds booking_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::ChangeBookingRequest, needs_for, change_booking>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::ChangeBookingRequest> handler) {
+  return handler.needs<needs_for>().performs<change_booking>();
 }
 
 }  // namespace cluster::operators

@@ -77,12 +77,6 @@ bool Call::is_valid(std::string problem) const {
   return false;
 }
 
-bool Call::has_format(std::uint32_t format) const {
-  if (state.format() >= format) return true;
-  fail(Errc::unsupported, wire::format_is_too_old);
-  return false;
-}
-
 bool Call::has_room() const {
   if (backlog.pending() >= backlog.limits.pending_max) {
     std::erase_if(backlog.waiting,

@@ -30,15 +30,14 @@ struct Call {
                wire::AdminBody done = wire::Done{}) const;
   // Replaces the document of a controller by what `make` returns. Call `has_room` first.
   void change_document(std::string document, std::string what, DocumentChange::Make make) const;
-  void query() const;  // Answers the request with its line in `query_kinds`.
+  void query() const;  // Answers the request with `RequestKind::answer`.
   // Does the same after the first event that `is_news`, or after `wait`.
   void query_when(Duration wait, std::function<bool(const ClusterEvent&)> is_news) const;
 
   // If one of these returns false, it has failed the request.
-  bool is_valid(std::string problem) const;     // True if there is no problem.
-  bool has_format(std::uint32_t format) const;  // The state's format is at least this one.
-  bool has_room() const;                        // Not too many requests wait.
-  bool is_allowed(const JobSpec&) const;        // The roles' limits allow this job.
+  bool is_valid(std::string problem) const;  // True if there is no problem.
+  bool has_room() const;                     // Not too many requests wait.
+  bool is_allowed(const JobSpec&) const;     // The roles' limits allow this job.
 
   const Request& request;
   const Reply& reply;

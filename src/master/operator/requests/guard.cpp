@@ -3,17 +3,8 @@
 #include <utility>
 
 #include "api/model/format.hpp"
-#include "api/model/pool.hpp"
-#include "api/model/project.hpp"
 #include "api/wire/access_messages.hpp"
-#include "api/wire/input_messages.hpp"
-#include "api/wire/pool_messages.hpp"
-#include "api/wire/project_messages.hpp"
 #include "api/wire/receipt_messages.hpp"
-#include "api/wire/resource_messages.hpp"
-#include "api/wire/schedule_messages.hpp"
-#include "api/wire/service_messages.hpp"
-#include "api/wire/task_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "master/operator/access.hpp"
 #include "master/state/access_control.hpp"
@@ -32,90 +23,22 @@ std::string key_scope_of(const Caller& caller) {
   return caller.workload ? "job " + caller.workload->job.value() : "user " + caller.name;
 }
 
-// The receipts that earlier versions have stored do not cover these fields.
-void clear_admission_fields(wire::AdminBody& body) {
-  const auto clear = [](JobSpec& job) {
-    job.host_network_stages.clear();
-    for (StageSpec& stage : job.stages) {
-      stage.assumed_resources = {};
-      if (!stage.settings.project.empty()) stage.settings.role.clear();
-    }
-  };
-  if (auto* deploy = body.get_if<wire::DeployRequest>()) clear(deploy->job);
-  if (auto* submit = body.get_if<wire::SubmitJobRequest>()) clear(submit->job);
-  if (auto* put = body.get_if<wire::PutUploadChunk>()) put->role.clear();
-  if (auto* change = body.get_if<wire::ChangeProjectRequest>()) change->role.clear();
-}
-
-// Leaves out what a client may compute differently each time, and the values of secrets, which
-// could be guessed from their hash.
-std::uint64_t fingerprint_of(wire::AdminBody body) {
-  clear_admission_fields(body);
-  if (auto* deploy = body.get_if<wire::DeployRequest>()) {
-    deploy->job.id = {};
-    deploy->images.clear();
-    deploy->image_problem.clear();
-    deploy->image_volumes.clear();
-  } else if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
-    submit->job.settings.deadline.clear();
-  } else if (auto* change = body.get_if<wire::ChangeBookingRequest>()) {
-    change->booking.from = change->booking.until = {};
-  } else if (auto* agent = body.get_if<wire::ChangeAgentRequest>()) {
-    auto* window = std::get_if<wire::ChangeAgentRequest::Window>(&agent->to);
-    if (window != nullptr && *window)
-      **window = {.ends = WallTime((*window)->ends - (*window)->begins)};
-  } else if (auto* secret = body.get_if<wire::SetSecretRequest>()) {
-    secret->value = Bytes(std::to_string(secret->value.size()));
-  } else if (auto* service = body.get_if<wire::ChangeServiceRequest>()) {
-    const VolumeHome home = service->volume;
-    service->volume = {.instance = home.instance, .volume = home.volume, .agent = home.agent};
-  }
-  return short_sha256(wire::encode(wire::AdminMessage{.body = std::move(body)}).view());
+std::uint64_t fingerprint_of(const wire::AdminBody& body) {
+  return short_sha256(wire::encode_for_receipt(body).view());
 }
 
 // Returns the row whose revision a request can expect.
 std::optional<ExpectedRevision> changed_row(const wire::AdminBody& body,
                                             const ClusterState& state) {
-  using enum ExpectedRevision::Table;
-  const auto row = [](ExpectedRevision::Table table, std::string name) {
-    return ExpectedRevision{.table = table, .name = std::move(name)};
-  };
-  if (const auto* deploy = body.get_if<wire::DeployRequest>()) {
-    const std::string& name = deploy->job.name;
-    return row(documents, deploy->schedule.times.empty() ? document_of_service(name)
-                                                         : document_of_schedule(name));
+  const wire::RequestDescriptor descriptor = wire::describe_request(body);
+  const wire::GuardedRow* row = &descriptor.row;
+  if (descriptor.fallback_row.table) {
+    const bool exists = row->table == wire::RowTable::jobs ? state.find(JobId(row->name)) != nullptr
+                                                           : state.documents().contains(row->name);
+    if (!exists) row = &descriptor.fallback_row;
   }
-  if (const auto* change = body.get_if<wire::ChangeServiceRequest>()) {
-    const std::string document = document_of_service(change->name);
-    return state.documents().contains(document) ? row(documents, document)
-                                                : row(jobs, change->name);
-  }
-  if (const auto* stop = body.get_if<wire::StopJobRequest>()) {
-    const std::string& name = stop->job.value();
-    return state.find(stop->job) != nullptr ? row(jobs, name)
-                                            : row(documents, document_of_service(name));
-  }
-  if (const auto* it = body.get_if<wire::ChangeProjectRequest>())
-    return row(documents, document_of_project(it->name));
-  if (const auto* it = body.get_if<wire::ChangePoolRequest>())
-    return row(documents, pool_document<PoolRecord>(it->pool.name));
-  if (const auto* it = body.get_if<wire::ChangeScheduleRequest>())
-    return row(documents, document_of_schedule(it->name));
-  if (const auto* it = body.get_if<wire::SubmitJobRequest>()) return row(jobs, it->job.id.value());
-  if (const auto* it = body.get_if<wire::RetryJobRequest>()) return row(jobs, it->job.value());
-  if (const auto* it = body.get_if<wire::SetSecretRequest>()) return row(secrets, it->name);
-  if (const auto* it = body.get_if<wire::ResealSecretRequest>()) return row(secrets, it->name);
-  if (const auto* it = body.get_if<wire::RemoveSecretRequest>()) return row(secrets, it->name);
-  if (const auto* it = body.get_if<wire::SetQuotaRequest>()) return row(roles, it->role);
-  if (const auto* it = body.get_if<wire::SetWeightRequest>()) return row(roles, it->role);
-  if (const auto* it = body.get_if<wire::ChangeAgentRequest>())
-    return row(agents, it->agent.value());
-  if (const auto* it = body.get_if<wire::ChangeReservationRequest>())
-    return row(agents, it->agent.value());
-  if (const auto* it = body.get_if<wire::SetGrantRequest>())
-    return row(grants, grant_id(it->grant));
-  if (const auto* it = body.get_if<wire::RemoveGrantRequest>()) return row(grants, it->grant);
-  return std::nullopt;
+  if (!row->table) return std::nullopt;
+  return ExpectedRevision{.table = *row->table, .name = row->name};
 }
 
 // The state never holds the secret of a token.
@@ -130,16 +53,14 @@ Bytes stored_response(const wire::AdminBody& response) {
 
 // A receipt must show no more than the lists do.
 bool may_view_changed_row(const Request& request, const ClusterState& state) {
-  const wire::AdminBody& body = request.body;
-  if (body.is<wire::SetSecretRequest, wire::SetGrantRequest>()) return true;
+  using wire::RowTable;
+  const wire::GuardedRow row = wire::describe_request(request.body).row;
+  // The right that changes these also lists them.
+  if (row.table == RowTable::secrets || row.table == RowTable::grants) return true;
   const auto rights = registry::AccessControl(state).rights_of(request.caller);
   if (rights.allows(Right::view, {})) return true;
-  if (body.is<wire::ChangeAgentRequest, wire::ChangeReservationRequest>())
-    return rights.allows_some(Right::view);
-  if (const auto* set = body.get_if<wire::SetQuotaRequest>())
-    return rights.allows(Right::view, {.role = set->role});
-  if (const auto* set = body.get_if<wire::SetWeightRequest>())
-    return rights.allows(Right::view, {.role = set->role});
+  if (row.table == RowTable::agents) return rights.allows_some(Right::view);
+  if (row.table == RowTable::roles) return rights.allows(Right::view, {.role = row.name});
   const auto needed = needs_of(request, state).needs;
   return !needed.empty() && rights.allows(Right::view, needed.front().object);
 }
@@ -198,7 +119,7 @@ std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller
   const wire::ChangeGuard& guard = request.guard;
   if (guard.key.empty() || request.is_dry_run || wire::is_read_only(request.body)) return {};
   // A client that has lost the response needs a new token. Nobody knows the secret of the first.
-  if (request.body.is<wire::MakeTokenRequest>() && !guard.is_users_key) return {};
+  if (wire::describe_request(request.body).yields_secret && !guard.is_users_key) return {};
   return receipt_key_of(guard.key, caller);
 }
 

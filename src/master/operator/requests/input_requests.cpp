@@ -5,7 +5,6 @@
 
 #include "api/model/built_images.hpp"
 #include "api/model/caller.hpp"
-#include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/model/uploads.hpp"
@@ -15,6 +14,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/project_names.hpp"
+#include "master/operator/queries/image_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/disk_quota.hpp"
@@ -51,7 +51,7 @@ std::string problem_of_upload_space(const ClusterState& state, const std::string
 }
 
 void put_upload_chunk(const Call& call, const wire::PutUploadChunk& put) {
-  if (!call.has_format(registry::format_of_task_inputs) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (put.data.empty() || put.data.size() > upload_chunk_size + 1) {
     return call.fail(Errc::invalid_argument,
                      "a chunk has 1 to " + std::to_string(upload_chunk_size + 1) + " bytes");
@@ -137,7 +137,6 @@ wire::AdminBody availability_of(const ClusterState& state, const JobRecord& job,
 }
 
 void read_task_input(const Call& call, const wire::ReadTaskInput& read) {
-  if (!call.has_format(registry::format_of_task_inputs)) return;
   const TaskRecord* task = call.state.find(TaskKey{jobs_framework(), TaskId(read.task)});
   const JobRecord* job = task != nullptr && task->job ? call.state.find(task->job->job) : nullptr;
   if (job == nullptr) return call.fail(Errc::failed, "task " + read.task + " is not launched");
@@ -152,8 +151,6 @@ RequestNeeds needs_for(const Context& context, const wire::LocateImages&) {
   if (is_agent(context.request.caller)) return {};
   return needs_some("store images", Right::run);
 }
-
-void locate_images(const Call& call, const wire::LocateImages&) { call.query(); }
 
 RequestNeeds needs_for(const Context& context, const wire::HoldImage& hold) {
   const auto project = registry::find_project(context.state.tables(), hold.project);
@@ -170,7 +167,7 @@ void hold_image(const Call& call, const wire::HoldImage& hold) {
   const auto project = registry::find_project(call.state.tables(), hold.project);
   if (!project && hold.project != default_project)
     return call.fail(Errc::not_found, "there is no project " + hold.project);
-  if (!call.has_format(registry::format_of_projects) || (hold.is_held && !call.has_room())) return;
+  if (hold.is_held && !call.has_room()) return;
   const std::string name = std::string(held_image_documents) + hold.project + "/" + image->digest;
   if (project && hold.is_held && !call.state.documents().contains(name)) {
     const std::string role = registry::role_over_disk_limit(call.state.tables(), project->role);
@@ -186,14 +183,17 @@ void hold_image(const Call& call, const wire::HoldImage& hold) {
 
 }  // namespace
 
-RequestKinds input_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::PutUploadChunk, needs_for, put_upload_chunk>(),
-      request_kind<wire::ReadTaskInput, needs_for, read_task_input>(),
-      request_kind<wire::LocateImages, needs_for, locate_images>(),
-      request_kind<wire::HoldImage, needs_for, hold_image>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::PutUploadChunk> handler) {
+  return handler.needs<needs_for>().performs<put_upload_chunk>();
+}
+RequestKind handle_with(Handler<wire::ReadTaskInput> handler) {
+  return handler.needs<needs_for>().performs<read_task_input>();
+}
+RequestKind handle_with(Handler<wire::LocateImages> handler) {
+  return handler.needs<needs_for>().answers<image_locations>();
+}
+RequestKind handle_with(Handler<wire::HoldImage> handler) {
+  return handler.needs<needs_for>().performs<hold_image>();
 }
 
 }  // namespace cluster::operators

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "api/model/failure_hook.hpp"
-#include "api/model/format.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/job_settings.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -55,7 +54,7 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.reply(known->spec == spec || known->spec == submit.job ? wire::Done{}
                                                                        : other_job(spec.id));
   }
-  if (!call.has_format(format_for(spec)) || !call.is_allowed(spec)) return;
+  if (!call.is_allowed(spec)) return;
   if (!spec.service.empty()) {
     return call.fail(Errc::invalid_argument,
                      "a version of a service is made with `cluster deploy`");
@@ -112,7 +111,6 @@ RequestNeeds needs_for(const Context& context, const wire::RetryJobRequest& retr
 
 void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
   if (!call.state.find(retry.job)) return call.reply(no_job(retry.job));
-  if (!call.has_format(registry::format_of_conditions)) return;
   if (auto stored = registry::check_uploads(call.state, call.state.find(retry.job)->spec);
       !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});
@@ -170,6 +168,23 @@ void set_job_network(const Call& call, const wire::SetJobNetwork& set) {
                        [value](const DocumentRecord*) { return ChangedDocument{value}; });
 }
 
+wire::AdminBody job_row(const View& view, const wire::GetJob& request,
+                        const registry::CallerRights& rights) {
+  const JobRecord* record = view.state.jobs.get(request.job);
+  if (record == nullptr) return no_job(request.job);
+  wire::JobAnswer response{*record};
+  if (rights.allows(Right::output, registry::object_of(record->spec))) return response;
+  for (JobTasks& tasks : response.job.tasks) {
+    JobTasks without_results;
+    tasks.for_each_run([&](std::size_t, std::size_t count, JobTask task) {
+      task.output = StageOutput{.agent = task.output->agent, .result = {}};
+      without_results.append(count, task);
+    });
+    tasks = std::move(without_results);
+  }
+  return response;
+}
+
 }  // namespace
 
 RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::string& name) {
@@ -181,15 +196,20 @@ RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::strin
   return all;
 }
 
-RequestKinds job_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetJob, needs_for, get_job>(),
-      request_kind<wire::SubmitJobRequest, needs_for, submit_job>(),
-      request_kind<wire::StopJobRequest, needs_for, stop_job>(),
-      request_kind<wire::RetryJobRequest, needs_for, retry_job>(),
-      request_kind<wire::SetJobNetwork, needs_for, set_job_network>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetJob> handler) {
+  return handler.needs<needs_for>().performs<get_job>().answers<job_row>();
+}
+RequestKind handle_with(Handler<wire::SubmitJobRequest> handler) {
+  return handler.needs<needs_for>().performs<submit_job>();
+}
+RequestKind handle_with(Handler<wire::StopJobRequest> handler) {
+  return handler.needs<needs_for>().performs<stop_job>();
+}
+RequestKind handle_with(Handler<wire::RetryJobRequest> handler) {
+  return handler.needs<needs_for>().performs<retry_job>();
+}
+RequestKind handle_with(Handler<wire::SetJobNetwork> handler) {
+  return handler.needs<needs_for>().performs<set_job_network>();
 }
 
 }  // namespace cluster::operators

@@ -1,16 +1,15 @@
 // The requests with which a client migrates or exports a project (src/master/operator/migration).
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/uploads.hpp"
 #include "api/rules/workloads.hpp"
 #include "api/wire/file_messages.hpp"
 #include "base/text/base64.hpp"
+#include "master/operator/migration/arrival_plan.hpp"
 #include "master/operator/migration/permissions.hpp"
 #include "master/operator/migration/transition.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -47,16 +46,11 @@ RequestNeeds needs_to_migrate(const ClusterState& state, std::string what,
 
 bool can_migrate(const Call& call, const std::string& project,
                  const wire::ProjectContents& contents) {
-  if (!call.has_format(registry::format_of_projects)) return false;
   if (project == default_project) return call.is_valid("the default project cannot migrate");
   if (call.secrets == nullptr && !contents.secrets.empty())
     return call.is_valid(
         "the leading master has no key for secrets; start all masters with --secrets-key FILE");
   return call.is_valid(problem_of_project_name(project));
-}
-
-RequestNeeds needs_for(const Context&, const wire::GetMigrations&) {
-  return needs_some("list migrations", Right::view);
 }
 
 void get_migrations(const Call& call, const wire::GetMigrations& request) {
@@ -101,9 +95,7 @@ wire::AdminBody chunk_of_project(const ClusterState& state, const wire::Describe
 }
 
 void answer_description(const Call& call, const wire::DescribeProject& request) {
-  if (!call.has_format(registry::format_of_projects) ||
-      !call.is_valid(problem_of_project_name(request.project)))
-    return;
+  if (!call.is_valid(problem_of_project_name(request.project))) return;
   auto report = describe_project(call.state, migration_facts(call), request.project);
   if (!report) return call.reply(wire::Failure{report.error()});
   if (!request.chunk.empty())
@@ -172,16 +164,26 @@ void change_migration(const Call& call, const wire::ChangeMigration& request) {
                       call.effects);
 }
 
+wire::AdminBody arrival_plan_of(const View& view, const wire::PlanMigration& request,
+                                const registry::CallerRights&) {
+  auto planned = plan_arrival(view.state, view.live, request, view.live.at);
+  if (!planned) return wire::Failure{std::move(planned).error()};
+  return *std::move(planned);
+}
+
 }  // namespace
 
-RequestKinds migration_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetMigrations, needs_for, get_migrations>(),
-      request_kind<wire::DescribeProject, needs_for, answer_description>(),
-      request_kind<wire::PlanMigration, needs_for, plan_migration>(),
-      request_kind<wire::ChangeMigration, needs_for, change_migration>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetMigrations> handler) {
+  return handler.performs<get_migrations>();
+}
+RequestKind handle_with(Handler<wire::DescribeProject> handler) {
+  return handler.needs<needs_for>().performs<answer_description>();
+}
+RequestKind handle_with(Handler<wire::PlanMigration> handler) {
+  return handler.needs<needs_for>().performs<plan_migration>().answers<arrival_plan_of>();
+}
+RequestKind handle_with(Handler<wire::ChangeMigration> handler) {
+  return handler.needs<needs_for>().performs<change_migration>();
 }
 
 }  // namespace cluster::operators

@@ -1,12 +1,10 @@
 // Requests that create, change and remove the documents of projects.
 #include <algorithm>
-#include <array>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "api/model/colocation.hpp"
-#include "api/model/format.hpp"
 #include "api/model/migration.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/project_messages.hpp"
@@ -14,6 +12,7 @@
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
+#include "master/operator/queries/project_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/projects.hpp"
 
@@ -161,9 +160,7 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
 
 void change_project(const Call& call, const wire::ChangeProjectRequest& request) {
   if (!call.is_valid(problem_of_project_name(request.name))) return;
-  if (!call.has_format(registry::format_of_projects) || !call.has_room()) return;
-  if (!request.change.default_resources.empty() && !call.has_format(registry::format_of_teams))
-    return;
+  if (!call.has_room()) return;
   const auto& documents = call.state.documents();
   if (request.action == ProjectAction::release &&
       changed_project(call.state, request, documents.get(document_of_project(request.name)))) {
@@ -181,11 +178,11 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
 
 }  // namespace
 
-RequestKinds project_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::ChangeProjectRequest, needs_for, change_project>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::ChangeProjectRequest> handler) {
+  return handler.needs<needs_for>().performs<change_project>();
+}
+RequestKind handle_with(Handler<wire::GetProjects> handler) {
+  return handler.answers<project_rows>();
 }
 
 }  // namespace cluster::operators

@@ -139,8 +139,6 @@ void set_quota(const Call& call, const wire::SetQuotaRequest& set) {
     quota.importance.has_priority = set.importance.has_priority;
     quota.importance.priority = set.importance.has_priority ? set.importance.priority : 0;
   }
-  const bool is_new = quota.importance != ImportanceLimit();
-  if (is_new && !call.has_format(registry::format_of_importance)) return;
   std::erase_if(quota.guarantee, [](const auto& part) { return part.second == Scalar(); });
   if (!call.is_valid(problem_of_quota_request(call.state, quota, set.is_forced))) return;
   call.propose(audit_text(set), quota);
@@ -162,12 +160,11 @@ void set_weight(const Call& call, const wire::SetWeightRequest& set) {
 
 }  // namespace
 
-RequestKinds quota_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::SetQuotaRequest, needs_for, set_quota>(),
-      request_kind<wire::SetWeightRequest, needs_for, set_weight>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::SetQuotaRequest> handler) {
+  return handler.needs<needs_for>().performs<set_quota>();
+}
+RequestKind handle_with(Handler<wire::SetWeightRequest> handler) {
+  return handler.needs<needs_for>().performs<set_weight>();
 }
 
 }  // namespace cluster::operators

@@ -1,5 +1,4 @@
 // The request with which a call of several steps records its objects or its result.
-#include "api/model/format.hpp"
 #include "api/wire/receipt_messages.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 
@@ -17,16 +16,17 @@ RequestNeeds needs_for(const Context& context, const wire::KeepNote&) {
 }
 
 void keep_note(const Call& call, const wire::KeepNote&) {
-  if (!call.has_format(registry::format_of_receipts)) return;
   if (!call.guard.terms) return call.reply(wire::Done{});  // Without a key, nobody could read it.
   call.propose("", NoChange(), refusal_is_failure);
 }
 
 }  // namespace
 
-RequestKinds receipt_requests() {
-  static constexpr std::array kinds = {request_kind<wire::KeepNote, needs_for, keep_note>()};
-  return kinds;
+RequestKind handle_with(Handler<wire::KeepNote> handler) {
+  return handler.needs<needs_for>().performs<keep_note>();
+}
+RequestKind handle_with(Handler<wire::GetReceipt> handler) {
+  return handler.by(AnsweredBy::service);
 }
 
 }  // namespace cluster::operators

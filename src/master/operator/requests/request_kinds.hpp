@@ -1,11 +1,16 @@
-// Changes of the state, and queries that wait, need the leader's memory or have special rights.
-// The file of each subject has their rights, their actions, and a table of both.
+// What a master does with a request, beyond its descriptor (api/wire/request_descriptor.hpp). The
+// file of its subject defines one function, without which the program does not link:
+//
+//   RequestKind handle_with(Handler<wire::SetWeightRequest> handler) {
+//     return handler.needs<needs_for>().performs<set_weight>();
+//   }
 #pragma once
 
-#include <array>
-#include <span>
+#include <cstdint>
+#include <type_traits>
 
 #include "master/operator/access.hpp"
+#include "master/operator/queries/queries.hpp"
 #include "master/operator/requests/call.hpp"
 
 namespace cluster::operators {
@@ -16,52 +21,67 @@ struct Context {
   const ClusterState& state;
 };
 
-struct RequestKind {
-  bool (*matches)(const wire::AdminBody&);
-  RequestNeeds (*needs)(const Context&);
-  void (*perform)(const Call&);  // Called once the request is admitted.
+enum class AnsweredBy : std::uint8_t {
+  leader,       // With `perform`, `answer` or both.
+  service,      // `Service` has code of its own for it.
+  log,          // Any master asks its log, which forwards changes to the leader.
+  audited_log,  // The same, with a row in the audit trail.
+  agent,        // It asks a master whether the caller may.
+  nobody,       // It is a response, or for the socket of a node.
 };
 
-template <class Body, RequestNeeds (*needs)(const Context&, const Body&),
-          void (*perform)(const Call&, const Body&)>
-constexpr RequestKind request_kind() {
-  return {[](const wire::AdminBody& body) { return body.is<Body>(); },
-          [](const Context& context) { return needs(context, context.request.body.get<Body>()); },
-          [](const Call& call) { perform(call, call.request.body.get<Body>()); }};
-}
+struct RequestKind {
+  AnsweredBy answered_by = AnsweredBy::leader;
+  RequestNeeds (*needs)(const Context&) = nullptr;  // Null: the descriptor's permission applies.
+  void (*perform)(const Call&) = nullptr;  // Runs after admission. Null: `Call::query` does.
+  // Runs on another thread, after `Call::query`.
+  wire::AdminBody (*answer)(const wire::AdminBody&, const View&,
+                            const registry::CallerRights&) = nullptr;
+};
 
-using RequestKinds = std::span<const RequestKind>;
-RequestKinds access_requests();
-RequestKinds agent_requests();
-RequestKinds api_requests();
-RequestKinds backup_requests();
-RequestKinds booking_requests();
-RequestKinds identity_requests();
-RequestKinds input_requests();
-RequestKinds job_requests();
-RequestKinds pool_requests();
-RequestKinds migration_requests();
-RequestKinds project_requests();
-RequestKinds quota_requests();
-RequestKinds receipt_requests();
-RequestKinds schedule_requests();
-RequestKinds secret_requests();
-RequestKinds service_requests();
-RequestKinds task_requests();
-RequestKinds volume_backup_requests();
-
-// Returns null if no table has the request.
-inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
-  for (const auto table :
-       {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
-        api_requests, quota_requests, booking_requests, backup_requests, volume_backup_requests,
-        secret_requests, access_requests, identity_requests, input_requests, migration_requests,
-        pool_requests, project_requests, receipt_requests}) {
-    for (const RequestKind& kind : table()) {
-      if (kind.matches(body)) return &kind;
-    }
+// Makes a `RequestKind` from functions that take the request's own type.
+template <class Body>
+class Handler {
+ public:
+  template <RequestNeeds (*function)(const Context&, const Body&)>
+  Handler& needs() {
+    kind_.needs = [](const Context& context) {
+      return function(context, context.request.body.get<Body>());
+    };
+    return *this;
   }
-  return nullptr;
-}
+
+  template <void (*function)(const Call&, const Body&)>
+  Handler& performs() {
+    kind_.perform = [](const Call& call) { function(call, call.request.body.get<Body>()); };
+    return *this;
+  }
+
+  // `rows` takes the view, the request if it has fields, and the caller's rights.
+  template <auto rows>
+  Handler& answers() {
+    kind_.answer = []([[maybe_unused]] const wire::AdminBody& body, const View& view,
+                      const registry::CallerRights& rights) {
+      if constexpr (std::is_empty_v<Body>) {
+        return wire::AdminBody(rows(view, rights));
+      } else {
+        return wire::AdminBody(rows(view, body.get<Body>(), rights));
+      }
+    };
+    return *this;
+  }
+
+  Handler& by(AnsweredBy part) {
+    kind_.answered_by = part;
+    return *this;
+  }
+
+  operator RequestKind() const { return kind_; }
+
+ private:
+  RequestKind kind_;
+};
+
+RequestKind request_kind_of(const wire::AdminBody&);
 
 }  // namespace cluster::operators

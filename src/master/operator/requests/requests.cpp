@@ -2,10 +2,9 @@
 
 #include <algorithm>
 
-#include "api/wire/admin_messages.hpp"
+#include "api/wire/receipt_messages.hpp"
 #include "master/operator/access.hpp"
 #include "master/operator/project_admission.hpp"
-#include "master/operator/queries/queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 
 namespace cluster::operators {
@@ -15,9 +14,14 @@ void perform_request(const Call& call) {
   const Request& request = call.request;
   if (auto fits = check_project(request.body, call.state); !fits)
     return call.reply(wire::Failure{fits.error()});
-  if (const RequestKind* kind = find_request_kind(request.body)) return kind->perform(call);
-  if (find_query(request.body) != nullptr) return call.query();
-  if (request.body.visit([]<class Body>(const Body&) { return In<Body, wire::AgentRequests>; })) {
+  const wire::RequestDescriptor descriptor = wire::describe_request(request.body);
+  const std::uint32_t format = call.state.format();
+  if (format < descriptor.leader_format || (!descriptor.is_read_only && format < descriptor.format))
+    return call.fail(Errc::unsupported, wire::format_is_too_old);
+  const RequestKind kind = request_kind_of(request.body);
+  if (kind.perform != nullptr) return kind.perform(call);
+  if (kind.answer != nullptr) return call.query();
+  if (kind.answered_by == AnsweredBy::agent) {
     return call.fail(Errc::invalid_argument, "this is a request for an agent; here is a master");
   }
   call.fail(Errc::protocol, "this is no request that a master answers");

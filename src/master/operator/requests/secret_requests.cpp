@@ -2,7 +2,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/task/registry_secret.hpp"
 #include "base/task/secret_name.hpp"
@@ -17,7 +16,6 @@ namespace {
 
 // Returns true if secrets can be stored. Otherwise it fails the request.
 bool has_secrets(const Call& call) {
-  if (!call.has_format(registry::format_of_secrets)) return false;
   if (call.secrets) return true;
   call.fail(Errc::failed,
             "the leading master has no key for secrets; start all masters with "
@@ -105,7 +103,6 @@ RequestNeeds needs_for(const Context& context, const wire::RemoveSecretRequest& 
 }
 
 void remove_secret(const Call& call, const wire::RemoveSecretRequest& remove) {
-  if (!call.has_format(registry::format_of_secrets)) return;
   if (!call.state.secrets().contains(remove.name)) {
     return call.fail(Errc::not_found, "no secret " + remove.name);
   }
@@ -127,16 +124,45 @@ void get_acme_secret(const Call& call, const wire::GetAcmeSecret& get) {
   call.reply(wire::AcmeSecret{*std::move(value)});
 }
 
+wire::SecretRows secret_rows(const View& view, const registry::CallerRights& rights) {
+  wire::SecretRows response;
+  for (const auto& [name, secret] : view.state.secrets) {
+    const bool is_shared =
+        name.starts_with(wire::acme_secrets) && rights.allows(Right::ingress, {});
+    if (!is_shared && !rights.allows(Right::secrets, registry::object_of_secret(view.state, name)))
+      continue;
+    response.rows.push_back({.name = name,
+                             .value = {.key = secret.value.key, .data = {}},
+                             .size = secret.size,
+                             .set_at = secret.set_at,
+                             .set_by = secret.set_by,
+                             .revision = secret.revision});
+  }
+  return response;
+}
+
+RequestNeeds needs_for(const Context& context, const wire::GetSecrets&) {
+  const bool is_ingress =
+      registry::AccessControl(context.state).allows(context.request.caller, Right::ingress, {});
+  return needs_some("list secrets", is_ingress ? Right::ingress : Right::secrets);
+}
+
 }  // namespace
 
-RequestKinds secret_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::SetSecretRequest, needs_for, set_secret>(),
-      request_kind<wire::ResealSecretRequest, needs_for, reseal_secret>(),
-      request_kind<wire::RemoveSecretRequest, needs_for, remove_secret>(),
-      request_kind<wire::GetAcmeSecret, needs_for, get_acme_secret>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::SetSecretRequest> handler) {
+  return handler.needs<needs_for>().performs<set_secret>();
+}
+RequestKind handle_with(Handler<wire::ResealSecretRequest> handler) {
+  return handler.needs<needs_for>().performs<reseal_secret>();
+}
+RequestKind handle_with(Handler<wire::RemoveSecretRequest> handler) {
+  return handler.needs<needs_for>().performs<remove_secret>();
+}
+RequestKind handle_with(Handler<wire::GetAcmeSecret> handler) {
+  return handler.needs<needs_for>().performs<get_acme_secret>();
+}
+RequestKind handle_with(Handler<wire::GetSecrets> handler) {
+  return handler.needs<needs_for>().answers<secret_rows>();
 }
 
 }  // namespace cluster::operators

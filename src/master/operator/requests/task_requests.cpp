@@ -109,15 +109,24 @@ void remove_framework(const Call& call, const wire::RemoveFrameworkRequest& remo
                refusal_is_done);
 }
 
+wire::AdminBody task_row(const View& view, const wire::GetTask& request,
+                         const registry::CallerRights& rights) {
+  return answer(request, view, rights);
+}
+
 }  // namespace
 
-RequestKinds task_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetTask, needs_for, get_task>(),
-      request_kind<wire::KillTaskRequest, needs_for, kill_task>(),
-      request_kind<wire::RemoveFrameworkRequest, needs_for, remove_framework>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetTask> handler) {
+  return handler.needs<needs_for>().performs<get_task>().answers<task_row>();
+}
+RequestKind handle_with(Handler<wire::KillTaskRequest> handler) {
+  return handler.needs<needs_for>().performs<kill_task>();
+}
+RequestKind handle_with(Handler<wire::RemoveFrameworkRequest> handler) {
+  return handler.needs<needs_for>().performs<remove_framework>();
+}
+RequestKind handle_with(Handler<wire::GetChanges> handler) {
+  return handler.by(AnsweredBy::service);
 }
 
 }  // namespace cluster::operators

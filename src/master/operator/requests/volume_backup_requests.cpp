@@ -90,10 +90,6 @@ bool is_same_backup(const VolumeBackupInfo& a, const VolumeBackupInfo& b) {
          a.service == b.service && a.is_dump == b.is_dump;
 }
 
-RequestNeeds needs_for(const Context&, const wire::GetVolumeBackups&) {
-  return needs_some("see backups of volumes", Right::view);
-}
-
 void get_volume_backups(const Call& call, const wire::GetVolumeBackups&) {
   auto records = volume_backup_records.find(call.state).copy();
   if (!records) return call.reply(wire::Failure{records.error()});
@@ -133,7 +129,7 @@ RequestNeeds needs_for(const Context& context, const wire::RecordVolumeBackupsRe
 }
 
 void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequest& request) {
-  if (!call.has_format(format_of_backup_schedules) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (request.added.size() + request.removed.size() > backup_changes_max) {
     return call.fail(Errc::invalid_argument, "a request records at most 2000 backups");
   }
@@ -176,12 +172,11 @@ void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequ
 
 }  // namespace
 
-RequestKinds volume_backup_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetVolumeBackups, needs_for, get_volume_backups>(),
-      request_kind<wire::RecordVolumeBackupsRequest, needs_for, record_volume_backups>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetVolumeBackups> handler) {
+  return handler.performs<get_volume_backups>();
+}
+RequestKind handle_with(Handler<wire::RecordVolumeBackupsRequest> handler) {
+  return handler.needs<needs_for>().performs<record_volume_backups>();
 }
 
 }  // namespace cluster::operators

@@ -1,6 +1,7 @@
 #include "node/gateway/web/routes.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -10,15 +11,30 @@
 namespace cluster::gateway {
 namespace {
 
+// The sections of the HTTP reference. Others follow in alphabetical order.
+constexpr std::string_view subject_order[] = {"Services",     "Jobs",
+                                              "Schedules",    "Tasks",
+                                              "Planning",     "Projects",
+                                              "Agents",       "Roles and frameworks",
+                                              "Volumes",      "Node pools",
+                                              "Secrets",      "Permissions",
+                                              "Certificates", "Sessions",
+                                              "Masters",      "Keys",
+                                              "Monitoring",   "Client libraries"};
+
 std::vector<WebRoute> make_routes() {
   RouteTable table;
   add_workload_routes(table);
-  add_project_routes(table);
   add_resource_routes(table);
-  add_pool_routes(table);
   add_access_routes(table);
   add_cluster_routes(table);
-  return std::move(table).routes();
+  add_request_routes(table);
+  std::vector<WebRoute> routes = std::move(table).routes();
+  std::ranges::stable_sort(routes, {}, [](const WebRoute& route) {
+    return std::tuple(std::ranges::find(subject_order, route.subject), route.subject,
+                      route.method != "GET");
+  });
+  return routes;
 }
 
 Result<void> check_parameters(const WebRoute& route, const WebCall& call) {

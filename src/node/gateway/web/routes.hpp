@@ -1,6 +1,6 @@
 // The route table of the web API: every method and path, with its handler, parameters,
 // permission and schemas. Routing and the OpenAPI document are derived from it. The rows are in
-// routes/, by subject. Pure.
+// routes/, and in the descriptors of requests. Pure.
 #pragma once
 
 #include <cstdint>
@@ -80,7 +80,7 @@ struct WebRoute {
   std::optional<Right> right{};
   bool is_cluster_wide = false;        // A grant for a role or job is not enough.
   std::optional<Right> other_right{};  // A cluster-wide grant of this one replaces `right`.
-  std::string_view requests{};  // The operators' requests that it offers: `wire::AdminBodies`.
+  std::string_view request{};          // The `wire::message_name` of the request that it sends.
 
   bool needs_leader = true;  // Other masters redirect.
   WebHandler handler = WebHandler::change;

@@ -7,10 +7,6 @@
 namespace cluster::operators {
 namespace {
 
-RequestNeeds needs_for(const Context&, const wire::GetBackupSchedule&) {
-  return needs("see the schedule of backups", Right::view);
-}
-
 void get_backup_schedule(const Call& call, const wire::GetBackupSchedule&) {
   auto schedule = decode_backup_schedule(call.state.documents().get(backup_schedule_document));
   if (!schedule) return call.reply(wire::Failure{schedule.error()});
@@ -25,7 +21,7 @@ RequestNeeds needs_for(const Context&, const wire::SetBackupScheduleRequest& set
 }
 
 void set_backup_schedule(const Call& call, const wire::SetBackupScheduleRequest& set) {
-  if (!call.has_format(format_of_backup_schedules) || !call.has_room()) return;
+  if (!call.has_room()) return;
   const auto checked = check_backup_schedule(set.place, set.settings);
   if (!checked) return call.reply(wire::Failure{checked.error()});
   const auto variables =
@@ -45,12 +41,8 @@ void set_backup_schedule(const Call& call, const wire::SetBackupScheduleRequest&
   call.change_document(backup_schedule_document, "schedule backups to " + set.place, make);
 }
 
-RequestNeeds needs_for(const Context&, const wire::RemoveBackupScheduleRequest&) {
-  return needs("remove the schedule of backups", Right::members);
-}
-
 void remove_backup_schedule(const Call& call, const wire::RemoveBackupScheduleRequest&) {
-  if (!call.has_format(format_of_backup_schedules) || !call.has_room()) return;
+  if (!call.has_room()) return;
   const auto make = [](const DocumentRecord* known) -> Result<ChangedDocument> {
     if (known == nullptr) return decode_backup_schedule(known).error();
     return ChangedDocument();
@@ -60,13 +52,14 @@ void remove_backup_schedule(const Call& call, const wire::RemoveBackupScheduleRe
 
 }  // namespace
 
-RequestKinds backup_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetBackupSchedule, needs_for, get_backup_schedule>(),
-      request_kind<wire::SetBackupScheduleRequest, needs_for, set_backup_schedule>(),
-      request_kind<wire::RemoveBackupScheduleRequest, needs_for, remove_backup_schedule>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetBackupSchedule> handler) {
+  return handler.performs<get_backup_schedule>();
+}
+RequestKind handle_with(Handler<wire::SetBackupScheduleRequest> handler) {
+  return handler.needs<needs_for>().performs<set_backup_schedule>();
+}
+RequestKind handle_with(Handler<wire::RemoveBackupScheduleRequest> handler) {
+  return handler.performs<remove_backup_schedule>();
 }
 
 }  // namespace cluster::operators

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/pki/signer.hpp"
 #include "api/pki/token.hpp"
@@ -23,11 +22,6 @@ bool can_change_authority(const Call& call) {
   call.reply(wire::Failure{pki::no_authority()});
   return false;
 }
-
-// The answer has only what the caller may see.
-RequestNeeds needs_for(const Context&, const wire::GetAuthority&) { return {}; }
-
-void get_authority(const Call& call, const wire::GetAuthority&) { call.query(); }
 
 std::string problem_of_token_scope(const wire::AddJoinTokenRequest& add) {
   if (add.role.empty() && add.project.empty())
@@ -73,10 +67,6 @@ RequestNeeds needs_for(const Context&, const wire::AddJoinTokenRequest& add) {
 void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
   if (!can_change_authority(call) || !call.is_valid(problem_of_token_scope(add))) return;
   const bool is_scoped = !add.scoped_rights.empty();
-  // A master of an earlier version would grant the rights for the whole cluster, and knows no
-  // `host` and `ingress`.
-  const bool is_new = is_scoped || has_right_of_format_11(add.rights);
-  if (is_new && !call.has_format(registry::format_of_teams)) return;
   const pki::JoinTokenRecord token{.info = {.id = pki::id_of(add.hash),
                                             .kind = add.kind,
                                             .user = add.user,
@@ -195,12 +185,8 @@ void change_authority(const Call& call, const wire::ChangeAuthorityRequest& chan
                        });
 }
 
-RequestNeeds needs_for(const Context&, const wire::ImportAuthorityRequest&) {
-  return needs("import a CA", Right::permissions);
-}
-
 void import_authority(const Call& call, const wire::ImportAuthorityRequest& request) {
-  if (!call.has_format(pki::state_format_min) || !call.has_room()) return;
+  if (!call.has_room()) return;
   const auto record =
       pki::import_authority(call.secrets, request.certificates, request.key, call.at.wall);
   if (!record) return call.reply(wire::Failure{record.error()});
@@ -217,16 +203,23 @@ void import_authority(const Call& call, const wire::ImportAuthorityRequest& requ
 
 }  // namespace
 
-RequestKinds identity_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetAuthority, needs_for, get_authority>(),
-      request_kind<wire::AddJoinTokenRequest, needs_for, add_join_token>(),
-      request_kind<wire::RemoveJoinTokenRequest, needs_for, remove_join_token>(),
-      request_kind<wire::RevokeIdentityRequest, needs_for, revoke_identity>(),
-      request_kind<wire::ChangeAuthorityRequest, needs_for, change_authority>(),
-      request_kind<wire::ImportAuthorityRequest, needs_for, import_authority>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetAuthority> handler) {
+  return handler.answers<authority_answer>();
+}
+RequestKind handle_with(Handler<wire::AddJoinTokenRequest> handler) {
+  return handler.needs<needs_for>().performs<add_join_token>();
+}
+RequestKind handle_with(Handler<wire::RemoveJoinTokenRequest> handler) {
+  return handler.needs<needs_for>().performs<remove_join_token>();
+}
+RequestKind handle_with(Handler<wire::RevokeIdentityRequest> handler) {
+  return handler.needs<needs_for>().performs<revoke_identity>();
+}
+RequestKind handle_with(Handler<wire::ChangeAuthorityRequest> handler) {
+  return handler.needs<needs_for>().performs<change_authority>();
+}
+RequestKind handle_with(Handler<wire::ImportAuthorityRequest> handler) {
+  return handler.performs<import_authority>();
 }
 
 }  // namespace cluster::operators

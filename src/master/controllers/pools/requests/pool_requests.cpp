@@ -1,12 +1,12 @@
 // Requests about node pools. They record an intent, and the controller
 // (src/master/controllers/pools) does the rest.
-#include <array>
 #include <cstddef>
 #include <string>
 #include <utility>
 
 #include "api/model/pool.hpp"
 #include "api/wire/pool_messages.hpp"
+#include "master/controllers/pools/requests/pool_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 
 namespace cluster::operators {
@@ -16,13 +16,6 @@ using wire::PoolAction;
 
 constexpr std::size_t drained_attributes_max = 100;
 constexpr std::size_t pool_subject_size_max = 500;
-
-// The reasons of machines name jobs of all roles.
-RequestNeeds needs_for(const Context&, const wire::GetPools&) {
-  return needs("list pools", Right::view);
-}
-
-void get_pools(const Call& call, const wire::GetPools&) { call.query(); }
 
 std::string pool_change_text(const wire::ChangePoolRequest& request) {
   const bool is_machine = request.action == PoolAction::remove_machine;
@@ -103,7 +96,7 @@ Result<ChangedDocument> leaving_machine(const wire::ChangePoolRequest& request,
 
 void change_pool(const Call& call, const wire::ChangePoolRequest& request) {
   if (request.action == PoolAction::set && !call.is_valid(problem_of(request.pool))) return;
-  if (!call.has_format(format_of_pools) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (request.action == PoolAction::remove_machine) {
     return call.change_document(
         pool_document<PoolMachineRecord>(request.subject), pool_change_text(request),
@@ -117,12 +110,9 @@ void change_pool(const Call& call, const wire::ChangePoolRequest& request) {
 
 }  // namespace
 
-RequestKinds pool_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::GetPools, needs_for, get_pools>(),
-      request_kind<wire::ChangePoolRequest, needs_for, change_pool>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::GetPools> handler) { return handler.answers<pool_rows>(); }
+RequestKind handle_with(Handler<wire::ChangePoolRequest> handler) {
+  return handler.needs<needs_for>().performs<change_pool>();
 }
 
 }  // namespace cluster::operators

@@ -7,6 +7,7 @@
 #include "api/wire/schedule_messages.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/followers.hpp"
+#include "master/controllers/schedules/requests/schedule_queries.hpp"
 #include "master/controllers/services/requests/service_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
@@ -51,7 +52,7 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeScheduleRequest
 }
 
 void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change) {
-  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (!call.has_room()) return;
   call.change_document(
       document_of_schedule(change.name), audit_text(change),
       [&state = call.state, change, caller = call.request.caller,
@@ -76,9 +77,10 @@ void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change
 }  // namespace
 
 void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
-  if (!call.has_format(format_for(deploy.job))) return;
+  // The descriptor cannot check this, because the codec does not link the calendar.
   const auto times = schedules::Times::parse(deploy.schedule);
-  if (times && !times->is_plain() && !call.has_format(registry::format_of_iso_schedules)) return;
+  if (times && !times->is_plain() && call.state.format() < registry::format_of_iso_schedules)
+    return call.fail(Errc::unsupported, wire::format_is_too_old);
   call.change_document(document_of_schedule(deploy.job.name), "schedule " + deploy.job.name,
                        [&state = call.state, deploy, by = call.request.who, at = call.at.wall](
                            const DocumentRecord* document) -> Result<ChangedDocument> {
@@ -98,11 +100,11 @@ void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
                        });
 }
 
-RequestKinds schedule_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::ChangeScheduleRequest, needs_for, change_schedule>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::ChangeScheduleRequest> handler) {
+  return handler.needs<needs_for>().performs<change_schedule>();
+}
+RequestKind handle_with(Handler<wire::GetSchedules> handler) {
+  return handler.answers<schedule_rows>();
 }
 
 }  // namespace cluster::operators

@@ -7,11 +7,15 @@
 #include <utility>
 
 #include "api/calendar/times.hpp"
-#include "api/model/format.hpp"
+#include "api/model/caller.hpp"
 #include "master/controllers/services/capacity_check.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/move_requests.hpp"
+#include "master/controllers/services/requests/service_queries.hpp"
+#include "master/operator/changes/instance_waits.hpp"
+#include "master/operator/queries/diff_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/planner/plan.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/task_inputs.hpp"
@@ -151,16 +155,8 @@ RequestNeeds needs_for(const Context& context, const wire::DeployRequest& deploy
 }
 
 void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
-  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (!call.is_allowed(deploy.job)) return;
-  if (deploy.settings.parallel_start && !call.has_format(registry::format_of_volume_identities))
-    return;
-  const bool has_basic_routes =
-      deploy.settings.more_routes.empty() &&
-      (!deploy.settings.expose || is_basic_route(*deploy.settings.expose));
-  if (deploy.settings.every_agent && !call.has_format(registry::format_of_every_agent)) return;
-  if (!has_basic_routes && !call.has_format(registry::format_of_routes)) return;
-  if (!deploy.settings.pin_images && !call.has_format(registry::format_of_image_pins)) return;
   if (auto stored = registry::check_uploads(call.state, deploy.job); !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});
   }
@@ -178,8 +174,6 @@ RequestNeeds needs_for(const Context& context, const wire::PlanRequest& plan) {
   if (!plan.deploy) return needs("plan changes", Right::view);
   return needs_to_deploy(context, "plan " + plan.deploy->job.name, *plan.deploy);
 }
-
-void make_plan(const Call& call, const wire::PlanRequest&) { call.query(); }
 
 // Without a service, `forget_volume` means the co-location group of a deleted volume.
 bool is_about_group_volume(const wire::ChangeServiceRequest& change) {
@@ -223,10 +217,6 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest&
   return all;
 }
 
-RequestNeeds needs_for(const Context&, const wire::GetServices&) {
-  return needs_some("see services", Right::view);
-}
-
 void get_services(const Call& call, const wire::GetServices& get) {
   std::string name = document_of_service(get.name);
   const DocumentRecord* document = get.name.empty() ? nullptr : call.state.documents().get(name);
@@ -236,14 +226,33 @@ void get_services(const Call& call, const wire::GetServices& get) {
   });
 }
 
+wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
+                        const registry::CallerRights& rights) {
+  auto planned = planner::plan(view.state, view.live, request, rights);
+  if (!planned) return wire::Failure{std::move(planned).error()};
+  if (request.deploy) planned->changes = planned_changes(view.state, *request.deploy, rights);
+  return *std::move(planned);
+}
+
+RequestNeeds needs_for(const Context& context, const wire::GetInstances& get) {
+  if (is_for_agent(context.request.caller, get) ||
+      is_for_ingress(context.state, context.request.caller, get))
+    return {};
+  // The denial advises the narrower of the two rights that would do.
+  if (get.exposed && get.routes && !get.addressed && is_agent(context.request.caller) &&
+      !registry::AccessControl(context.state)
+           .rights_of(context.request.caller)
+           .allows_some(Right::view))
+    return needs("see routes", Right::ingress);
+  return needs_some("see services", Right::view);
+}
+
 }  // namespace
 
 void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
-  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (!call.has_room()) return;
   if (is_about_group_volume(change)) return release_group_volume(call, change.volume);
   if (services::changes_volumes(change.action)) {
-    const bool is_choice = change.action == wire::ServiceAction::use_volume;
-    if (is_choice && !call.has_format(registry::format_of_volume_identities)) return;
     return call.change_document(document_of_volumes(change.name), audit_text(change),
                                 [&state = call.state, change](const DocumentRecord*) {
                                   return change_volumes(state, change);
@@ -269,14 +278,23 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
                                      }));
 }
 
-RequestKinds service_requests() {
-  static constexpr std::array kinds = {
-      request_kind<wire::DeployRequest, needs_for, deploy_job>(),
-      request_kind<wire::PlanRequest, needs_for, make_plan>(),
-      request_kind<wire::ChangeServiceRequest, needs_for, change_service>(),
-      request_kind<wire::GetServices, needs_for, get_services>(),
-  };
-  return kinds;
+RequestKind handle_with(Handler<wire::DeployRequest> handler) {
+  return handler.needs<needs_for>().performs<deploy_job>();
+}
+RequestKind handle_with(Handler<wire::PlanRequest> handler) {
+  return handler.needs<needs_for>().answers<plan_of>();
+}
+RequestKind handle_with(Handler<wire::ChangeServiceRequest> handler) {
+  return handler.needs<needs_for>().performs<change_service>();
+}
+RequestKind handle_with(Handler<wire::GetServices> handler) {
+  return handler.performs<get_services>().answers<service_rows>();
+}
+RequestKind handle_with(Handler<wire::GetVersionDiff> handler) {
+  return handler.answers<version_diff>();
+}
+RequestKind handle_with(Handler<wire::GetInstances> handler) {
+  return handler.needs<needs_for>().by(AnsweredBy::service);
 }
 
 }  // namespace cluster::operators

@@ -43,7 +43,7 @@ Op<wire::AdminBody> CallerBackend::send(admin::Envelope envelope) {
   const auto decoded = wire::decode_admin_message(
       wire::encode(wire::AdminMessage{.id = 1, .body = envelope.body}).view());
   if (!decoded) return fail({Errc::invalid_argument, decoded.error().context});
-  if (is_plain_ && envelope.body.is<wire::SetSecretRequest, wire::ImportAuthorityRequest>()) {
+  if (is_plain_ && wire::describe_request(envelope.body).has_secret) {
     return fail({Errc::invalid_argument,
                  "the secret has passed a network in plain text, and was not stored; use HTTPS"});
   }

@@ -1,4 +1,6 @@
 // The routes of the masters, the key-value store, monitoring and client libraries.
+#include "api/wire/member_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "node/gateway/web/calls/keys.hpp"
 #include "node/gateway/web/calls/transfers.hpp"
 #include "node/gateway/web/routes/route_table.hpp"
@@ -8,60 +10,13 @@ namespace {
 
 void add_master_routes(RouteTable& table) {
   table.subject("Masters");
-  table.get("masters", "masters", "List the masters with their status")
-      .offers("getStatus")
-      .calls()
-      .without_leader();
-  table.get("members", "members", "List the members of the log")
-      .needs(Right::view)
-      .offers("getMembers")
-      .calls()
-      .without_leader();
-  table.post("members", "add_member", "Add a member")
-      .needs_everywhere(Right::members)
-      .offers("addMember")
-      .calls("is_witness");
-  table.post("members/change", "change_members", "Promote, remove or move members")
-      .needs_everywhere(Right::members)
-      .offers("changeMembers")
-      .calls("promote remove move catch_up_timeout")
-      .spreads("change");
-  table.post("members/{member}/lead", "transfer_leadership", "Transfer the leadership")
-      .needs_everywhere(Right::members)
-      .offers("transferLeadership")
-      .calls();
   table.post("backup", "back_up_masters", "Download a backup of the masters")
       .note(
           "`cluster restore` reads the file. If the backup fails, the connection closes before the "
           "response is complete.")
-      .needs_everywhere(Right::members)
-      .offers("beginBackup readSnapshot readEntries")
+      .sends(wire::BeginBackup())
       .by(WebHandler::backup)
       .returns("binary");
-  table.get("apis", "apis", "List the optional APIs").calls();
-  table.post("apis/{name}/enable", "enable_api", "Serve the API of Docker, ECS or DC/OS")
-      .needs_everywhere(Right::members)
-      .offers("setApi")
-      .calls("port");
-  table.post("apis/{name}/disable", "disable_api", "Stop serving an optional API")
-      .needs_everywhere(Right::members)
-      .calls();
-  table.get("backup-schedule", "backup_schedule", "Describe the schedule of backups")
-      .note("It includes the result of the latest attempt.")
-      .needs_everywhere(Right::view)
-      .offers("getBackupSchedule")
-      .calls();
-  table.post("backup-schedule", "set_backup_schedule", "Schedule backups to S3")
-      .note("`place` is s3://BUCKET/PATH/. A directory of the masters cannot be set over HTTP.")
-      .needs_everywhere(Right::members)
-      .offers("setBackupSchedule")
-      .calls("schedule time_zone keep credentials_secret")
-      .guarded(only_key);
-  table.post("backup-schedule/remove", "remove_backup_schedule", "End the scheduled backups")
-      .needs_everywhere(Right::members)
-      .offers("removeBackupSchedule")
-      .calls()
-      .guarded(only_key);
 }
 
 void add_key_routes(RouteTable& table) {
@@ -69,12 +24,12 @@ void add_key_routes(RouteTable& table) {
   const auto route = [&](const char* method, const char* path, const char* id,
                          const char* summary) -> RouteTable& {
     return table.add(method, path, id, summary)
-        .needs_everywhere(Right::keys)
+        .sends(wire::AskKeys())
         .takes({"namespace", "string", "Default: the namespace without a name."});
   };
   const RouteParameter prefix{"prefix", "string", "Only keys that begin with this."};
   route("GET", "keys", "keys", "List keys with their values")
-      .offers("askKeys")
+
       .by(serve_keys)
       .takes(prefix)
       .takes({"after", "string", "Continues after this key, if the last response `has_more`."})
@@ -90,7 +45,7 @@ void add_key_routes(RouteTable& table) {
       .guarded({.revision = true})
       .returns("KeyRevision");
   route("GET", "key-changes", "watch_keys", "Wait for changes of keys")
-      .offers("watchKeys")
+      .sends(wire::WatchKeys())
       .by(serve_key_changes)
       .takes(prefix)
       .takes({"after", "integer", "The `revision` of a list, or of the last response.", true})
@@ -115,8 +70,7 @@ void add_monitoring_routes(RouteTable& table) {
       .needs(Right::view)
       .calls();
   table.get("changes", "changes", "Wait for rows that change")
-      .needs(Right::view)
-      .offers("getChanges")
+      .sends(wire::GetChanges())
       .by(WebHandler::changes)
       .takes(cursor)
       .takes({"wait", "integer", "Waits this many seconds for a change, up to 60."})
@@ -125,24 +79,10 @@ void add_monitoring_routes(RouteTable& table) {
       .note(
           "Each event `changes` has the response of `GET changes` as its data, and the cursor as "
           "its id. An event `failure` ends the stream.")
-      .needs(Right::view)
+      .sends(wire::GetChanges())
       .by(WebHandler::events)
       .takes(cursor)
       .returns("events");
-  constexpr const char* event_filters = "since until service job agent kind severity limit after";
-  table.get("events/history", "event_history", "List past deployments, failures and elections")
-      .needs(Right::view)
-      .offers("getEventHistory")
-      .takes(project_parameter)
-      .calls(event_filters);
-  table.get("events/watch", "watch_event_history", "Follow the event history")
-      .needs(Right::view)
-      .takes(project_parameter)
-      .calls(event_filters);
-  table.get("metrics", "metrics", "Collect the metrics of all processes")
-      .needs_everywhere(Right::view)
-      .offers("getMetrics")
-      .calls();
   table.get("metrics/history", "metrics_history", "Read this master's metrics of the last hour")
       .needs_everywhere(Right::view)
       .by(WebHandler::history)

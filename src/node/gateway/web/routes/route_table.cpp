@@ -19,7 +19,16 @@ RouteTable& RouteTable::or_everywhere(Right right) { return set(&WebRoute::other
 RouteTable& RouteTable::needs_everywhere(Right right) {
   return needs(right).set(&WebRoute::is_cluster_wide, true);
 }
-RouteTable& RouteTable::offers(Text requests) { return set(&WebRoute::requests, requests); }
+RouteTable& RouteTable::sends(const wire::AdminBody& request) {
+  const wire::RequestDescriptor descriptor = wire::describe_request(request);
+  WebRoute& route = routes_.back();
+  route.request = wire::message_name(request);
+  route.right = descriptor.permission.right;
+  route.is_cluster_wide = descriptor.permission.scope == wire::RequestPermission::Scope::cluster;
+  route.other_right = descriptor.permission.other_right;
+  if (descriptor.is_read_only || route.method == "GET") return *this;
+  return guarded(descriptor.row.table ? key_and_revision : only_key);
+}
 RouteTable& RouteTable::without_leader() { return set(&WebRoute::needs_leader, false); }
 RouteTable& RouteTable::guarded(RouteGuards guards) { return set(&WebRoute::guards, guards); }
 RouteTable& RouteTable::body(const Shape& shape, Text required) {

@@ -1,7 +1,9 @@
 // Builds the rows of the route table (routes.hpp). Each call after `get`, `post` or `add` describes
 // the route that this has begun:
 //
-//   table.get("secrets/{name}", "secret", "Describe a secret").needs(Right::secrets).calls();
+//   table.get("roles", "roles", "List roles").sends(wire::GetRoles()).lists("RoleRow");
+//
+// A route that only calls the method of one request is in the descriptor of that request instead.
 #pragma once
 
 #include <string_view>
@@ -32,10 +34,11 @@ class RouteTable {
   RouteTable& post(Text path, Text id, Text summary) { return add("POST", path, id, summary); }
 
   RouteTable& note(Text description);
+  // Takes the permission and the guards from the descriptor of this request.
+  RouteTable& sends(const wire::AdminBody&);
   RouteTable& needs(Right);
   RouteTable& needs_everywhere(Right);
   RouteTable& or_everywhere(Right);
-  RouteTable& offers(Text requests);
   RouteTable& without_leader();
   RouteTable& takes(RouteParameter);
   RouteTable& guarded(RouteGuards);
@@ -69,10 +72,9 @@ class RouteTable {
   std::vector<WebRoute> routes_;
 };
 
+void add_request_routes(RouteTable&);  // Adds the routes in the descriptors of all requests.
 void add_workload_routes(RouteTable&);
-void add_project_routes(RouteTable&);
 void add_resource_routes(RouteTable&);
-void add_pool_routes(RouteTable&);
 void add_access_routes(RouteTable&);
 void add_cluster_routes(RouteTable&);
 

@@ -1,5 +1,10 @@
 // The routes of services, jobs, schedules and tasks.
+#include "api/wire/exec_messages.hpp"
+#include "api/wire/file_messages.hpp"
+#include "api/wire/input_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "api/wire/schedule_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/shape.hpp"
 #include "node/gateway/web/calls/transfers.hpp"
@@ -37,55 +42,27 @@ wire::AdminBody schedule_action(const WebCall& call) {
 void add_service_routes(RouteTable& table) {
   table.subject("Services");
   table.get("services", "services", "List services")
-      .needs(Right::view)
-      .offers("getServices")
+      .sends(wire::GetServices())
       .takes(project_parameter)
       .lists("ServiceRow", WebHandler::services);
   table.post("services", "deploy", "Create a service, or deploy a new version")
-      .needs(Right::run)
-      .offers("deploy")
+      .sends(wire::DeployRequest())
       .changes(deployed_job)
       .takes(dry_run_parameter)
       .takes(force_parameter)
-      .guarded(key_and_revision)
       .returns("DeployedVersion");
   table.get("services/{name}", "service", "Describe a service with its versions")
-      .needs(Right::view)
+      .sends(wire::GetServices())
       .by(WebHandler::services)
       .returns("ServiceDetails");
-  table.get("routes", "routes", "List ingress routes")
-      .needs(Right::view)
-      .takes(project_parameter)
-      .calls("service");
   table.get("services/{name}/instances", "instances", "List the addresses of a service")
-      .needs(Right::view)
-      .offers("getInstances")
+      .sends(wire::GetInstances())
       .by(WebHandler::instances)
       .takes({"cursor", "string", "The cursor of the last response."})
       .takes({"wait", "string", "Waits this long for a change after `cursor`, such as 30s."})
       .returns("InstanceList");
-  table.get("services/{name}/scaling", "scaling", "Describe the autoscaling of a service")
-      .needs(Right::view)
-      .calls();
-  table.get("services/{name}/diff", "diff_versions", "Compare two versions of a service")
-      .needs(Right::view)
-      .offers("getVersionDiff")
-      .calls("from to");
-  table.get("services/{service}/wait", "wait_deployment", "Wait for a deployment")
-      .note(
-          "`goal=version` waits for the `version` that a change has returned, and `goal=instances` "
-          "until all instances are ready. A failed deployment has status 409.")
-      .needs(Right::view)
-      .calls("goal version instances")
-      .spreads("deployment", "goal");
-  table.get("services/{service}/watch", "watch_deployment", "Follow a deployment")
-      .note("Sends each step. The last one has an `outcome` other than `open`.")
-      .needs(Right::view)
-      .calls("goal version instances")
-      .spreads("deployment", "goal");
   table.get("traffic", "traffic", "Count the connections to services")
-      .needs(Right::view)
-      .offers("getNames")
+      .sends(wire::GetNames())
       .by(WebHandler::traffic)
       .returns("Traffic");
 }
@@ -94,10 +71,8 @@ void add_deployment_routes(RouteTable& table) {
   using Action = wire::ServiceAction;
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
     return table.post(path, id, summary)
-        .needs(Right::run)
-        .offers("changeService")
-        .takes(dry_run_parameter)
-        .guarded(key_and_revision);
+        .sends(wire::ChangeServiceRequest())
+        .takes(dry_run_parameter);
   };
   change("services/{name}/scale", "scale", "Set the number of instances")
       .changes(scale_of_service)
@@ -127,59 +102,40 @@ void add_deployment_routes(RouteTable& table) {
 void add_job_routes(RouteTable& table) {
   table.subject("Jobs");
   table.get("jobs", "jobs", "List jobs")
-      .needs(Right::view)
-      .offers("getJobs")
+      .sends(wire::GetJobs())
       .takes(project_parameter)
       .lists("JobRow");
   table.post("jobs", "submit", "Submit a job, or set a schedule")
-      .needs(Right::run)
-      .offers("submitJob")
+      .sends(wire::SubmitJobRequest())
       .changes(submitted_job)
       .takes(dry_run_parameter)
-      .guarded(key_and_revision)
       .returns("Submitted");
   table.get("jobs/{id}", "job", "Describe a job with its stages")
-      .needs(Right::view)
-      .offers("getJob")
+      .sends(wire::GetJob())
       .forwards(job_query)
       .returns("JobDetails");
-  table.get("jobs/{id}/wait", "wait_job", "Wait for the end of a job")
-      .note("`state` and `exit_code` say how it has ended.")
-      .needs(Right::view)
-      .calls()
-      .spreads("job");
   table.get("jobs/{job}/results", "results", "Read the results of a batch")
       .needs(Right::output)
       .calls("stage");
   table.post("jobs/{id}/stop", "stop_job", "Stop a job")
-      .needs(Right::run)
-      .offers("stopJob")
+      .sends(wire::StopJobRequest())
       .changes(job_stop)
-      .takes(dry_run_parameter)
-      .guarded(key_and_revision);
+      .takes(dry_run_parameter);
   table.post("jobs/{id}/retry", "retry_job", "Retry a batch that has ended")
       .note("Runs again what has not succeeded, and also `stage` with all stages after it.")
-      .needs(Right::run)
-      .offers("retryJob")
+      .sends(wire::RetryJobRequest())
       .changes(retry_of_job)
-      .body(shape_of<RetryBody>())
-      .guarded(key_and_revision);
-  table.post("jobs/{id}/network", "change_job_network", "Change the network of a running batch")
-      .needs(Right::run)
-      .offers("setJobNetwork")
-      .calls("segments aliases links internal")
-      .spreads("network");
+      .body(shape_of<RetryBody>());
   table.post("jobs/{id}/scale", "scale_job", "Scale a job of kind service")
-      .needs(Right::run)
+      .sends(wire::ChangeServiceRequest())
       .changes(scale_of_service)
-      .body(shape_of<ScaleBody>(), "instances")
-      .guarded(key_and_revision);
+      .body(shape_of<ScaleBody>(), "instances");
   table.post("uploads", "upload", "Store a file for the tasks of a job")
       .note(
           "Within an hour, name it in a job file: `uploads = [{source = \"NAME\", digest = "
           "\"DIGEST\"}]`.")
-      .needs(Right::run)
-      .offers("putUploadChunk")
+      .sends(wire::PutUploadChunk())
+      .guarded({})
       .by(store_upload)
       .takes(project_parameter)
       .takes({"job", "string", "A job, service or schedule that the caller may run.", true})
@@ -193,17 +149,13 @@ void add_schedule_routes(RouteTable& table) {
   using Action = wire::ScheduleAction;
   table.subject("Schedules");
   table.get("schedules", "schedules", "List schedules")
-      .needs(Right::view)
-      .offers("getSchedules")
+      .sends(wire::GetSchedules())
       .takes(project_parameter)
       .lists("ScheduleRow");
-  table.get("schedules/{name}", "schedule", "Describe a schedule").needs(Right::view).calls();
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
     return table.post(path, id, summary)
-        .needs(Right::run)
-        .offers("changeSchedule")
-        .takes(dry_run_parameter)
-        .guarded(key_and_revision);
+        .sends(wire::ChangeScheduleRequest())
+        .takes(dry_run_parameter);
   };
   change("schedules/{name}/pause", "pause_schedule", "Pause a schedule")
       .changes(schedule_action<Action::pause>);
@@ -219,18 +171,15 @@ void add_schedule_routes(RouteTable& table) {
 void add_task_routes(RouteTable& table) {
   table.subject("Tasks");
   table.get("tasks", "tasks", "List tasks")
-      .needs(Right::view)
-      .offers("getTasks")
+      .sends(wire::GetTasks())
       .takes(project_parameter)
       .lists("TaskRow");
   table.get("tasks/{framework}/{task}", "task", "Describe a task")
-      .needs(Right::view)
-      .offers("getTask")
+      .sends(wire::GetTask())
       .forwards(task_query)
       .returns("TaskDetails");
   table.get("tasks/{framework}/{task}/output", "task_output", "Read a part of a task's output")
-      .needs(Right::output)
-      .offers("readTaskLog")
+      .sends(wire::ReadTaskLog())
       .by(WebHandler::output)
       .takes({"file", "=stdout,stderr", "Default: stdout."})
       .takes({"offset", "integer", "A negative offset counts from the end."})
@@ -239,71 +188,42 @@ void add_task_routes(RouteTable& table) {
       .takes({"container", "string", "One of the task's containers."})
       .returns("OutputPart");
   table.get("tasks/{framework}/{task}/usage", "task_usage", "Measure what a task uses")
-      .needs(Right::view)
-      .offers("getUsage")
+      .sends(wire::GetUsage())
       .by(WebHandler::usage)
       .returns("UsageSample");
   table.get("tasks/{framework}/{task}/files", "files", "List a directory of a sandbox")
-      .needs(Right::output)
-      .offers("listFiles")
+      .sends(wire::ListFiles())
       .by(WebHandler::files)
       .takes(sandbox_path)
       .returns("Directory");
   table.get("tasks/{framework}/{task}/download", "read_file", "Download a file of a sandbox")
-      .needs(Right::output)
-      .offers("readFile")
+      .sends(wire::ReadFile())
       .by(WebHandler::download)
       .takes(sandbox_path)
       .returns("binary");
   table.post("tasks/{framework}/{task}/kill", "kill_task", "Kill a task")
-      .needs(Right::kill)
-      .offers("killTask")
-      .changes(task_kill)
-      .guarded(only_key);
-  table.get("logs/{name}", "logs", "Stream the output of a task, job or service")
-      .note("With `follow`, it includes tasks that start later.")
-      .needs(Right::output)
-      .calls(
-          "follow standard_output standard_error tail since timestamps all_attempts stage "
-          "container");
-  table.get("log-search", "search_logs", "Search the output of a service, job or project")
-      .note(
-          "It includes ended tasks, merges the lines by time, and names agents that do not "
-          "respond.")
-      .needs(Right::output)
-      .offers("listLoggedTasks searchLogs")
-      .takes(project_parameter)
-      .calls(
-          "name pattern ignore_case since until tail follow standard_output standard_error "
-          "container");
-  table.get("usage-history", "usage_history", "Show what tasks have used over time")
-      .needs(Right::view)
-      .offers("getUsageHistory")
-      .takes(project_parameter)
-      .calls("job agent since until step");
+      .sends(wire::KillTaskRequest())
+      .changes(task_kill);
   table.post("exec/{task}", "exec", "Run a command in a task")
       .note(
           "`task` is an id, an instance such as db.0, or a job or service with one running task. "
           "The response comes when the command has ended; it may print up to 8 MiB.")
-      .needs(Right::exec)
-      .offers("startExec writeExec readExec controlExec")
+      .sends(wire::StartExec())
+      .guarded({})
       .calls("input environment container")
       .fixes(R"({"output_size_max": 8388608})");
-  table.get("usage", "usage", "Measure what all running tasks use").needs(Right::view).calls("job");
 }
 
 void add_planning_routes(RouteTable& table) {
   table.subject("Planning");
   table.post("plan", "plan", "Show what a job file or a drain would change")
       .note("With `drain`, it takes no body, and needs `view` for the whole cluster instead.")
-      .needs(Right::run)
-      .offers("plan")
+      .sends(wire::PlanRequest())
       .changes(planned_change)
       .takes({"drain", "string", "Agents or attributes, separated by commas: a-1,rack=3."})
       .returns("Plan");
   table.get("why/{name}", "why", "Explain why a task, job or service waits")
-      .needs(Right::view)
-      .offers("explain")
+      .sends(wire::GetExplanation())
       .forwards(explanation_query)
       .returns("Reasons");
   table.get("demand", "demand", "List waiting tasks and idle agents")

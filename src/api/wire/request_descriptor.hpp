@@ -1,0 +1,111 @@
+// What the codec, clients, masters and the HTTP API know about a request of the admin lane (ADR
+// 0068). Each request has a function `descriptor_of` in the header of its subject:
+//
+//   inline RequestDescriptor descriptor_of(const RemoveSecretRequest& request) {
+//     return {.permission = for_object(Right::secrets), .row = {RowTable::secrets, request.name}};
+//   }
+//
+// It must accept any value, also an invalid one. Only formats, times and the names of rows may
+// depend on that value.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "api/model/access.hpp"
+#include "api/model/change_guards.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::wire {
+
+// By default, only administrators may send a request. A handler with a function for `needs`
+// decides by itself, and this then describes the usual case, for the routes.
+struct RequestPermission {
+  enum class Scope : std::uint8_t {
+    cluster,  // A grant for a role or job is not enough.
+    some,     // Any grant of the right is enough. The response has only what it covers.
+    object,   // The handler finds the role or job that the request concerns.
+  };
+  std::optional<Right> right = Right::permissions;
+  Scope scope = Scope::cluster;
+  std::string_view action{};           // For the audit trail: "list agents".
+  std::optional<Right> other_right{};  // A cluster-wide grant of this one replaces `right`.
+};
+
+constexpr RequestPermission for_everybody() {
+  return {std::nullopt, RequestPermission::Scope::some};
+}
+constexpr RequestPermission for_cluster(Right right, std::string_view action = {}) {
+  return {right, RequestPermission::Scope::cluster, action};
+}
+constexpr RequestPermission for_some(Right right, std::string_view action = {}) {
+  return {right, RequestPermission::Scope::some, action};
+}
+// Without a right, the object determines that too.
+constexpr RequestPermission for_object(std::optional<Right> right = {},
+                                       std::optional<Right> other_right = {}) {
+  return {right, RequestPermission::Scope::object, {}, other_right};
+}
+
+using RowTable = ExpectedRevision::Table;
+struct GuardedRow {
+  std::optional<RowTable> table{};  // None: there is no such row.
+  std::string name{};
+};
+
+// An HTTP route that calls a method of `Client`. It has the permission of its request, and takes
+// the method's required arguments and idempotency key. Spaces separate the names in lists.
+struct MethodRoute {
+  std::string_view http;  // "POST pools/{name}/pause", where `name` is an argument.
+  std::string_view call;  // The name of the method, which is also the operation's id.
+  std::string_view summary;
+  std::string_view note{};
+  std::string_view options{};   // Options are opt-in, because some name files or addresses.
+  std::string_view spread{};    // The members of this record argument take its place.
+  std::string_view required{};  // These members of `spread` must be given.
+  bool takes_project = false;
+  bool needs_leader = true;
+};
+
+struct RequestRoutes {
+  std::string_view subject{};  // The section of the HTTP reference.
+  std::span<const MethodRoute> all{};
+};
+
+struct RequestDescriptor {
+  bool is_read_only = false;  // It changes nothing, so it may be repeated and lost.
+  bool is_json = false;       // Its member of the schema's `AdminMessage` is a text with JSON.
+  RequestPermission permission{};
+
+  // Masters that do not read this format of the state (model/format.hpp) would misunderstand the
+  // request. Until the state has it, clients hold the request back, and the leader rejects a
+  // change. It is 0 or at least 10, because earlier masters do not report their format.
+  std::uint32_t format = 0;
+  // Only the leader checks this one, also for a query.
+  std::uint32_t leader_format = 0;
+
+  // A change can expect the revision of this row, and its receipt can have a copy of it.
+  GuardedRow row{};
+  GuardedRow fallback_row{};   // Replaces `row` if that job or document does not exist.
+  bool has_secret = false;     // It must not pass a network in plain text.
+  bool yields_secret = false;  // No receipt has its response, so a client's retry runs it again.
+
+  Duration wait{};      // The sender allows the receiver to wait this long for news.
+  Duration work_max{};  // The receiver may need this long, beyond the usual time.
+
+  // A request has one of these, or a route in src/node/gateway/web/routes that `sends` it.
+  RequestRoutes routes{};
+  std::string_view part_of{};   // The id of a route that sends it among other requests.
+  std::string_view no_route{};  // Says why HTTP does not offer it.
+};
+
+// A receipt recognizes the repetition of a change by its hash. An overload beside the descriptor
+// clears what a client may compute differently each time, what admission adds, and secrets, which
+// could be guessed from their hash. Receipts are stored, so an overload must not change.
+template <class Request>
+void normalize_for_receipt(Request&) {}
+
+}  // namespace cluster::wire
