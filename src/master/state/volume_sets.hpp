@@ -1,8 +1,5 @@
-// Reads the documents of evacuated agents (api/model/volume_set.hpp).
+// Says which agents are evacuated (api/model/volume_set.hpp).
 #pragma once
-
-#include <optional>
-#include <utility>
 
 #include "api/model/evacuation.hpp"
 #include "api/model/records.hpp"
@@ -17,14 +14,6 @@ inline bool moves_volume_sets(const AgentRecord* agent) {
   const auto label = agent->labels.find(evacuation_label);
   if (label == agent->labels.end() || label->second == evacuated_by_force) return false;
   return agent->state == AgentRecord::State::registered || label->second == evacuated_by_operator;
-}
-
-// Returns none unless this version understands the whole document, which may be null.
-inline std::optional<EvacuationRecord> read_evacuation(const DocumentRecord* document) {
-  if (document == nullptr) return std::nullopt;
-  auto record = parse_evacuation_record(document->value.view());
-  if (!record || !record->newer.empty()) return std::nullopt;
-  return *std::move(record);
 }
 
 }  // namespace cluster::registry

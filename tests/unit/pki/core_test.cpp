@@ -28,10 +28,8 @@ struct World {
   }
 
   void apply(const ClusterCommand& command) {
-    for (const ClusterEvent& event : state.apply(state.applied().plus(1), command)) {
-      if (event.kind == ClusterEvent::Kind::document_changed)
-        documents.update(event.document, state.documents().get(event.document));
-    }
+    state.apply(state.applied().plus(1), command);
+    documents = Documents::of(state);
   }
 
   std::optional<ClusterCommand> proposal() {
@@ -84,7 +82,7 @@ struct World {
   // Fails with `no_leader` after so many commits.
   Result<IdentityRecord> serve(const Applicant& applicant, std::uint64_t commits = 10) {
     for (;; --commits) {
-      const Admission next = admit(state, documents, members, applicant);
+      const Admission next = admit(state, members, applicant);
       if (const auto* error = std::get_if<Error>(&next)) return *error;
       if (const auto* identity = std::get_if<IdentityRecord>(&next)) return *identity;
       const auto* command = std::get_if<ClusterCommand>(&next);

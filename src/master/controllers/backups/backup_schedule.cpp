@@ -24,13 +24,12 @@ Result<schedules::Times> backup_times_of(const BackupScheduleOptions& settings) 
 
 }  // namespace
 
-Bytes encode_backup_schedule(const BackupSchedule& schedule) {
-  return Bytes(printed(fields::json_of(schedule)));
+std::string encode_backup_schedule(const BackupSchedule& schedule) {
+  return printed(fields::json_of(schedule));
 }
 
-Result<BackupSchedule> decode_backup_schedule(const DocumentRecord* document) {
-  if (document == nullptr) return no_backup_schedule();
-  const auto object = fields::parse_object(document->value.view(), "the schedule of backups");
+Result<BackupSchedule> decode_backup_schedule(std::string_view json) {
+  const auto object = fields::parse_object(json, "the schedule of backups");
   if (!object) return object.error();
   BackupSchedule schedule;
   fields::Reader reader;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/document_kind.hpp"
 #include "api/rules/backup_support.hpp"
 #include "base/bytes/secret_box.hpp"
 #include "cluster/client/backup_schedule.hpp"
@@ -16,8 +17,8 @@ namespace cluster::operators {
 
 inline constexpr const char* backup_schedule_document = "settings/master-backups";
 
-Bytes encode_backup_schedule(const BackupSchedule&);
-Result<BackupSchedule> decode_backup_schedule(const DocumentRecord*);  // `not_found` for null.
+std::string encode_backup_schedule(const BackupSchedule&);
+Result<BackupSchedule> decode_backup_schedule(std::string_view json);
 
 Result<void> check_backup_schedule(const std::string& place, const BackupScheduleOptions&);
 // Records the end of an attempt, and sets the time of the next. `problem` is empty after a success.
@@ -34,3 +35,10 @@ Result<S3Variables> open_s3_credentials(const ClusterState&, SecretBox*, const s
 std::vector<std::string> secrets_keys_of(const ClusterState&);
 
 }  // namespace cluster::operators
+
+namespace cluster::documents {
+inline constexpr DocumentKind<BackupSchedule> backup_schedule{
+    .prefix = operators::backup_schedule_document,
+    .decode = operators::decode_backup_schedule,
+    .encode = operators::encode_backup_schedule};
+}  // namespace cluster::documents

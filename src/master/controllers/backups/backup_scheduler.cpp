@@ -24,16 +24,11 @@ void BackupScheduler::reconcile(const std::string&, const ControllerTurn& turn) 
     end_attempt();
     result_.reset();
   }
-  const auto schedule = operators::decode_backup_schedule(document);
+  const auto schedule = documents::backup_schedule.read(document);
   if (!schedule || schedule->next_at == WallTime()) return;
   if (result_) {
     end_attempt();
-    context_.commit(own_key,
-                    SetDocument{.name = operators::backup_schedule_document,
-                                .value = operators::encode_backup_schedule(*result_),
-                                .replaces = revision,
-                                .jobs = {},
-                                .at = turn.at.wall},
+    context_.commit(own_key, documents::backup_schedule.write({}, *result_, revision, turn.at.wall),
                     backup_store_interval);
   } else if (schedule->next_at > turn.at.wall) {
     context_.keys.set_wall_timer(own_key, schedule->next_at);
@@ -75,7 +70,7 @@ Metrics BackupScheduler::metrics() const {
   const DocumentRecord* document =
       context_.state.documents().get(operators::backup_schedule_document);
   if (document == nullptr) return {};
-  const auto schedule = operators::decode_backup_schedule(document);
+  const auto schedule = documents::backup_schedule.read(document);
   const WallTime written = schedule ? schedule->written_at : WallTime();
   return {
       gauge("cluster_backup_failing", "1 if the latest scheduled backup of the masters has failed.",

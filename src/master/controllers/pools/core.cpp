@@ -21,27 +21,14 @@ constexpr Duration learning_time = std::chrono::seconds(15);
 constexpr Duration type_backoff_max = std::chrono::hours(1);
 constexpr std::size_t open_calls_max = 8;  // For each pool, and for each of `create` and `remove`.
 
-// Calls `use(name, document)` for each document of this kind.
-template <class Record>
-void for_each_document(const ClusterState& state, const auto& use) {
-  const auto& all = state.documents();
-  for (auto at = all.lower_bound(std::string(Record::prefix));
-       at != all.end() && at->first.starts_with(Record::prefix); ++at)
-    use(at->first.substr(Record::prefix.size()), at->second);
-}
-
 // Begins a step with what is stored. Returns false if this version cannot read it.
 template <class Record>
-bool refresh(Edited<Record>& edited, const ClusterState& state, const std::string& name) {
-  const DocumentRecord* document = state.documents().get(pool_document<Record>(name));
-  if (document == nullptr) {
-    edited = {};
-  } else if (document->revision != edited.revision) {
-    auto parsed = parse_pool_document<Record>(document->value.view());
-    if (!parsed) return false;
-    edited.stored = *std::move(parsed);
-    edited.revision = document->revision;
-  }
+bool refresh(const DocumentKind<Record>& kind, Edited<Record>& edited, const ClusterState& state,
+             const std::string& name) {
+  const auto document = kind.find(state, name);
+  if (document.is_foreign()) return false;
+  edited.stored = document.or_empty();
+  edited.revision = document.revision();
   edited.record = edited.stored;
   edited.events.clear();
   edited.is_forgotten = false;
@@ -192,15 +179,14 @@ PoolEffects PoolCore::step(const ClusterState& state, const master::LiveView& li
 }
 
 void PoolCore::load(const ClusterState& state, Time now) {
-  const auto add_pool = [this](const std::string& name, const DocumentRecord&) { pools_[name]; };
-  for_each_document<PoolRecord>(state, add_pool);
-  for_each_document<PoolStatusRecord>(state, add_pool);
-  for_each_document<PoolMachineRecord>(state, [this](const std::string& id, const DocumentRecord&) {
+  for (const std::string& name : documents::pools.keys(state)) pools_[name];
+  for (const std::string& name : documents::pool_statuses.keys(state)) pools_[name];
+  for (const std::string& id : documents::pool_machines.keys(state))
     pools_[id.substr(0, id.size() - machine_id_digits - 1)].machines[id];
-  });
   for (auto& [name, pool] : pools_) {
     const std::uint64_t revision = pool.settings.revision;
-    pool.is_readable = refresh(pool.settings, state, name) && refresh(pool.status, state, name);
+    pool.is_readable = refresh(documents::pools, pool.settings, state, name) &&
+                       refresh(documents::pool_statuses, pool.status, state, name);
     if (pool.settings.revision != revision) {
       pool.list_at = pool.changed_at = now;
       pool.listed_at.reset();
@@ -209,7 +195,7 @@ void PoolCore::load(const ClusterState& state, Time now) {
     for (auto& [id, machine] : pool.machines) {
       const bool is_new = machine.revision == 0;
       const PoolMachineState before = machine.stored.info.state;
-      pool.is_readable &= refresh<PoolMachineRecord>(machine, state, id);
+      pool.is_readable &= refresh(documents::pool_machines, machine, state, id);
       machine.agent = nullptr;
       machine.listed = nullptr;
       machine.is_connected = false;

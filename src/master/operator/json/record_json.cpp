@@ -154,7 +154,7 @@ Json json_of(const DocumentRecord& document) {
                {"revision", document.revision},
                {"value", value.is_discarded() ? Json(document.value.size()) : value}};
   if (service_of_document(document.name)) {
-    const auto service = parse_service_record(document.value.view());
+    const auto service = documents::services.read(&document);
     if (service) json["service"] = json_of(*service);
   }
   return json;

@@ -44,10 +44,11 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest&
 
 // Says what the next owner of the name would inherit; empty: nothing.
 std::string remains_of_project(const ClusterState& state, const std::string& project) {
-  for (const auto& [name, document] : state.documents()) {
-    for (const auto& key :
-         {service_of_document(name), schedule_of_document(name), service_of_volumes(name)}) {
-      if (key && is_in_project(project, *key)) return "it still has " + name;
+  for (const std::string_view prefix :
+       {documents::schedules.prefix, documents::services.prefix, documents::volumes.prefix}) {
+    for (const DocumentRecord* row : documents_under(state, prefix)) {
+      if (is_in_project(project, row->name.substr(prefix.size())))
+        return "it still has " + row->name;
     }
   }
   for (const auto& [id, job] : state.jobs()) {

@@ -8,9 +8,10 @@ namespace cluster::operators {
 namespace {
 
 void get_backup_schedule(const Call& call, const wire::GetBackupSchedule&) {
-  auto schedule = decode_backup_schedule(call.state.documents().get(backup_schedule_document));
-  if (!schedule) return call.reply(wire::Failure{schedule.error()});
-  call.reply(*std::move(schedule));
+  const auto schedule = documents::backup_schedule.find(call.state);
+  if (!schedule.exists()) return call.reply(wire::Failure{no_backup_schedule()});
+  if (!schedule) return call.reply(wire::Failure{schedule.result().error()});
+  call.reply(*schedule);
 }
 
 RequestNeeds needs_for(const Context&, const wire::SetBackupScheduleRequest& set) {
@@ -29,14 +30,13 @@ void set_backup_schedule(const Call& call, const wire::SetBackupScheduleRequest&
   if (!variables) return call.reply(wire::Failure{variables.error()});
   const auto make = [set,
                      now = call.at.wall](const DocumentRecord* known) -> Result<ChangedDocument> {
-    const auto before = decode_backup_schedule(known);
-    BackupSchedule schedule = before ? *before : BackupSchedule();
+    BackupSchedule schedule = documents::backup_schedule.read(known).or_empty();
     schedule.place = set.place;
     schedule.settings = set.settings;
     schedule.next_at = now;
     schedule.attempted_at = {};
     schedule.problem.clear();
-    return ChangedDocument{.value = encode_backup_schedule(schedule), .response = schedule};
+    return ChangedDocument{.value = Bytes(encode_backup_schedule(schedule)), .response = schedule};
   };
   call.change_document(backup_schedule_document, "schedule backups to " + set.place, make);
 }
@@ -44,7 +44,7 @@ void set_backup_schedule(const Call& call, const wire::SetBackupScheduleRequest&
 void remove_backup_schedule(const Call& call, const wire::RemoveBackupScheduleRequest&) {
   if (!call.has_room()) return;
   const auto make = [](const DocumentRecord* known) -> Result<ChangedDocument> {
-    if (known == nullptr) return decode_backup_schedule(known).error();
+    if (known == nullptr) return no_backup_schedule();
     return ChangedDocument();
   };
   call.change_document(backup_schedule_document, "remove the schedule of backups", make);

@@ -24,7 +24,6 @@ Error token_refusal(const std::string& problem) {
 
 struct Application {
   const ClusterState& state;
-  const Documents& documents;
   const AuthorityRecord& authority;
   const Members& members;
   const Applicant& applicant;
@@ -33,20 +32,19 @@ struct Application {
   Admission join() const {
     if (known != nullptr && known->token == applicant.token && is_renewable())
       return certify(*known, "");
-    const auto found = documents.tokens.find(id_of(applicant.token));
-    if (found == documents.tokens.end() || found->second.hash != applicant.token) {
+    const auto found = documents::join_tokens.find(state, id_of(applicant.token));
+    if (!found || found->hash != applicant.token) {
       return token_refusal("is not known: it is wrong, was removed, or expired long ago");
     }
-    const JoinTokenInfo& token = found->second.info;
+    const JoinTokenInfo& token = found->info;
     const std::string id = id_of(applicant.key);
     if (token.expires_at <= applicant.at)
       return token_refusal(token.id + " expired at " + utc_text(token.expires_at));
     auto identity = identity_for(token);
-    if (token.uses != 0 && !has_item(found->second.used_by, id)) {
-      if (found->second.used_by.size() >= token.uses)
-        return token_refusal(token.id + " is used up");
+    if (token.uses != 0 && !has_item(found->used_by, id)) {
+      if (found->used_by.size() >= token.uses) return token_refusal(token.id + " is used up");
       if (!identity) return identity.error();
-      JoinTokenRecord next = found->second;
+      JoinTokenRecord next = *found;
       next.used_by.push_back(id);
       return set_document(state, token_document(token.id), encode_record(next), applicant.at);
     }
@@ -136,11 +134,11 @@ struct Application {
       return std::to_string(one.id.value()) == name;
     };
     const auto has_name = [&](const auto& other) {
-      return other.second.info.kind == IdentityKind::master && other.second.info.name == name;
+      return other->info.kind == IdentityKind::master && other->info.name == name;
     };
     if (identity.info.kind == IdentityKind::master &&
         (!authority.is_imported || std::ranges::none_of(members.members, is_member) ||
-         std::ranges::any_of(documents.identities, has_name))) {
+         std::ranges::any_of(documents::identities.all(state), has_name))) {
       return Error{Errc::permission, "master " + name + " was removed, or has another key"};
     }
     return certify(std::move(identity), "adopt its certificate");
@@ -196,21 +194,20 @@ struct Application {
 
 }  // namespace
 
-Admission admit(const ClusterState& state, const Documents& documents, const Members& members,
-                const Applicant& applicant) {
+Admission admit(const ClusterState& state, const Members& members, const Applicant& applicant) {
   const Request& request = applicant.request;
   CLUSTER_CHECK(request.verb >= Verb::join, "the request is a change");
-  if (!documents.authority) return no_authority();
+  const auto authority = documents::authority.find(state);
+  if (!authority) return no_authority();
   if (request.hosts.size() > hosts_max ||
       std::max(request.hostname.size(), request.agent.size()) > name_size_max) {
     return Error{Errc::invalid_argument,
                  "a certificate has at most 32 hosts, and a name at most 253 bytes"};
   }
-  const auto found = documents.identities.find(id_of(applicant.key));
-  const IdentityRecord* known = found == documents.identities.end() ? nullptr : &found->second;
+  const IdentityRecord* known = documents::identities.find(state, id_of(applicant.key)).get();
   if (known != nullptr && known->key != applicant.key)
     return Error{Errc::permission, "another key has the id of this one"};
-  const Application application{state, documents, *documents.authority, members, applicant, known};
+  const Application application{state, *authority, members, applicant, known};
   if (request.verb == Verb::leave) return application.leave();
   if (known != nullptr && known->info.is_revoked) return *known;
   return request.verb == Verb::join ? application.join() : application.renew();

@@ -26,6 +26,6 @@ struct Applicant {
 // A refusal, a change to make first, or the committed identity to respond with.
 using Admission = std::variant<Error, ClusterCommand, AddMember, IdentityRecord>;
 
-Admission admit(const ClusterState&, const Documents&, const Members&, const Applicant&);
+Admission admit(const ClusterState&, const Members&, const Applicant&);
 
 }  // namespace cluster::pki

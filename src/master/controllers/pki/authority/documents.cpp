@@ -8,14 +8,6 @@
 namespace cluster::pki {
 namespace {
 
-template <class Record>
-void update_entry(std::map<std::string, Record>& all, const std::string& name,
-                  const DocumentRecord* document) {
-  const std::string id = name.substr(name.rfind('/') + 1);
-  all.erase(id);
-  if (auto record = record_in<Record>(document)) all.emplace(id, *std::move(record));
-}
-
 std::uint64_t document_revision(const ClusterState& state, const std::string& name) {
   const DocumentRecord* known = state.documents().get(name);
   return known == nullptr ? 0 : known->revision;
@@ -27,27 +19,6 @@ Result<AuthorityRecord> decode_authority(std::string_view json) {
   auto record = decode_record<AuthorityRecord>(json);
   if (record && !record->is_valid()) return Error{Errc::corrupt, "the CA's record is incomplete"};
   return record;
-}
-
-Documents Documents::of(const ClusterState& state) {
-  Documents all;
-  for (auto at = state.documents().lower_bound(std::string(document_prefix));
-       at != state.documents().end() && at->first.starts_with(document_prefix); ++at) {
-    all.update(at->first, &at->second);
-  }
-  return all;
-}
-
-void Documents::update(const std::string& name, const DocumentRecord* document) {
-  if (name == authority_document) {
-    authority = record_in<AuthorityRecord>(document);
-  } else if (name == revocation_document) {
-    revoked = record_in<RevocationRecord>(document).value_or(RevocationRecord()).revoked;
-  } else if (name.starts_with(token_document(""))) {
-    update_entry(tokens, name, document);
-  } else if (name.starts_with(identity_document(""))) {
-    update_entry(identities, name, document);
-  }
 }
 
 std::vector<std::string> Documents::unconfirmed(const std::vector<std::string>& registered) const {
@@ -94,7 +65,7 @@ ClusterCommand remove_document(const ClusterState& state, std::string name) {
 }
 
 std::vector<SealedKey> signing_keys_of(const ClusterState& state) {
-  const auto authority = record_in<AuthorityRecord>(state.documents().get(authority_document));
+  const auto authority = documents::authority.find(state);
   if (!authority) return {};
   if (authority->next_key.data.empty()) return {authority->signing_key};
   return {authority->signing_key, authority->next_key};

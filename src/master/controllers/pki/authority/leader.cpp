@@ -28,7 +28,6 @@ Leader::Leader(master::ControllerContext& context)
       signer_(*context.surroundings.signer),
       trust_(context.state, context.log),
       holder_(Holder::of(context.host)),
-      documents_(Documents::of(context.state)),
       members_since_(context.log.members().since) {
   control_soon();
 }
@@ -53,7 +52,8 @@ void Leader::on_request(Request request, const std::string& certificate, const s
         refusal({Errc::no_leader, "the leading master has too many requests for certificates"}));
   }
   requests_.count(applicant.key, now);
-  if (request.verb != Verb::join && !documents_.identities.contains(id_of(applicant.key))) {
+  if (request.verb != Verb::join &&
+      !documents::identities.find(context_.state, id_of(applicant.key))) {
     const auto shown = signer_.verify(certificate, trust_.get());
     if (shown && shown->valid_until > applicant.at) applicant.certified = *shown;
   }
@@ -67,7 +67,6 @@ void Leader::on_applied(const std::vector<ClusterEvent>& events) {
     if (event.kind != ClusterEvent::Kind::document_changed ||
         !event.document.starts_with(document_prefix))
       continue;
-    documents_.update(event.document, context_.state.documents().get(event.document));
     // `control` reads all identities, so a wave of renewals must not cause it each time.
     if (pending_.size() <= 1) control_soon();
   }
@@ -87,21 +86,21 @@ void Leader::control_soon() {
 void Leader::control() {
   const bool is_founding = holder_ && holder_->state()->is_founding;
   control_at_ = time_never;
-  if (!is_founding && !documents_.authority) return;
+  const auto authority = documents::authority.find(context_.state);
+  if (!is_founding && !authority) return;
   control_at_ = context_.host.now() + (is_founding ? founding_interval : control_interval);
   const ControllerInput input = controller_input();
-  if (input.founder && documents_.authority) {
-    if (const auto key = signer_.check_key(documents_.authority->signing_key); !key) {
+  if (input.founder && authority) {
+    if (const auto key = signer_.check_key(authority->signing_key); !key) {
       control_at_ = time_never;
       return context_.surroundings.on_failed(
           {Errc::invalid_argument,
            key.error().context + "; create the cluster again with the secrets key of the backup"});
     }
   }
-  if (auto change = next_change(context_.state, documents_, input))
+  if (auto change = next_change(context_.state, Documents::of(context_.state), input))
     return propose(*std::move(change), false);
-  if (input.founder && documents_.authority && !input.members.empty())
-    finish_founding(*input.founder);
+  if (input.founder && authority && !input.members.empty()) finish_founding(*input.founder);
 }
 
 ControllerInput Leader::controller_input() {
@@ -154,7 +153,7 @@ void Leader::serve_first() {
     return finish_first(
         Error{Errc::no_leader, "the masters have not committed the request in time"});
   }
-  Admission next = admit(context_.state, documents_, context_.log.members(), first.applicant);
+  Admission next = admit(context_.state, context_.log.members(), first.applicant);
   if (const auto* error = std::get_if<Error>(&next)) return finish_first(*error);
   if (const auto* identity = std::get_if<IdentityRecord>(&next))
     return finish_first(response_to(first, *identity));

@@ -56,7 +56,6 @@ class Leader final : public master::Controller {
   Signer& signer_;
   CurrentTrust trust_;
   std::shared_ptr<Holder> holder_;  // Null if this master's own certificate is not managed.
-  Documents documents_;
   std::deque<Pending> pending_;
   Time control_at_{};  // From then on, `control` comes before the requests.
   Position members_since_;

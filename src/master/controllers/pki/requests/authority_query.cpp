@@ -24,14 +24,12 @@ AuthorityInfo authority_info(const pki::AuthorityRecord& record) {
 
 wire::AdminBody authority_answer(const View& view, const wire::GetAuthority& query,
                                  const registry::CallerRights& rights) {
-  const auto authority =
-      pki::record_in<pki::AuthorityRecord>(view.state.documents.get(pki::authority_document));
+  const auto authority = documents::authority.find(view.state);
   if (!authority) return wire::Failure{pki::no_authority()};
   wire::AuthorityAnswer response;
   response.authority = authority_info(*authority);
   if (!query.wants_tokens && !query.wants_identities && !authority->trusts_two()) return response;
-  pki::Documents documents;
-  for (const auto& [name, document] : view.state.documents) documents.update(name, &document);
+  const auto documents = pki::Documents::of(view.state);
   std::vector<std::string> registered;
   for (const auto& [id, agent] : view.state.agents) {
     if (agent.state == AgentRecord::State::registered) registered.push_back(id.value());

@@ -90,8 +90,7 @@ void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
 }
 
 RequestNeeds needs_for(const Context& context, const wire::RemoveJoinTokenRequest& remove) {
-  const auto token = pki::record_in<pki::JoinTokenRecord>(
-      context.state.documents().get(pki::token_document(remove.id)));
+  const auto token = documents::join_tokens.find(context.state, remove.id);
   return needs("remove join token " + remove.id,
                token ? right_over(token->info.kind) : Right::permissions);
 }
@@ -107,20 +106,15 @@ void remove_join_token(const Call& call, const wire::RemoveJoinTokenRequest& rem
                        });
 }
 
-std::optional<pki::IdentityRecord> stored_identity(const ClusterState& state,
-                                                   const std::string& id) {
-  return pki::record_in<pki::IdentityRecord>(state.documents().get(pki::identity_document(id)));
-}
-
 RequestNeeds needs_for(const Context& context, const wire::RevokeIdentityRequest& revoke) {
-  const auto identity = stored_identity(context.state, revoke.id);
+  const auto identity = documents::identities.find(context.state, revoke.id);
   return needs("revoke identity " + revoke.id,
                identity ? right_over(identity->info.kind) : Right::permissions);
 }
 
 void revoke_identity(const Call& call, const wire::RevokeIdentityRequest& revoke) {
   if (!can_change_authority(call)) return;
-  const auto identity = stored_identity(call.state, revoke.id);
+  const auto identity = documents::identities.find(call.state, revoke.id);
   if (!identity) return call.fail(Errc::not_found, "there is no identity " + revoke.id);
   if (identity->info.kind == IdentityKind::master && !identity->info.is_revoked) {
     return call.fail(
@@ -131,7 +125,8 @@ void revoke_identity(const Call& call, const wire::RevokeIdentityRequest& revoke
       pki::identity_document(revoke.id), "revoke " + pki::describe(identity->info),
       [first = *identity,
        now = call.at.wall](const DocumentRecord* known) -> Result<ChangedDocument> {
-        auto next = pki::record_in<pki::IdentityRecord>(known).value_or(first);
+        const auto stored = documents::identities.read(known);
+        pki::IdentityRecord next = stored ? *stored : first;
         // A thief must not save a user's tokens by leaving first.
         if (next.info.kind == IdentityKind::user && std::exchange(next.has_left, false))
           next.revoked_at = now;
@@ -153,8 +148,8 @@ RequestNeeds needs_for(const Context&, const wire::ChangeAuthorityRequest& chang
 Result<ChangedDocument> changed_authority(const DocumentRecord* known,
                                           const wire::ChangeAuthorityRequest& change,
                                           SecretBox* box) {
-  auto next = pki::record_in<pki::AuthorityRecord>(known);
-  if (!next) return pki::no_authority();
+  auto next = documents::authority.read(known).copy();
+  if (known == nullptr || !next) return pki::no_authority();
   for (const auto field :
        {&AuthoritySettings::certificate_lifetime, &AuthoritySettings::renewal_grace}) {
     if (change.settings.*field != Duration()) next->settings.*field = change.settings.*field;
@@ -194,7 +189,7 @@ void import_authority(const Call& call, const wire::ImportAuthorityRequest& requ
       pki::authority_document, "import a CA",
       [next = *record](const DocumentRecord* known) -> Result<ChangedDocument> {
         if (known == nullptr) return ChangedDocument{Bytes(pki::encode_record(next))};
-        const auto present = pki::record_in<pki::AuthorityRecord>(known);
+        const auto present = documents::authority.read(known);
         if (present && present->roots.front().certificate == next.signer().certificate)
           return ChangedDocument{known->value};
         return Error{Errc::already_exists, "the cluster has another CA already"};
