@@ -77,6 +77,7 @@ else()
 endif()
 
 find_package(Threads REQUIRED)
+cluster_header_dependency(archive archive.h DEBIAN libarchive-dev FEDORA libarchive-devel)
 cluster_header_dependency(asio asio.hpp DEBIAN libasio-dev FEDORA asio-devel)
 cluster_header_dependency(curl curl/curl.h DEBIAN libcurl4-openssl-dev FEDORA libcurl-devel)
 cluster_header_dependency(json nlohmann/json.hpp DEBIAN nlohmann-json3-dev FEDORA json-devel)
@@ -85,10 +86,12 @@ cluster_plain_dependency(lmdb lmdb.h DEBIAN liblmdb-dev FEDORA lmdb-devel)
 cluster_plain_dependency(zstd zstd.h DEBIAN libzstd-dev FEDORA libzstd-devel)
 cluster_plain_dependency(cctz cctz/time_zone.h DEBIAN libcctz-dev FEDORA cctz-devel)
 cluster_plain_dependency(re2 re2/re2.h DEBIAN libre2-dev FEDORA re2-devel)
+cluster_plain_dependency(seccomp seccomp.h DEBIAN libseccomp-dev FEDORA libseccomp-devel)
 cluster_plain_dependency(yaml yaml.h DEBIAN libyaml-dev FEDORA libyaml-devel)
 
 find_package(OpenSSL QUIET)
 cluster_dependency(openssl DEBIAN libssl-dev FEDORA openssl-devel FOUND OpenSSL_FOUND LINK OpenSSL::SSL)
+cluster_dependency(crypto DEBIAN libssl-dev FEDORA openssl-devel FOUND OpenSSL_FOUND LINK OpenSSL::Crypto)
 
 # Cap'n Proto's CMake package is not found without zlib and OpenSSL, and aborts without its compiler.
 find_program(CLUSTER_CAPNP capnp)

@@ -50,6 +50,10 @@ macro(debian_package component name section description)
   file(GLOB CPACK_DEBIAN_${upper}_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/debian/${component}/*)
 endmacro()
 
+# Agents load it on first use, so dpkg-shlibdeps does not find it.
+set(libarchive_package "libarchive13 | libarchive13t64")
+
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_RECOMMENDS "${libarchive_package}")
 debian_package(runtime libcluster1 libs "replicated logs and shared keys for any program
 Copies of a program agree on a replicated log and share keys, locks and
 elections, with no server beside them. This is the library with the C face,
@@ -67,14 +71,14 @@ programs find the package cluster by CMake and link its static libraries;
 C programs find the shared library by pkg-config."
   DEPENDS "libcluster1 (= ${debian_version})"
           libcapnp-dev capnproto liblmdb-dev libssl-dev libzstd-dev libcctz-dev libyaml-dev zlib1g-dev
-          libre2-dev ${llhttp_package}
+          libre2-dev libseccomp-dev ${llhttp_package}
   SUGGESTS libcluster-tools)
 
 debian_package(tools libcluster-tools admin "run work on many machines as on one
 Masters agree by a replicated log and survive the loss of any of them;
 agents run services and batches under limits; one program starts all of
 them and operates them."
-  DEPENDS tzdata
+  DEPENDS tzdata "${libarchive_package}"
   SUGGESTS buildah dbus-user-session lego rclone awscli python3
   SUCCEEDS cluster)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_PROVIDES cluster)

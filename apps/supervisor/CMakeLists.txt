@@ -14,7 +14,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/run_tool.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/subordinate_ids.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/users.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_reader.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/files/plain_tar_reader.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_writer.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/whole_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard.cpp

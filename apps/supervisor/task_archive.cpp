@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agentlib/files/tar_reader.hpp"
+#include "agentlib/files/plain_tar_reader.hpp"
 #include "agentlib/files/tar_writer.hpp"
 #include "base/files/whole_file.hpp"
 
@@ -130,7 +130,7 @@ bool put_tar_tree(const std::string& path, const std::string& name, TarWalk& wal
   });
 }
 
-bool extract_tar_file(TarReader& archive, const char* path) {
+bool extract_tar_file(PlainTarReader& archive, const char* path) {
   const int file = ::open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
   if (file < 0) return false;
   std::string piece(tar_piece_size, 0);
@@ -143,7 +143,7 @@ bool extract_tar_file(TarReader& archive, const char* path) {
 }
 
 // Sets errno if it fails.
-bool create_tar_entry(TarReader& archive, const TarEntry& entry) {
+bool create_tar_entry(PlainTarReader& archive, const TarEntry& entry) {
   const char* const path = entry.path.c_str();
   errno = EXDEV;
   if ((entry.path + "/").find("/../") != std::string::npos) return false;
@@ -184,7 +184,7 @@ int write_tar(const std::string& path, TarWalk walk) {
 
 int extract_tar(const std::string& directory, std::optional<FileOwner> owner) {
   if (::chdir(directory.c_str()) != 0) return fail_for_path(directory), exit_no_such_path;
-  TarReader archive([](char* to, std::size_t size) -> cluster::Result<std::size_t> {
+  PlainTarReader archive([](char* to, std::size_t size) -> cluster::Result<std::size_t> {
     return std::fread(to, 1, size, stdin);
   });
   std::vector<TarEntry> directories;  // Their modes may forbid further entries.

@@ -46,7 +46,7 @@ def built() -> dict[str, pathlib.Path]:
     linked = subprocess.run(["ldd", library], capture_output=True, text=True, check=True).stdout
     return {"libcluster.so.1": library, "cluster-supervisor": folder / "apps/cluster/cluster-supervisor"} | {
         name: pathlib.Path(path)
-        for name, path in re.findall(r"(lib(?:capnp|kj|lmdb|zstd|cctz|llhttp|re2|absl_)\S*) => (\S+)", linked)}
+        for name, path in re.findall(r"(lib(?:capnp|kj|lmdb|zstd|cctz|llhttp|re2|seccomp|absl_)\S*) => (\S+)", linked)}
 
 
 def run(*command: str) -> None:

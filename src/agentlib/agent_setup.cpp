@@ -9,6 +9,7 @@
 #include "agentlib/container/stored_support.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/copied_directory.hpp"
+#include "agentlib/files/libarchive.hpp"
 #include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/network/network_setup.hpp"
@@ -27,8 +28,11 @@ namespace {
 
 std::string why_no_images(const AgentOptions& options, const HostSupport& host) {
   if (!host.no_containers.empty()) return host.no_containers;
-  if (options.images || has_program("skopeo")) return {};
-  return "skopeo is not installed (package skopeo)";
+  if (options.images) return {};
+  if (!has_program("skopeo")) return "skopeo is not installed (package skopeo)";
+  if (has_program("bsdtar")) return {};  // Its package brings the library, which can load later.
+  const auto library = Libarchive::load();
+  return library ? "" : library.error().context;
 }
 
 // The package has the program for checks, and brings the library for downloads.

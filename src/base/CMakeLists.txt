@@ -5,4 +5,4 @@ cluster_layer(base_core LINK Threads::Threads SOURCES
   text/base64.cpp text/text_encoding.cpp text/url_encoding.cpp types.cpp)
 cluster_layer(base_compression LINK cluster_base_core NEEDS zstd SOURCES bytes/compression.cpp)
 add_subdirectory(files)
-cluster_layer(base LINK cluster_base_core cluster_base_compression NEEDS fmt json re2)
+cluster_layer(base LINK cluster_base_core cluster_base_compression NEEDS crypto fmt json re2)

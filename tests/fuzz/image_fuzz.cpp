@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/files/plain_tar_reader.hpp"
 #include "agentlib/files/tar_reader.hpp"
 #include "agentlib/health/image_check.hpp"
 #include "api/images/image_codec.hpp"
@@ -55,9 +56,10 @@ void read_image_config(std::string_view text) {
   CLUSTER_CHECK(sent && unmounted_volumes(*sent, {}) == paths, "masters and agents agree on paths");
 }
 
+template <class Reader>
 void read_tar(std::string_view text) {
   std::size_t at = 0;
-  TarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
+  Reader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
     const std::size_t count = std::min(size, text.size() - at);
     text.copy(to, count, at);
     at += count;
@@ -73,6 +75,9 @@ void read_tar(std::string_view text) {
     }
     char buffer[300];
     for (;;) {
+      if constexpr (requires { archive.skip_hole(); }) {
+        if (!archive.skip_hole()) break;
+      }
       auto count = archive.read(buffer, sizeof buffer);
       if (!count || *count == 0) break;
     }
@@ -92,7 +97,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       static_cast<void>(decode_skopeo_reply(text));
       static_cast<void>(accepts_every_image(text));
       break;
-    case 4: read_tar(text); break;
+    case 4:
+      read_tar<TarReader>(text);
+      read_tar<PlainTarReader>(text);
+      break;
     case 5: static_cast<void>(decode_challenge(text)); break;
     default:
       static_cast<void>(decode_registry_token(text));
@@ -137,6 +145,9 @@ std::vector<std::string> fuzz_corpus() {
   record.replace(0, 2, std::to_string(record.size()));
   record.resize(512);
   add(4, block("x", "00000000017", 'x') + record + block("file", "00000000005", '0') + "hello");
+  record = "22 GNU.sparse.size=99\n27 GNU.sparse.map=7,2,50,3\n";
+  record.resize(512);
+  add(4, block("x", "00000000061", 'x') + record + block("file", "00000000005", '0') + record);
   add(5, "Bearer realm=\"https://a/token\",service=\"a\",scope=\"repository:b:pull\"");
   add(6, R"({"token":"x","auths":{"host/team":{"auth":"YTpi"}}})");
   return corpus;

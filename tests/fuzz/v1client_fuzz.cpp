@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "adapters/v1client/protobuf.hpp"
-#include "adapters/v1client/response_decoder.hpp"
+#include "adapters/v1client/record_decoder.hpp"
 #include "base/check.hpp"
+#include "runtime/http/response_decoder.hpp"
 
 namespace {
 
@@ -24,7 +25,7 @@ struct DecodedResponse {
 
 DecodedResponse decode_pieces(std::string_view bytes, std::size_t size) {
   DecodedResponse decoded;
-  ResponseDecoder response;
+  cluster::http::ResponseDecoder response;
   RecordDecoder records;
   for (std::size_t at = 0; at < bytes.size() && decoded.is_valid; at += size) {
     std::string part;

@@ -7,10 +7,10 @@
 #include <thread>
 #include <utility>
 
-#include "adapters/v1client/response_decoder.hpp"
 #include "adapters/v1client/tcp_channel.hpp"
 #include "adapters/v1client/tls_channel.hpp"
 #include "cluster/text.hpp"
+#include "runtime/http/response_decoder.hpp"
 #include "runtime/http/response_text.hpp"
 
 namespace cluster::dcos {
@@ -133,7 +133,7 @@ class Upstream {
   const std::stop_callback<std::function<void()>> on_stop_;
   std::string spare_;
   std::unique_ptr<v1client::Channel> channel_;
-  v1client::ResponseDecoder decoder_;
+  http::ResponseDecoder decoder_;
   std::string body_;
 };
 

@@ -6,6 +6,8 @@
 
 #include "base/random.hpp"
 
+#include "adapters/v1client/record_decoder.hpp"
+
 namespace cluster::v1client {
 
 namespace {

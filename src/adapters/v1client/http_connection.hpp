@@ -6,10 +6,13 @@
 #include <string_view>
 
 #include "adapters/v1client/channel.hpp"
-#include "adapters/v1client/response_decoder.hpp"
 #include "cluster/types.hpp"
+#include "runtime/http/response_decoder.hpp"
 
 namespace cluster::v1client {
+
+using http::HttpHead;
+using HttpHeaders = decltype(HttpHead::headers);
 
 class HttpConnection {
  public:
@@ -35,7 +38,7 @@ class HttpConnection {
 
   const std::unique_ptr<Channel> channel_;
   const Endpoint server_;
-  ResponseDecoder decoder_;
+  http::ResponseDecoder decoder_;
   std::string body_;  // Received, but not yet read.
   bool is_first_ = true;
 };

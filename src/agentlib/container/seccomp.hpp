@@ -4,11 +4,16 @@
 #include <cstdint>
 #include <string>
 
+#include "cluster/result.hpp"
+
 namespace cluster::agentlib {
 
 // Returns a program of `sock_filter` instructions that refuses the system calls with which a
 // container could harm the machine: those that Docker refuses too. Some are allowed for tasks with
-// the capability that they need. Empty: this processor's numbers are not known.
-std::string default_seccomp_filter(std::uint64_t capabilities);
+// the capability that they need.
+Result<std::string> default_seccomp_filter(std::uint64_t capabilities);
+
+// The same without a cache, for AUDIT_ARCH_X86_64 or AUDIT_ARCH_AARCH64. Others are `unsupported`.
+Result<std::string> compile_seccomp_filter(std::uint64_t capabilities, std::uint32_t architecture);
 
 }  // namespace cluster::agentlib

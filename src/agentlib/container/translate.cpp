@@ -221,10 +221,10 @@ class Translator {
     if (plan_.user != 0) plan_.ambient_capabilities = *added & plan_.capabilities;
     plan_.new_privileges = settings_.new_privileges;
     if (settings_.seccomp == "none") return {};
-    plan_.seccomp = default_seccomp_filter(plan_.capabilities);
-    if (plan_.seccomp.empty()) {
-      return refuse("seccomp: there is no filter for this processor; set seccomp to 'none'");
-    }
+    auto filter = default_seccomp_filter(plan_.capabilities);
+    if (!filter && filter.error().code != Errc::unsupported) return filter.error();
+    if (!filter) return refuse("seccomp: " + filter.error().context);
+    plan_.seccomp = *std::move(filter);
     if (plan_.new_privileges && !is_root_ && !has(CLONE_NEWUSER)) {
       return refuse(
           "new_privileges: this agent does not run as root, so it also needs seccomp 'none'");

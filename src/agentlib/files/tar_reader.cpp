@@ -1,225 +1,261 @@
 #include "agentlib/files/tar_reader.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
+#include <cerrno>
+#include <clocale>
 #include <string_view>
+#include <utility>
+
+#include "agentlib/files/libarchive.hpp"
+#include "agentlib/files/tar_writer.hpp"
 
 namespace cluster::agentlib {
-
 namespace {
 
-constexpr std::size_t block_size = 512;
-constexpr std::uint64_t record_size_max = 1 << 20;
-using TarBlock = std::array<char, block_size>;
+constexpr std::size_t tar_buffer_size = 64 << 10;
+// libarchive keeps the whole map of a sparse file in memory.
+constexpr std::uint64_t tar_headers_size_max = 4 << 20;
 
-Error tar_error(std::string what) {
-  return {Errc::corrupt, "it is no valid tar archive: " + std::move(what)};
+// libarchive converts the names of pax headers to the thread's locale, and normalizes them. In the
+// C locale that fails for all but ASCII, and it keeps their bytes.
+class ScopedCLocale {
+ public:
+  ScopedCLocale() = default;
+  ScopedCLocale(const ScopedCLocale&) = delete;
+  ScopedCLocale& operator=(const ScopedCLocale&) = delete;
+  ~ScopedCLocale() { ::freelocale(::uselocale(previous_)); }
+
+ private:
+  const locale_t previous_ = ::uselocale(::newlocale(LC_ALL_MASK, "C", nullptr));
+};
+
+std::string text_or_empty(const char* text) { return text == nullptr ? "" : text; }
+
+// Other warnings mean that libarchive has ignored a header that matters.
+bool is_harmless_tar_warning(std::string_view text) {
+  return text.find("can't be converted") != text.npos || text.find("SCHILY.acl.") != text.npos;
 }
 
-std::string_view text_at(const TarBlock& block, std::size_t at, std::size_t size) {
-  std::string_view field(block.data() + at, size);
-  return field.substr(0, field.find('\0'));
-}
-
-// Numbers are octal text, or binary if their first bit is set.
-std::optional<std::uint64_t> number_at(const TarBlock& block, std::size_t at, std::size_t size) {
-  std::string_view field(block.data() + at, size);
-  const auto first = static_cast<unsigned char>(field[0]);
-  if ((first & 0x80) != 0) {
-    std::uint64_t number = first & 0x7f;
-    for (char c : field.substr(1)) {
-      if (number >> 55 != 0) return std::nullopt;  // Too large, or negative.
-      number = number << 8 | static_cast<unsigned char>(c);
-    }
-    return number;
+TarKind tar_kind_of(const Libarchive& library, archive_entry* header) {
+  if (library.entry_hardlink(header) != nullptr) return TarKind::hard_link;
+  switch (library.entry_mode(header) & AE_IFMT) {
+    case AE_IFLNK: return TarKind::symbolic_link;
+    case AE_IFDIR: return TarKind::directory;
+    case AE_IFIFO: return TarKind::fifo;
+    case AE_IFCHR: return library.entry_rdev(header) == 0 ? TarKind::whiteout : TarKind::device;
+    case AE_IFBLK: return TarKind::device;
+    default: return TarKind::file;
   }
-  while (!field.empty() && field.front() == ' ') field.remove_prefix(1);
-  field = field.substr(0, field.find_first_of(std::string_view(" \0", 2)));
-  std::uint64_t number = 0;
-  auto [end, error] = std::from_chars(field.data(), field.data() + field.size(), number, 8);
-  if (error != std::errc() && !field.empty()) return std::nullopt;
-  if (end != field.data() + field.size()) return std::nullopt;
-  return number;
 }
 
-// Old programs add up the bytes as signed numbers.
-bool is_checksum_right(const TarBlock& block) {
-  std::int64_t sum = 0;
-  std::int64_t signed_sum = 0;
-  for (std::size_t i = 0; i < block.size(); ++i) {
-    const char byte = i >= 148 && i < 156 ? ' ' : block[i];
-    sum += static_cast<unsigned char>(byte);
-    signed_sum += static_cast<signed char>(byte);
+TarEntry tar_entry_of(const Libarchive& library, archive_entry* header) {
+  TarEntry entry{.kind = tar_kind_of(library, header),
+                 .path = text_or_empty(library.entry_pathname(header)),
+                 .mode = library.entry_mode(header) & 07777,
+                 .user = static_cast<std::uint64_t>(library.entry_uid(header)),
+                 .group = static_cast<std::uint64_t>(library.entry_gid(header)),
+                 .modified = library.entry_mtime(header)};
+  entry.link = text_or_empty(entry.kind == TarKind::hard_link ? library.entry_hardlink(header)
+                                                              : library.entry_symlink(header));
+  if (entry.kind == TarKind::file && entry.path.ends_with('/')) entry.kind = TarKind::directory;
+  if (entry.kind == TarKind::file)
+    entry.size = static_cast<std::uint64_t>(library.entry_size(header));
+  const char* key = nullptr;
+  const void* data = nullptr;
+  std::size_t size = 0;
+  library.entry_xattr_reset(header);
+  while (library.entry_xattr_next(header, &key, &data, &size) == ARCHIVE_OK) {
+    const std::string_view name(key);
+    const std::string_view value(static_cast<const char*>(data), size);
+    if (name == "security.capability") entry.capabilities = value;
+    if (name.ends_with(".overlay.opaque") && value == "y") entry.is_opaque = true;
   }
-  const auto expected = static_cast<std::int64_t>(number_at(block, 148, 8).value_or(0));
-  return expected == sum || expected == signed_sum;
-}
-
-bool is_null_device(const TarBlock& block) {
-  return number_at(block, 329, 8) == 0u && number_at(block, 337, 8) == 0u;
-}
-
-template <class N>
-bool parse_decimal(std::string_view text, N& number) {
-  text = text.substr(0, text.find('.'));  // Times can have a fraction.
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size();
+  return entry;
 }
 
 }  // namespace
 
-struct TarReader::Extension {
-  std::optional<std::string> path;
-  std::optional<std::string> link;
-  std::optional<std::uint64_t> size;
-  std::optional<std::uint64_t> user;
-  std::optional<std::uint64_t> group;
-  std::optional<std::int64_t> modified;
-  std::string capabilities;
-  bool is_opaque = false;
-  bool is_sparse = false;
-
-  // Reads lines "<length> <name>=<value>\n". The length is that of the whole line.
-  bool add(std::string_view records) {
-    while (!records.empty()) {
-      std::size_t length = 0;
-      auto [end, error] = std::from_chars(records.data(), records.data() + records.size(), length);
-      const auto digits = static_cast<std::size_t>(end - records.data());
-      if (error != std::errc() || length > records.size() || length < digits + 3) return false;
-      std::string_view line = records.substr(digits, length - digits);
-      if (line.front() != ' ' || line.back() != '\n') return false;
-      line = line.substr(1, line.size() - 2);
-      const std::size_t equals = line.find('=');
-      if (equals == std::string_view::npos) return false;
-      if (!set(line.substr(0, equals), line.substr(equals + 1))) return false;
-      records.remove_prefix(length);
-    }
-    return true;
+class TarReader::Parser {
+ public:
+  Parser(Read source, TarEnd end) : source_(std::move(source)), end_(end) {}
+  Parser(const Parser&) = delete;
+  Parser& operator=(const Parser&) = delete;
+  ~Parser() {
+    if (archive_ != nullptr) library_->read_free(archive_);
   }
 
-  bool set(std::string_view name, std::string_view value) {
-    if (value.empty()) return true;  // The header's value counts.
-    if (name == "path") path = std::string(value);
-    if (name == "linkpath") link = std::string(value);
-    if (name == "size") return parse_decimal(value, size.emplace());
-    if (name == "uid") return parse_decimal(value, user.emplace());
-    if (name == "gid") return parse_decimal(value, group.emplace());
-    if (name == "mtime") return parse_decimal(value, modified.emplace());
-    if (name == "SCHILY.xattr.security.capability") capabilities = std::string(value);
-    if (name.starts_with("SCHILY.xattr.") && name.ends_with(".overlay.opaque")) {
-      is_opaque = value == "y";
+  Result<std::optional<TarEntry>> next() {
+    if (!library_) return library_.error();
+    while (has_more_data_ && !error_) {
+      position_ += std::exchange(hole_, 0) + std::exchange(data_, {}).size();
+      fetch();
     }
-    if (name.starts_with("GNU.sparse.")) is_sparse = true;
-    return true;
+    position_ = hole_ = 0;
+    if (error_) return *error_;
+    if (has_ended_) return std::optional<TarEntry>();
+    const ScopedCLocale locale;
+    if (archive_ == nullptr && !open()) return fail(message());
+    return read_header();
   }
+
+  Result<std::size_t> read(char* to, std::size_t size) {
+    fetch();
+    if (error_) return *error_;
+    std::size_t count = 0;
+    if (hole_ > 0) {
+      count = std::min<std::uint64_t>(size, hole_);
+      std::fill_n(to, count, '\0');
+      hole_ -= count;
+    } else {
+      count = data_.copy(to, size);
+      data_.remove_prefix(count);
+    }
+    position_ += count;
+    return count;
+  }
+
+  Result<std::uint64_t> skip_hole() {
+    fetch();
+    if (error_) return *error_;
+    position_ += hole_;
+    return std::exchange(hole_, 0);
+  }
+
+ private:
+  // No other format and no decompression is enabled.
+  bool open() {
+    archive_ = library_->read_new();
+    supplied_ = 0;
+    archive_entry* primer = nullptr;
+    return archive_ != nullptr &&
+           library_->read_set_format(archive_, ARCHIVE_FORMAT_TAR) == ARCHIVE_OK &&
+           library_->read_open(archive_, this, nullptr, on_read, nullptr) == ARCHIVE_OK &&
+           library_->read_next_header(archive_, &primer) == ARCHIVE_OK;
+  }
+
+  static la_ssize_t on_read(archive*, void* self, const void** data) {
+    return static_cast<Parser*>(self)->supply(data);
+  }
+
+  la_ssize_t supply(const void** data) {
+    if (supplied_ == 0) {
+      *data = primer_.data();
+      supplied_ = primer_.size();
+      return static_cast<la_ssize_t>(supplied_);
+    }
+    if (supplied_ > supplied_max_) {
+      fail("the headers of a file are larger than 4 MB");
+      return -1;
+    }
+    if (!std::exchange(repeats_input_, false)) {
+      const auto count = source_(buffer_.data(), buffer_.size());
+      if (!count) {
+        error_ = count.error();
+        return -1;
+      }
+      input_ = {buffer_.data(), *count};
+    }
+    *data = input_.data();
+    supplied_ += input_.size();
+    return static_cast<la_ssize_t>(input_.size());
+  }
+
+  Result<std::optional<TarEntry>> read_header() {
+    archive_entry* header = nullptr;
+    supplied_max_ = supplied_ + tar_headers_size_max;
+    errno = 0;  // libarchive looks for ENOMEM after a failed conversion.
+    const int status = library_->read_next_header(archive_, &header);
+    supplied_max_ = UINT64_MAX;
+    if (error_) return *error_;
+    has_ended_ = status == ARCHIVE_EOF;
+    if (has_ended_) return std::optional<TarEntry>();
+    if (status != ARCHIVE_OK && (status != ARCHIVE_WARN || !is_harmless_tar_warning(message())))
+      return fail(message());
+    if (library_->entry_size(header) < 0) return fail("a file has a negative size");
+    size_ = static_cast<std::uint64_t>(library_->entry_size(header));
+    TarEntry entry = tar_entry_of(*library_, header);
+    has_more_data_ = true;
+    if (entry.kind == TarKind::hard_link && size_ > 0) restart_after_header();
+    return std::optional(std::move(entry));
+  }
+
+  // Some tools give a hard link the size of its target. Docker ignores that size, but in a pax
+  // archive libarchive would take the following entries for the link's contents.
+  void restart_after_header() {
+    const auto consumed = static_cast<std::uint64_t>(library_->filter_bytes(archive_, 0));
+    input_.remove_prefix(input_.size() -
+                         std::min<std::uint64_t>(input_.size(), supplied_ - consumed));
+    repeats_input_ = !input_.empty();
+    has_more_data_ = false;
+    library_->read_free(std::exchange(archive_, nullptr));
+  }
+
+  // Gets the next hole and data of the entry, if the previous ones are used up.
+  void fetch() {
+    while (has_more_data_ && !error_ && hole_ == 0 && data_.empty()) {
+      const void* data = nullptr;
+      std::size_t size = 0;
+      la_int64_t offset = 0;
+      const int status = library_->read_data_block(archive_, &data, &size, &offset);
+      const auto first = static_cast<std::uint64_t>(offset);
+      has_more_data_ = status == ARCHIVE_OK;
+      if (status == ARCHIVE_EOF) {
+        hole_ = size_ - position_;
+      } else if (status != ARCHIVE_OK) {
+        has_ended_ = end_ == TarEnd::maybe_unpadded && input_.empty() && position_ == size_;
+        if (!has_ended_) fail(message());
+      } else if (first < position_ || first > size_ || size > size_ - first) {
+        fail("the parts of a sparse file overlap, or exceed its size");
+      } else {
+        hole_ = first - position_;
+        data_ = {static_cast<const char*>(data), size};
+      }
+    }
+  }
+
+  std::string message() const {
+    if (archive_ == nullptr) return "there is no memory to read it";
+    const char* const text = library_->error_string(archive_);
+    if (input_.empty()) return "it is cut off";
+    return text == nullptr ? "a header is invalid" : text;
+  }
+
+  // The first error stays.
+  const Error& fail(const std::string& why) {
+    if (!error_) error_ = Error{Errc::corrupt, "it is no valid tar archive: " + why};
+    return *error_;
+  }
+
+  const Result<Libarchive> library_ = Libarchive::load();
+  const Read source_;
+  const TarEnd end_;
+  archive* archive_ = nullptr;
+  std::optional<Error> error_;
+  bool has_ended_ = false;
+
+  // libarchive 3.6 loses the target of its first link if only an extended header has it, which is
+  // how Go writes a target without ASCII characters. So this link precedes the archive.
+  const std::string primer_ = tar_header('2', {.path = "a", .link = "b"});
+  std::string buffer_ = std::string(tar_buffer_size, '\0');
+  std::string_view input_;  // libarchive got this part of `buffer_` last; empty at the end.
+  bool repeats_input_ = false;
+  std::uint64_t supplied_ = 0;  // `archive_` has got so many bytes.
+  std::uint64_t supplied_max_ = UINT64_MAX;
+
+  // The current entry continues at `position_` with `hole_` zeros, and then `data_`.
+  std::uint64_t size_ = 0;
+  std::uint64_t position_ = 0;
+  std::uint64_t hole_ = 0;
+  std::string_view data_;
+  bool has_more_data_ = false;
 };
 
-Result<std::optional<TarEntry>> TarReader::next() {
-  Extension extension;
-  for (bool is_announced = false;;) {
-    if (auto skipped = skip_rest(); !skipped) return std::move(skipped).error();
-    TarBlock block;
-    auto count = fill(block.data(), block.size());
-    if (!count) return std::move(count).error();
-    if (*count == 0 && !is_announced) return std::optional<TarEntry>();
-    if (*count < block.size()) return tar_error("it is cut off");
-    if (std::all_of(block.begin(), block.end(), [](char c) { return c == 0; })) {
-      return std::optional<TarEntry>();
-    }
-    if (!is_checksum_right(block)) return tar_error("a header has a wrong checksum");
-    const auto size = number_at(block, 124, 12);
-    const auto mode = number_at(block, 100, 8);
-    const auto user = number_at(block, 108, 8);
-    const auto group = number_at(block, 116, 8);
-    if (!size || !mode || !user || !group) return tar_error("a header has an invalid number");
+TarReader::TarReader(Read read, TarEnd end)
+    : parser_(std::make_unique<Parser>(std::move(read), end)) {}
+TarReader::~TarReader() = default;
 
-    const char type = block[156];
-    if (type == 'x' || type == 'g' || type == 'L' || type == 'K') {
-      auto record = read_record(*size);
-      if (!record) return std::move(record).error();
-      if (type == 'x' && !extension.add(*record)) return tar_error("an extended header is invalid");
-      if (type == 'L') extension.path = record->substr(0, record->find('\0'));
-      if (type == 'K') extension.link = record->substr(0, record->find('\0'));
-      if (type != 'g') is_announced = true;
-      continue;  // Global headers say nothing about files that matters here.
-    }
-    TarEntry entry{.size = extension.size.value_or(*size),
-                   .mode = static_cast<std::uint32_t>(*mode & 07777),
-                   .user = extension.user.value_or(*user),
-                   .group = extension.group.value_or(*group)};
-    entry.modified = extension.modified.value_or(
-        static_cast<std::int64_t>(number_at(block, 136, 12).value_or(0)));
-    entry.path = std::string(text_at(block, 0, 100));
-    if (text_at(block, 257, 6) == "ustar" && block[262] == '\0' && block[345] != '\0') {
-      entry.path = std::string(text_at(block, 345, 155)) + "/" + entry.path;
-    }
-    if (extension.path) entry.path = *std::move(extension.path);
-    entry.capabilities = std::move(extension.capabilities);
-    entry.is_opaque = extension.is_opaque;
-    entry.link =
-        extension.link ? *std::move(extension.link) : std::string(text_at(block, 157, 100));
-    if (extension.is_sparse || type == 'S') {
-      return Error{Errc::invalid_argument, "sparse files in tar archives are not supported: " +
-                                               entry.path + "; pack it without --sparse"};
-    }
-    switch (type) {
-      case '1': entry.kind = TarKind::hard_link; break;
-      case '2': entry.kind = TarKind::symbolic_link; break;
-      case '3': entry.kind = is_null_device(block) ? TarKind::whiteout : TarKind::device; break;
-      case '4': entry.kind = TarKind::device; break;
-      case '5': entry.kind = TarKind::directory; break;
-      case '6': entry.kind = TarKind::fifo; break;
-      default: entry.kind = entry.path.ends_with('/') ? TarKind::directory : TarKind::file;
-    }
-    if (entry.kind != TarKind::file) entry.size = 0;
-    rest_ = entry.size;
-    padding_ = (block_size - rest_ % block_size) % block_size;
-    return std::optional<TarEntry>(std::move(entry));
-  }
-}
-
-Result<std::size_t> TarReader::read(char* to, std::size_t size) {
-  if (rest_ == 0) return std::size_t{0};
-  auto count = read_(to, static_cast<std::size_t>(std::min<std::uint64_t>(size, rest_)));
-  if (!count) return count;
-  if (*count == 0) return tar_error("it is cut off");
-  rest_ -= *count;
-  return count;
-}
-
-// Returns fewer bytes only at the end.
-Result<std::size_t> TarReader::fill(char* to, std::size_t size) {
-  std::size_t filled = 0;
-  while (filled < size) {
-    auto count = read_(to + filled, size - filled);
-    if (!count) return count;
-    if (*count == 0) break;
-    filled += *count;
-  }
-  return filled;
-}
-
-Result<void> TarReader::skip_rest() {
-  std::array<char, 16 << 10> buffer;
-  while (rest_ > 0) {
-    if (auto count = read(buffer.data(), buffer.size()); !count) return std::move(count).error();
-  }
-  const auto padding = static_cast<std::size_t>(std::exchange(padding_, 0));
-  const auto count = fill(buffer.data(), padding);
-  if (!count) return count.error();
-  if (*count < padding && end_ == TarEnd::padded) return tar_error("it is cut off");
-  return {};
-}
-
-Result<std::string> TarReader::read_record(std::uint64_t size) {
-  if (size > record_size_max) return tar_error("an extended header is larger than 1 MB");
-  std::string text(static_cast<std::size_t>(size), '\0');
-  auto count = fill(text.data(), text.size());
-  if (!count) return std::move(count).error();
-  if (*count < text.size()) return tar_error("it is cut off");
-  padding_ = (block_size - size % block_size) % block_size;
-  return text;
-}
+Result<std::optional<TarEntry>> TarReader::next() { return parser_->next(); }
+Result<std::size_t> TarReader::read(char* to, std::size_t size) { return parser_->read(to, size); }
+Result<std::uint64_t> TarReader::skip_hole() { return parser_->skip_hole(); }
 
 }  // namespace cluster::agentlib

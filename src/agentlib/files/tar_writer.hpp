@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "agentlib/files/tar_reader.hpp"
+#include "agentlib/files/tar_entry.hpp"
 
 namespace cluster::agentlib {
 

@@ -113,14 +113,7 @@ class Unpacking {
     OwnedFile file(::openat(place.directory, place.name.c_str(),
                             O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
     if (!file) return system_error("create it", errno);
-    for (;;) {
-      auto count = archive_.read(buffer_.data(), buffer_.size());
-      if (!count) return std::move(count).error();
-      if (*count == 0) break;
-      if (auto charged = charge(*count); !charged) return charged;
-      auto written = write_whole(file.get(), {buffer_.data(), *count});
-      if (!written) return written;
-    }
+    if (auto written = write_contents(file.get()); !written) return written;
     const auto owner = owner_of(options_, entry.user, entry.group);
     if (owner.user != static_cast<uid_t>(-1) &&
         ::fchown(file.get(), owner.user, owner.group) != 0) {
@@ -137,6 +130,24 @@ class Unpacking {
                                {.tv_sec = entry.modified, .tv_nsec = 0}};
     ::futimens(file.get(), times);
     return {};
+  }
+
+  // Holes take no space, but count towards the limit, because a copy of the file may fill them.
+  Result<void> write_contents(int file) {
+    for (;;) {
+      const auto hole = archive_.skip_hole();
+      if (!hole) return hole.error();
+      if (*hole > 0) {
+        if (auto charged = charge(*hole); !charged) return charged;
+        const off_t end = ::lseek(file, static_cast<off_t>(*hole), SEEK_CUR);
+        if (end < 0 || ::ftruncate(file, end) != 0) return system_error("extend it", errno);
+      }
+      const auto count = archive_.read(buffer_.data(), buffer_.size());
+      if (!count) return count.error();
+      if (*count == 0) return {};
+      if (auto charged = charge(*count); !charged) return charged;
+      if (auto written = write_whole(file, {buffer_.data(), *count}); !written) return written;
+    }
   }
 
   Result<void> make_directory(const TarEntry& entry, const ConfinedDirectory::Place& place,

@@ -122,8 +122,7 @@ TEST_CASE("device files are left out, and set-id bits of downloads are dropped",
   CHECK((fs::status(target.root + "/su").permissions() & fs::perms::set_uid) == fs::perms::none);
 }
 
-TEST_CASE("archives larger than the limit, sparse and damaged ones are refused",
-          "[images][unpack]") {
+TEST_CASE("archives larger than the limit and damaged ones are refused", "[images][unpack]") {
   Target target;
   auto code_of = [&](const std::string& archive, UnpackOptions options = {.bytes_max = 10'000}) {
     auto unpacked = unpack_text(archive, target.root, options);
@@ -135,11 +134,10 @@ TEST_CASE("archives larger than the limit, sparse and damaged ones are refused",
   for (int i = 0; i < 10; ++i) many.push_back({.path = "empty" + std::to_string(i)});
   CHECK(code_of(tar_of(many), {.bytes_max = 1 << 20, .files_max = 9}) == Errc::too_large);
   CHECK(code_of(tar_of(many)) == Errc::ok);
-  // The header of a sparse file promises more than the archive has.
-  CHECK(code_of(tar_of({{.path = "sparse", .type = 'S'}})) == Errc::invalid_argument);
-  const std::string pax = "27 GNU.sparse.realsize=999\n";
+  // The holes of a sparse file count too.
+  const std::string pax = "29 GNU.sparse.realsize=99999\n";
   CHECK(code_of(tar_of({{.path = "x", .contents = pax, .type = 'x'}, {.path = "s"}})) ==
-        Errc::invalid_argument);
+        Errc::too_large);
   CHECK(code_of(tar_entry({.path = "cut", .contents = "abc"}, 5'000)) == Errc::corrupt);
   std::string wrong = tar_of({{.path = "file", .contents = "abc"}});
   wrong[0] = 'g';

@@ -1,9 +1,11 @@
-#include "adapters/v1client/response_decoder.hpp"
+#include "runtime/http/response_decoder.hpp"
+#include "adapters/v1client/record_decoder.hpp"
 
 #include "tests/catch.hpp"
 
 using namespace cluster;
 using namespace cluster::v1client;
+using cluster::http::ResponseDecoder;
 
 namespace {
 
@@ -60,6 +62,22 @@ TEST_CASE("what is no HTTP response is refused with a reason", "[v1client][http]
              Catch::Contains("chunk"));
   CHECK_THAT(refusal_of("HTTP/1.1 200 OK\r\n" + std::string(70000, 'a')),
              Catch::Contains("64 KiB"));
+}
+
+TEST_CASE("a response has one unambiguous end", "[v1client][http]") {
+  for (const char* head : {"204 No Content", "304 Not Modified\r\nContent-Length: 5",
+                           "202\r\nEmpty:\r\nConnection: close\r\nContent-Length: 0"}) {
+    const std::string response = std::string("HTTP/1.1 ") + head + "\r\n\r\n";
+    ResponseDecoder decoder;
+    CHECK(decode(response, 5, decoder).empty());
+    CHECK(decoder.is_complete());
+    CHECK(decoder.end().has_value());
+    CHECK_THAT(refusal_of(response + "x"), Catch::Contains("bytes follow"));
+  }
+  CHECK_THAT(refusal_of("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nab"),
+             Catch::Contains("bytes follow"));
+  CHECK_THAT(refusal_of("HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n"),
+             Catch::Contains("Content-Length"));
 }
 
 TEST_CASE("records are decoded from pieces of any size", "[v1client][http]") {

@@ -9,7 +9,7 @@
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "agentlib/files/decompressed.hpp"
-#include "agentlib/files/tar_reader.hpp"
+#include "agentlib/files/plain_tar_reader.hpp"
 #include "base/text/base64.hpp"
 #include "cluster/text.hpp"
 
@@ -69,7 +69,7 @@ Result<Reply> stat_archive_path(Request& request, const std::string& task) {
     return Result<void>();
   });
   if (!read) return read.error();
-  agentlib::TarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
+  agentlib::PlainTarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
     const std::size_t count = bytes.copy(to, size);
     bytes.erase(0, count);
     return count;
