@@ -15,7 +15,8 @@
 #include "client/agents/plain_calls.hpp"
 #include "client/agents/pools.hpp"
 #include "client/receipts.hpp"
-#include "client/start.hpp"
+#include "client/steps/call_host.hpp"
+#include "client/steps/on_thread.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -52,84 +53,136 @@ std::vector<std::string> pools_of_site(const std::vector<PoolInfo>& all,
   return names;
 }
 
-std::vector<wire::AdminBody> steps_for_site(const Site& site,
-                                            const std::optional<DrainAgentsOptions>& drain) {
+class SiteChange {
+ public:
+  SiteChange(const Call& call, const Site& site) : call_(call), site_(site) {}
+
+  void plan_drain(const DrainAgentsOptions& options) {
+    // Without the label, a task that restarts after its agent has closed would leave its volumes.
+    AgentLabelChange label;
+    label.labels[evacuation_label] = options.force ? evacuated_by_force : evacuated_by_operator;
+    if (!options.keep_volumes) change_agents({.to = label}, [](const AgentInfo&) { return false; });
+    // All agents close before any drains, so that no task moves to one that is drained next.
+    change_agents({.to = Service::deactivated},
+                  [](const AgentInfo& agent) { return agent.mode != AgentMode::active; });
+    change_pools(wire::PoolAction::drain);
+    change_agents({.to = Service::draining},
+                  [](const AgentInfo& agent) { return agent.mode >= AgentMode::draining; });
+  }
+
+  void plan_activation() {
+    change_pools(wire::PoolAction::activate);  // Otherwise a pool would drain the agents again.
+    change_agents({.to = Service::active},
+                  [](const AgentInfo& agent) { return agent.mode == AgentMode::active; });
+    AgentLabelChange label;
+    label.remove = {evacuation_label};
+    change_agents({.to = label}, [](const AgentInfo& agent) {
+      return !is_evacuated(agent) || agent.mode != AgentMode::active;
+    });
+  }
+
+  // Returns the agents as they are afterwards.
+  Result<std::vector<AgentInfo>> run() {
+    plan_.push_back({.run = [this] {
+      const auto read = read_agents();
+      return read ? read : unreadable_result(read.error());
+    }});
+    if (const auto done = steps_.run(plan_); !done) return done.error();
+    return agents_;
+  }
+
+ private:
   using Service = AgentRecord::Service;
-  std::vector<wire::AdminBody> steps;
-  // Without the label, a task that restarts after its agent has closed would leave its volumes.
-  AgentLabelChange label;
-  if (drain)
-    label.labels[evacuation_label] = drain->force ? evacuated_by_force : evacuated_by_operator;
-  if (!drain) label.remove = {evacuation_label};
-  for (const AgentInfo& agent : site.agents) {
-    if (drain ? !drain->keep_volumes : is_evacuated(agent) && agent.mode == AgentMode::active)
-      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = label});
+
+  void change_agents(wire::ChangeAgentRequest request, bool (*is_done)(const AgentInfo&)) {
+    for (const AgentInfo& agent : site_.agents) {
+      request.agent = agent.id;
+      const auto check = [this, is_done, id = agent.id]() -> Result<bool> {
+        if (const auto read = is_stale_ ? read_agents() : Result<void>(); !read)
+          return read.error();
+        const auto found = std::ranges::find(agents_, id, &AgentInfo::id);
+        return found == agents_.end() || is_done(*found);
+      };
+      plan_.push_back({.is_done = check, .run = [this, request] { return send(request); }});
+    }
   }
-  // All agents close before any drains, so that no task moves to one that is drained next.
-  const Service first = drain ? Service::deactivated : Service::active;
-  for (const AgentInfo& agent : site.agents) {
-    if ((agent.mode == AgentMode::active) == drain.has_value())
-      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = first});
+
+  void change_pools(wire::PoolAction action) {
+    for (const std::string& pool : site_.pools) {
+      const wire::ChangePoolRequest request{
+          .action = action, .pool = {.name = pool}, .subject = site_.attribute};
+      plan_.push_back({.run = [this, request] { return send(request); }});
+    }
   }
-  for (const std::string& pool : site.pools) {
-    steps.emplace_back(wire::ChangePoolRequest{
-        .action = drain ? wire::PoolAction::drain : wire::PoolAction::activate,
-        .pool = {.name = pool},
-        .subject = site.attribute});
+
+  Result<void> send(wire::AdminBody request) {
+    Result<void> done = call_.change<void>(std::move(request), {}).get();
+    if (!done) is_stale_ = true;
+    if (done || done.error().outcome == Outcome::maybe) {
+      steps_.set_begun();
+      steps_.advise("some agents may have changed, so repeat the operation to finish it",
+                    Outcome::maybe);
+    }
+    return done;
   }
-  if (!drain) return {steps.rbegin(), steps.rend()};  // Otherwise a pool would drain them again.
-  for (const AgentInfo& agent : site.agents) {
-    if (agent.mode < AgentMode::draining)
-      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = Service::draining});
+
+  Result<void> read_agents() {
+    auto all = call_.ask<wire::AgentRows>(wire::GetAgents()).get();
+    if (!all) return all.error();
+    agents_ = agents_of_site(*std::move(all), site_.attribute);
+    std::erase_if(agents_, [&](const AgentInfo& agent) {
+      return std::ranges::count(site_.agents, agent.id, &AgentInfo::id) == 0;
+    });
+    is_stale_ = false;
+    return {};
   }
-  return steps;
-}
+
+  const Call& call_;
+  const Site& site_;
+  CallHost<> host_{call_};
+  StepRunner steps_{host_};
+  std::vector<OperationStep> plan_;
+  std::vector<AgentInfo> agents_ = site_.agents;  // As they were read last.
+  bool is_stale_ = false;  // A change has failed since then, and may have been applied.
+};
 
 // Leaves out the agents and pools that have joined the site since the call's first attempt.
-Op<void> pin_site(Call call, CallKey key, Site* site) {
-  std::vector<std::string> names = site->pools;
-  for (const AgentInfo& agent : site->agents) names.push_back("agent " + agent.id.value());
-  const auto pinned = co_await pin_objects(call, key, names);
-  if (!pinned) co_return pinned.error();
+Result<void> pin_site(const Call& call, const CallKey& key, Site& site) {
+  std::vector<std::string> names = site.pools;
+  for (const AgentInfo& agent : site.agents) names.push_back("agent " + agent.id.value());
+  const auto pinned = pin_objects(call, key, names).get();
+  if (!pinned) return pinned.error();
   const std::set<std::string> kept(pinned->begin(), pinned->end());
-  std::erase_if(site->pools, [&](const std::string& pool) { return !kept.contains(pool); });
-  std::erase_if(site->agents, [&](const AgentInfo& agent) {
+  std::erase_if(site.pools, [&](const std::string& pool) { return !kept.contains(pool); });
+  std::erase_if(site.agents, [&](const AgentInfo& agent) {
     return !kept.contains("agent " + agent.id.value());
   });
-  co_return Result<void>();
+  return {};
 }
 
 // Without `drain`, it activates the agents.
-Op<std::vector<AgentInfo>> change_site(Call scoped, std::string attribute,
-                                       std::optional<DrainAgentsOptions> drain, CallKey key) {
+Result<std::vector<AgentInfo>> change_site(const Call& scoped, const std::string& attribute,
+                                           const std::optional<DrainAgentsOptions>& drain,
+                                           const CallKey& key) {
   const Call call = scoped.with_project({});
   if (attribute.find('=') == std::string::npos)
-    co_return Error{Errc::invalid_argument, "write the attribute as NAME=VALUE, as in cloud=a"};
-  auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
-  if (!agents) co_return agents.error();
-  const auto pools = co_await list_pools(call, std::string());
-  if (!pools) co_return pools.error();
+    return Error{Errc::invalid_argument, "write the attribute as NAME=VALUE, as in cloud=a"};
+  auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
+  if (!agents) return agents.error();
+  const auto pools = list_pools(call, std::string()).get();
+  if (!pools) return pools.error();
   Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
   if (site.agents.empty() && site.pools.empty())
-    co_return Error{Errc::not_found, "no agent or pool has " + attribute};
-  const auto pinned = co_await pin_site(call, key, &site);
-  if (!pinned) co_return pinned.error();
-  const std::vector<wire::AdminBody> steps = steps_for_site(site, drain);
-  const ChangeOptions options;
-  for (const wire::AdminBody& step : steps) {
-    const auto done = co_await call.change<void>(step, options);
-    if (done) continue;
-    Error error = done.error();
-    if (&step != steps.data()) error.outcome = Outcome::maybe;
-    co_return error;
+    return Error{Errc::not_found, "no agent or pool has " + attribute};
+  const auto pinned = pin_site(call, key, site);
+  if (!pinned) return pinned.error();
+  SiteChange change(call, site);
+  if (drain) {
+    change.plan_drain(*drain);
+  } else {
+    change.plan_activation();
   }
-  agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
-  if (!agents) co_return unreadable_result(agents.error());
-  std::vector<AgentInfo> changed = agents_of_site(*agents, attribute);
-  std::erase_if(changed, [&](const AgentInfo& agent) {
-    return std::ranges::count(site.agents, agent.id, &AgentInfo::id) == 0;
-  });
-  co_return changed;
+  return change.run();
 }
 
 }  // namespace
@@ -141,16 +194,17 @@ Op<std::vector<AgentInfo>> Client::drain_agents(std::string attribute,
                                                 DrainAgentsOptions options) const {
   const auto key = calls::call_key(options.idempotency_key, "drain_agents", attribute,
                                    options.keep_volumes, options.force);
-  return calls::start(
-      *this, calls::once<std::vector<AgentInfo>>, key,
+  const calls::BlockingCall<std::vector<AgentInfo>> work =
       [key, site = std::move(attribute), drain = std::move(options)](const calls::Call& call) {
         return calls::change_site(call, site, drain, key);
-      });
+      };
+  return calls::start(*this, calls::once<std::vector<AgentInfo>>, key,
+                      [work](const calls::Call& call) { return calls::run_on_thread(call, work); });
 }
 
 Op<std::vector<AgentInfo>> Client::activate_agents(std::string attribute) const {
-  return calls::start(*this, calls::change_site, std::move(attribute), std::nullopt,
-                      calls::CallKey());
+  return calls::start_on_thread(*this, calls::change_site, std::move(attribute), std::nullopt,
+                                calls::CallKey());
 }
 
 }  // namespace cluster

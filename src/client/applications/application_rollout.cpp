@@ -47,18 +47,10 @@ class ApplicationRollout {
   }
 
   Result<void> run() {
-    const auto is_open = [&](const ApplicationJob& job) {
-      return phases_[job.spec.name] < JobPhase::done;
-    };
-    while (std::ranges::any_of(run_.spec.jobs, is_open)) {
-      const JobPhases before = phases_;
-      for (const ApplicationJob& job : run_.spec.jobs) {
-        if (is_open(job)) advance(job);
-        if (auto ended = run_.call.ended()) return *std::move(ended);
-      }
-      if (phases_ != before) continue;
-      if (auto slept = run_.call.sleep(rollout_poll_interval).get(); !slept) return slept;
-    }
+    // Jobs keep starting without a leader, so the rollout outlasts any failover.
+    auto done = run_.steps.run(
+        {{.round = [this] { return advance_all(); }, .retry_time_max = Duration::max()}});
+    if (!done) return done;
     std::vector<std::string> failed;
     for (const ApplicationJob& job : run_.spec.jobs) {
       if (phases_[job.spec.name] == JobPhase::failed) failed.push_back(job.spec.name);
@@ -85,15 +77,33 @@ class ApplicationRollout {
     bool is_batch = false;
   };
 
-  void advance(const ApplicationJob& job) {
+  // A job that fails, or meets a failover, does not hold up the others.
+  Result<bool> advance_all() {
+    const auto is_open = [&](const ApplicationJob& job) {
+      return phases_[job.spec.name] < JobPhase::done;
+    };
+    const JobPhases before = phases_;
+    std::optional<Error> failover;
+    for (const ApplicationJob& job : run_.spec.jobs) {
+      const Result<void> done = is_open(job) ? advance(job) : Result<void>();
+      if (auto ended = run_.call.ended()) return *std::move(ended);
+      if (done) continue;
+      if (is_failover(done.error())) {
+        failover = done.error();
+      } else {
+        finish(job.spec.name, Kind::failed, done.error().context);
+      }
+    }
+    if (failover) return *std::move(failover);
+    if (std::ranges::none_of(run_.spec.jobs, is_open)) return true;
+    if (phases_ != before) return false;
+    return run_.steps.wait({}, {.interval = rollout_poll_interval});
+  }
+
+  Result<void> advance(const ApplicationJob& job) {
     const std::string& name = job.spec.name;
-    const Result<void> done = phases_[name] == JobPhase::waiting ? start_when_possible(job)
-                              : !progress_[name].is_batch        ? follow_service(job)
-                                                                 : follow_batch(name);
-    if (done || run_.call.ended()) return;
-    // Every step can be repeated.
-    if (done.error().code == Errc::no_leader || done.error().code == Errc::overloaded) return;
-    finish(name, Kind::failed, done.error().context);
+    if (phases_[name] == JobPhase::waiting) return start_when_possible(job);
+    return progress_[name].is_batch ? follow_batch(name) : follow_service(job);
   }
 
   Result<void> start_when_possible(const ApplicationJob& job) {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "client/call.hpp"
+#include "client/steps/step_runner.hpp"
 #include "cluster/client.hpp"
 
 namespace cluster::calls {
@@ -19,6 +20,7 @@ inline constexpr std::string_view job_note_prefix = "application.job.";
 struct ApplicationRun {
   Client client;  // It is scoped to the project, like `call`.
   Call call;
+  StepRunner& steps;
   ApplicationSpec spec;
   ApplicationOptions options;
   std::function<void(ApplicationEvent)> report;

@@ -236,6 +236,18 @@ Result<void> reconcile_job_notes(ApplicationRun& run) {
   return run.set_notes(std::move(changed));
 }
 
+// Steps rewrite the spec, so a failed one must leave it as it was for the next attempt.
+Result<void> attempt_preparation(ApplicationRun& run, Result<void> (*step)(ApplicationRun&)) {
+  ApplicationSpec before = run.spec;
+  Result<void> done = step(run);
+  if (done) {
+    run.steps.set_begun();
+  } else {
+    run.spec = std::move(before);
+  }
+  return done;
+}
+
 }  // namespace
 
 Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> changed) {
@@ -258,14 +270,15 @@ std::string deployed_kind(const JobSpec& spec) {
 }
 
 Result<void> prepare_application(ApplicationRun& run) {
+  std::vector<OperationStep> steps;
   for (const auto step :
        {open_application_project, select_due_jobs, warn_of_dropped_routes, keep_separate_volumes,
         keep_host_names, check_external_secrets, check_host_users, provide_application_mounts,
         check_agents_suit, build_application_images, check_unsaved_files, store_application_secrets,
         store_kept_volumes, reconcile_job_notes}) {
-    if (auto done = step(run); !done) return done;
+    steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }
-  return {};
+  return run.steps.run(steps);
 }
 
 }  // namespace cluster::calls

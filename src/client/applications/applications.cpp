@@ -8,7 +8,8 @@
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
-#include "client/work_source.hpp"
+#include "client/steps/call_host.hpp"
+#include "client/steps/work_source.hpp"
 #include "cluster/rules.hpp"
 
 namespace cluster::calls {
@@ -78,14 +79,17 @@ Stream<ApplicationEvent> Client::deploy_application(ApplicationSpec application,
                                                     ApplicationOptions options) const {
   if (application.project.empty()) application.project = project_;
   const Client scoped = with_project(application.project);
-  return calls::stream_work<ApplicationEvent>(
-      scoped, [spec = std::move(application), options](const auto& context) {
-        calls::ApplicationRun run{context.client, context.call, spec, options, context.report};
-        Result<void> done = spec.check();
-        if (done) done = calls::prepare_application(run);
-        if (done) done = calls::roll_out_application(run);
-        return done ? calls::complete_installation(run) : done;
-      });
+  return calls::stream_work<ApplicationEvent>(scoped, [spec = std::move(application),
+                                                       options](const auto& context) {
+    calls::CallHost<> host(context.call);
+    calls::StepRunner steps(
+        host, [&](const std::string& text) { context.report(ApplicationEvent{.text = text}); });
+    calls::ApplicationRun run{context.client, context.call, steps, spec, options, context.report};
+    Result<void> done = spec.check();
+    if (done) done = calls::prepare_application(run);
+    if (done) done = calls::roll_out_application(run);
+    return done ? calls::complete_installation(run) : done;
+  });
 }
 
 }  // namespace cluster

@@ -170,8 +170,11 @@ Result<void> select_due_jobs(ApplicationRun& run) {
 }
 
 Result<void> complete_installation(ApplicationRun& run) {
-  if (!run.notes.contains(installing_note)) return {};
-  return run.set_notes({{installing_note, ""}});
+  return run.steps.run({{.is_done = [&] { return !run.notes.contains(installing_note); },
+                         .run =
+                             [&] {
+                               return run.set_notes({{installing_note, ""}});
+                             }}});
 }
 
 }  // namespace cluster::calls

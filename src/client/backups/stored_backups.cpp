@@ -2,6 +2,7 @@
 
 #include "base/files/volume_names.hpp"
 #include "client/masters/master_backup.hpp"
+#include "client/steps/call_host.hpp"
 #include "client/volume_backups/store.hpp"
 #include "cluster/text.hpp"
 
@@ -74,12 +75,8 @@ Result<void> store_master_backup(const Call& call, const backups::Store& store,
 
 Op<BackupSchedule> write_scheduled_backup(Call call, ScheduledBackup backup) {
   constexpr int attempts_max = 5;
-  std::stop_source stop;
-  // This sleep ends only with the call, or with the work.
-  call.until(stop.get_token()).sleep(Duration::max()).then([stop](const Result<void>&) mutable {
-    stop.request_stop();
-  });
-  const backups::Store store(stop.get_token(), backup.s3_variables);
+  const StopWithCall stop(call);
+  const backups::Store store(stop.token(), backup.s3_variables);
   const std::function<Result<void>()> work = [&] {
     return store_master_backup(call, store, backup);
   };
@@ -90,7 +87,6 @@ Op<BackupSchedule> write_scheduled_backup(Call call, ScheduledBackup backup) {
     done = co_await call.sleep(std::chrono::seconds(1));
     if (done) done = co_await call.blocking(work);
   }
-  stop.request_stop();
   if (!done) co_return call.ended().value_or(done.error());
   co_return backup.schedule;
 }

@@ -7,8 +7,8 @@
 #include "api/model/built_images.hpp"
 #include "api/wire/image_messages.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/transfers/buildah.hpp"
-#include "client/volumes/on_thread.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {

@@ -9,21 +9,14 @@
 namespace cluster::calls {
 namespace {
 
-constexpr Duration migration_trouble_max = std::chrono::seconds(30);
-
-bool is_lasting_failure(Errc code) {
-  return code == Errc::invalid_argument || code == Errc::permission || code == Errc::unsupported ||
-         code == Errc::too_large || code == Errc::disk_full || code == Errc::fenced;
-}
-
 const char* advice_in_state(MigrationState source) {
   using enum MigrationState;
-  if (source == copying) return "; the project still runs in the source";
+  if (source == copying) return "the project still runs in the source";
   if (source == draining)
-    return "; the project's schedules are suspended until you repeat the migration or abort it";
+    return "the project's schedules are suspended until you repeat the migration or abort it";
   if (source == stopping)
-    return "; the project is down: repeat the migration, or restart it in the source with --abort";
-  return source == released ? "; the source stays stopped: repeat the migration, or abort it" : "";
+    return "the project is down: repeat the migration, or restart it in the source with --abort";
+  return source == released ? "the source stays stopped: repeat the migration, or abort it" : "";
 }
 
 // The user has to see the risks of both clusters before deciding to force the migration.
@@ -40,30 +33,18 @@ MigrationCoordinator::MigrationCoordinator(MigrationHost& host, MigrationSite& s
                                            MigrationSite& target, MigrationOrder order)
     : host_(host), source_{.site = &source}, target_{.site = &target}, order_(std::move(order)) {}
 
-Result<void> MigrationCoordinator::run() {
-  for (;;) {
-    const auto is_done = run_round();
-    if (is_done && *is_done) return {};
-    if (is_done) continue;
-    Error error = is_done.error();
-    error.context += advice_in_state(source_.state());
-    return error;
-  }
-}
+Result<void> MigrationCoordinator::run() { return steps_.run({rounds()}); }
 
-Result<bool> MigrationCoordinator::run_round() {
-  auto is_done = order_.is_abort ? abort() : advance();
-  if (is_done) {
-    failing_since_.reset();
+Result<bool> MigrationCoordinator::run_round() { return steps_.advance(rounds()); }
+
+OperationStep MigrationCoordinator::rounds() {
+  const auto round = [this] {
+    auto is_done = order_.is_abort ? abort() : advance();
+    steps_.set_begun(!id_.empty());
+    steps_.advise(advice_in_state(source_.state()));
     return is_done;
-  }
-  const Error& error = is_done.error();
-  if (error.code == Errc::already_exists) return wait(error.context);  // Another operator copies.
-  if (!failing_since_) failing_since_ = host_.now();
-  if (is_lasting_failure(error.code) || (id_.empty() && error.code != Errc::conflict) ||
-      host_.now() > *failing_since_ + migration_trouble_max)
-    return is_done;
-  return wait(error.context);
+  };
+  return {.round = round, .retry = StepRetry::transient};
 }
 
 Result<bool> MigrationCoordinator::advance() {

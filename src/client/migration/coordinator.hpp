@@ -13,6 +13,7 @@
 
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "client/steps/step_runner.hpp"
 #include "client/volume_backups/volume_sync.hpp"
 
 namespace cluster::calls {
@@ -33,11 +34,8 @@ class MigrationSite {
   virtual Result<std::string> find_unready_service() = 0;  // Empty: all are ready.
 };
 
-class MigrationHost {
+class MigrationHost : public StepHost {
  public:
-  virtual ~MigrationHost() = default;
-  virtual Time now() = 0;
-  virtual Result<void> sleep(Duration) = 0;  // Fails once the work is cancelled.
   virtual std::string new_id() = 0;
   virtual void report(MigrationEvent) = 0;
 };
@@ -54,6 +52,7 @@ class MigrationCoordinator {
   // The references must outlive this object.
   MigrationCoordinator(MigrationHost&, MigrationSite& source, MigrationSite& target,
                        MigrationOrder);
+  MigrationCoordinator(const MigrationCoordinator&) = delete;
 
   Result<void> run();
   Result<bool> run_round();  // True: the order is carried out.
@@ -68,6 +67,7 @@ class MigrationCoordinator {
   };
 
   // coordinator.cpp
+  OperationStep rounds();
   Result<bool> advance();
   Result<bool> begin();
   Result<void> install(const wire::ProjectReport&);
@@ -118,9 +118,7 @@ class MigrationCoordinator {
   std::set<std::string> pulled_;
   MigrationStep step_ = MigrationStep::plan;
   std::set<std::string> said_;
-  std::string awaited_;
-  Time awaited_since_{};
-  std::optional<Time> failing_since_;
+  StepRunner steps_{host_, [this](const std::string& text) { say(text); }};
 };
 
 std::string mebibytes_text(std::uint64_t bytes);

@@ -155,16 +155,8 @@ Result<void> MigrationCoordinator::copy_records(const wire::ProjectContents& con
   return copy_api_records(from, *target_.site, *project, is_unchanged);
 }
 
-// The pauses begin short, because the project may be down meanwhile.
 Result<bool> MigrationCoordinator::wait(const std::string& what, Duration patience) {
-  using namespace std::chrono_literals;
-  if (std::exchange(awaited_, what) != what) awaited_since_ = host_.now();
-  const Duration waited = host_.now() - awaited_since_;
-  if (waited > patience) return Error{Errc::fenced, what};
-  if (waited > 1s) say("waiting: " + what);
-  const auto slept = host_.sleep(std::clamp<Duration>(waited / 25, 5ms, 2s));
-  if (!slept) return slept.error();
-  return false;
+  return steps_.wait(what, {.patience = patience});
 }
 
 bool MigrationCoordinator::reaches(MigrationStep step, const std::string& text) {

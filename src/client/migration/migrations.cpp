@@ -8,8 +8,9 @@
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
 #include "client/migration/cluster_site.hpp"
-#include "client/volumes/on_thread.hpp"
-#include "client/work_source.hpp"
+#include "client/steps/call_host.hpp"
+#include "client/steps/on_thread.hpp"
+#include "client/steps/work_source.hpp"
 #include "cluster/contexts.hpp"
 #include "cluster/migration.hpp"
 
@@ -18,12 +19,11 @@ namespace {
 
 using MigrationSource = WorkSource<MigrationEvent>;
 
-class CallMigrationHost final : public MigrationHost {
+class CallMigrationHost final : public CallHost<MigrationHost> {
  public:
-  explicit CallMigrationHost(const MigrationSource::Context& context) : context_(context) {}
+  explicit CallMigrationHost(const MigrationSource::Context& context)
+      : CallHost(context.call), context_(context) {}
 
-  Time now() override { return context_.call.host().now(); }
-  Result<void> sleep(Duration time) override { return context_.call.sleep(time).get(); }
   std::string new_id() override { return hex_of(system_random()); }
   void report(MigrationEvent event) override { context_.report(std::move(event)); }
 

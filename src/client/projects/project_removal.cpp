@@ -19,7 +19,8 @@
 #include "client/projects/kept_volumes.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
-#include "client/volumes/on_thread.hpp"
+#include "client/steps/call_host.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {
@@ -114,14 +115,13 @@ Result<void> remember_kept_volumes(const Call& call) {
   return request.change.notes.empty() ? Result<void>() : send_removals(call, {request});
 }
 
-Result<void> drain_project(const Call& call, const ProjectClosure& closure) {
-  for (;;) {
-    const auto project = closed_project(call, closure);
-    if (!project) return project.error();
-    if (project->state == ProjectState::removed) return {};
-    if (auto stopped = stop_project_work(call, closure); !stopped) return stopped;
-    if (auto slept = call.sleep(project_poll_interval).get(); !slept) return slept;
-  }
+// Returns true if the project has no work left. Otherwise it stops that work, and pauses.
+Result<bool> drain_project(StepRunner& steps, const Call& call, const ProjectClosure& closure) {
+  const auto project = closed_project(call, closure);
+  if (!project) return project.error();
+  if (project->state == ProjectState::removed) return true;
+  if (const auto stopped = stop_project_work(call, closure); !stopped) return stopped.error();
+  return steps.wait({}, {.interval = project_poll_interval});
 }
 
 // Yields only the project's volumes. Fails unless every agent that may have some has responded.
@@ -145,7 +145,7 @@ Result<KnownVolumes> project_volumes(const Call& call) {
   return known;
 }
 
-Result<void> delete_project_data(const Call& call, const ProjectClosure& closure,
+Result<void> delete_project_data(StepRunner& steps, const Call& call, const ProjectClosure& closure,
                                  const KnownVolumes& known) {
   const auto secrets = call.ask<wire::SecretRows>(wire::GetSecrets()).get();
   if (!secrets) return secrets.error();
@@ -153,7 +153,9 @@ Result<void> delete_project_data(const Call& call, const ProjectClosure& closure
   for (const auto& [agent, volumes] : known.answers) {
     for (const wire::VolumeRow& row : volumes.rows) {
       // Measuring or deleting volumes may have taken long enough for the project to return.
-      if (auto drained = drain_project(call, closure); !drained) return drained;
+      Result<bool> is_drained = false;
+      while (is_drained && !*is_drained) is_drained = drain_project(steps, call, closure);
+      if (!is_drained) return is_drained.error();
       auto removed = remove_at(call, agent, row.name);
       if (!removed && removed.error().code != Errc::not_found) return removed;
     }
@@ -170,8 +172,8 @@ Result<void> delete_project_data(const Call& call, const ProjectClosure& closure
 }
 
 // Without `deletes`, it releases only a project that has no data.
-Result<void> release_project(const Call& call, const ProjectClosure& closure, bool deletes,
-                             bool may_release) {
+Result<void> release_project(StepRunner& steps, const Call& call, const ProjectClosure& closure,
+                             bool deletes, bool may_release) {
   auto known = project_volumes(call);
   if (!known) return known.error();
   if (deletes) {
@@ -185,7 +187,7 @@ Result<void> release_project(const Call& call, const ProjectClosure& closure, bo
         return is_kept_volume(project->notes, row.name);
       });
     }
-    if (auto deleted = delete_project_data(call, closure, *known); !deleted) return deleted;
+    if (auto deleted = delete_project_data(steps, call, closure, *known); !deleted) return deleted;
     if (kept > 0) return {};  // The name stays reserved for the owner of the data.
   } else if (!std::ranges::all_of(known->answers,
                                   [](const auto& one) { return one.answer.rows.empty(); })) {
@@ -235,7 +237,11 @@ Result<ProjectClosure> close_project(const Call& call, const CallKey& key,
 
 Result<void> finish_removal(const Call& call, const ProjectClosure& closure, bool deletes,
                             bool may_release) {
-  Result<void> done = drain_project(call, closure);
+  CallHost<> host(call);
+  StepRunner steps(host);
+  steps.set_begun();
+  steps.advise("repeat the removal to finish it", Outcome::maybe);
+  Result<void> done = steps.run({{.round = [&] { return drain_project(steps, call, closure); }}});
   if (done && deletes && closure.is_repeated && !closure.position) {
     return Error{Errc::unsupported, "this idempotency key has removed a project " + call.project() +
                                         ", but the masters are too old to tell whether it was this "
@@ -243,7 +249,8 @@ Result<void> finish_removal(const Call& call, const ProjectClosure& closure, boo
   }
   if (done) revoke_local_mounts(call, call.project());
   if (done && (may_release || deletes)) {
-    const auto released = release_project(call, closure, deletes, may_release);
+    const auto released = steps.run(
+        {{.run = [&] { return release_project(steps, call, closure, deletes, may_release); }}});
     if (deletes) done = released;  // Otherwise the name just stays reserved.
   }
   if (done) return done;
@@ -254,8 +261,7 @@ Result<void> finish_removal(const Call& call, const ProjectClosure& closure, boo
   if (found == Errc::not_found && (may_release || deletes)) return {};
   if (found == Errc::conflict && closure.is_repeated) return {};
   if (found == Errc::conflict) return Error{found, project.error().context, Outcome::maybe};
-  return Error{done.error().code, done.error().context + "; repeat the removal to finish it",
-               Outcome::maybe};
+  return done;
 }
 
 Result<void> remove_project_call(const Call& unscoped, const std::string& name,

@@ -9,7 +9,7 @@
 #include "api/model/project.hpp"
 #include "api/pki/token.hpp"
 #include "api/wire/access_messages.hpp"
-#include "client/volumes/on_thread.hpp"
+#include "client/steps/on_thread.hpp"
 
 namespace cluster::calls {
 namespace {

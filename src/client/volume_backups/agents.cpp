@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "api/wire/exec_messages.hpp"
-#include "base/files/worker.hpp"
 #include "base/random.hpp"
 #include "client/volume_backups/exec_operation.hpp"
 
@@ -13,7 +12,6 @@ namespace {
 
 constexpr Duration step_time_max = std::chrono::seconds(60);
 constexpr Duration close_time_max = std::chrono::seconds(5);
-constexpr Duration heartbeat_interval = std::chrono::seconds(10);
 
 class StagedOperation final : public Operation {
  public:
@@ -103,10 +101,7 @@ Result<void> advance(Operation& operation, std::initializer_list<wire::VolumePha
 }
 
 Agents::Agents(AgentLink link, Observer observer)
-    : link_(std::move(link)),
-      observer_(std::move(observer)),
-      thread_(
-          agentlib::start_worker([this](const std::stop_token& stop) { send_heartbeats(stop); })) {}
+    : link_(std::move(link)), observer_(std::move(observer)) {}
 
 Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
                                                  wire::StartVolumeOperation request) {
@@ -160,23 +155,7 @@ Result<void> Agents::commit() {
 
 std::shared_ptr<const void> Agents::keep_alive(const admin::AgentTarget& agent,
                                                wire::AdminBody request) {
-  auto heartbeat = std::make_shared<const Heartbeat>(agent, std::move(request));
-  const std::lock_guard lock(mutex_);
-  heartbeats_.push_back(heartbeat);
-  return heartbeat;
-}
-
-void Agents::send_heartbeats(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
-  while (
-      !stopping_.wait_for(lock, stop, heartbeat_interval, [&] { return stop.stop_requested(); })) {
-    std::erase_if(heartbeats_, [&](const std::weak_ptr<const Heartbeat>& weak) {
-      const auto heartbeat = weak.lock();
-      if (!heartbeat) return true;
-      send(heartbeat->first, heartbeat->second, step_time_max);
-      return false;
-    });
-  }
+  return link_.keep_alive(agent, std::move(request));
 }
 
 }  // namespace cluster::backups

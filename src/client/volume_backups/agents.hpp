@@ -2,13 +2,11 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <initializer_list>
 #include <memory>
-#include <mutex>
+#include <stop_token>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "api/admin/agent_target.hpp"
@@ -74,6 +72,9 @@ struct AgentLink {
   SendRequest send{};         // Fails once the work is cancelled.
   SendRequest send_anyway{};  // Ignores cancellation.
   std::stop_token stop{};     // Is requested when the work is cancelled.
+  // See `Agents::keep_alive`.
+  std::function<std::shared_ptr<const void>(const admin::AgentTarget&, wire::AdminBody)>
+      keep_alive{};
 };
 
 // It must outlive its operations.
@@ -99,16 +100,9 @@ class Agents {
   std::shared_ptr<const void> keep_alive(const admin::AgentTarget&, wire::AdminBody);
 
  private:
-  using Heartbeat = std::pair<admin::AgentTarget, wire::AdminBody>;
-  void send_heartbeats(const std::stop_token&);
-
   const AgentLink link_;
   std::atomic<bool> is_committed_{false};
   const Observer observer_;
-  std::mutex mutex_;  // Guards `heartbeats_`.
-  std::condition_variable_any stopping_;
-  std::vector<std::weak_ptr<const Heartbeat>> heartbeats_;
-  std::jthread thread_;  // The last member, because it uses the others.
 };
 
 }  // namespace cluster::backups

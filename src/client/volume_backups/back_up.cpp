@@ -20,22 +20,23 @@ class Backup {
       : agents_(agents),
         request_(request),
         catalog_(std::move(catalog)),
-        files_(request.parts.size()) {
-    // The previous backup may have taken less than a second.
-    while (catalog_.times().contains(time_) || catalog_.times(unfinished_suffix).contains(time_)) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-      time_ = agentlib::time_in_names();
-    }
-  }
+        files_(request.parts.size()) {}
 
-  Result<void> run(const OnWritten& on_written) {
-    // A wrong place is noticed before any task is stopped for it.
-    Result<void> done = create(0);
-    if (done)
-      done = request_.snapshot && request_.command.empty() ? save_snapshots() : save_in_turn();
-    if (done) done = agents_.commit();
-    if (done) done = publish(on_written);
-    return done && holds_backups(request_.place) ? remove_old_files() : done;
+  Result<void> run(calls::StepRunner& steps, const OnWritten& on_written) {
+    using enum calls::StepRetry;
+    const bool takes_snapshots = request_.snapshot && request_.command.empty();
+    return steps.run({
+        {.round = [&] { return choose_time(steps); }},
+        // A wrong place is noticed before any task is stopped for it.
+        {.run = [&] { return create(0); }},
+        {.run = [&] { return takes_snapshots ? save_snapshots() : save_in_turn(); },
+         .retry = never},
+        {.run = [&] { return agents_.commit(); }},
+        {.run = [&] { return publish(on_written); }, .retry = never, .ignores_cancel = true},
+        {.is_done = [&] { return !holds_backups(request_.place); },
+         .run = [&] { return remove_old_files(); },
+         .ignores_cancel = true},
+    });
   }
 
  private:
@@ -45,6 +46,14 @@ class Backup {
     std::unique_ptr<Sink> sink;
     Manifest manifest{.format = manifest_format};
   };
+
+  // The previous backup may have taken less than a second.
+  Result<bool> choose_time(calls::StepRunner& steps) {
+    time_ = agentlib::time_in_names();
+    if (catalog_.times().contains(time_) || catalog_.times(unfinished_suffix).contains(time_))
+      return steps.wait({});
+    return true;
+  }
 
   Result<void> save_snapshots() {
     std::vector<Group> groups = group_parts(request_.parts, GroupBy::agent);
@@ -219,7 +228,7 @@ class Backup {
   const Request& request_;
   const Catalog catalog_;    // As it was before this backup.
   std::vector<File> files_;  // One for each part.
-  std::string time_ = agentlib::time_in_names();
+  std::string time_;
   bool is_one_moment_ = true;
 };
 
@@ -240,10 +249,11 @@ Result<Catalog> open_catalog(const Store& store, const Request& request) {
                  request.command.empty() ? "tar.zst" : "dump");
 }
 
-Result<void> back_up(Agents& agents, const Request& request, const OnWritten& on_written) {
+Result<void> back_up(calls::StepRunner& steps, Agents& agents, const Request& request,
+                     const OnWritten& on_written) {
   auto catalog = open_catalog(agents.store(), request);
   if (!catalog) return catalog.error();
-  return Backup(agents, request, *std::move(catalog)).run(on_written);
+  return Backup(agents, request, *std::move(catalog)).run(steps, on_written);
 }
 
 }  // namespace cluster::backups

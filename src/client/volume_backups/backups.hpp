@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "client/steps/step_runner.hpp"
 #include "client/volume_backups/agents.hpp"
 
 namespace cluster::backups {
@@ -28,9 +29,9 @@ Result<Catalog> open_catalog(const Store&, const Request&);
 
 // No file gets its name before all are complete.
 using OnWritten = std::function<void(const Part&, const std::string& place, std::uint64_t size)>;
-Result<void> back_up(Agents&, const Request&, const OnWritten&);
+Result<void> back_up(calls::StepRunner&, Agents&, const Request&, const OnWritten&);
 // Verifies and stages all parts before it stops a task or runs the command.
-Result<void> restore(Agents&, const Request&);
+Result<void> restore(calls::StepRunner&, Agents&, const Request&);
 
 // Copies each volume to its name with this suffix, all as they are at one moment.
 Result<void> take_snapshots(Agents&, const std::vector<Part>&, const std::string& suffix);

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <future>
+#include <thread>
 #include <utility>
 
 #include "api/wire/exec_messages.hpp"

@@ -33,20 +33,25 @@ class Restore {
         request_(request),
         groups_(group_parts(request.parts, is_dump() ? GroupBy::part : GroupBy::agent)) {}
 
-  Result<void> run() {
-    Result<void> done = find_files();
-    for (Group& group : groups_) {
-      if (done) done = start(group);
-    }
-    for (const Group& group : groups_) {
-      if (done) done = group.operation->is_staged() ? send(group) : verify(group);
-    }
-    // All instances stop before the first is restored, or it would learn the newer data from them.
-    if (done) done = advance(groups_, {Phase::prepared, Phase::frozen, Phase::captured});
-    // A command may take long, so it can still be cancelled.
-    if (done && !is_dump()) done = agents_.commit();
-    if (!done) return Error{done.error().code, done.error().context + "; the data is unchanged"};
-    return apply();
+  Result<void> run(calls::StepRunner& steps) {
+    using enum calls::StepRetry;
+    steps.advise("the data is unchanged", Outcome::not_applied);
+    Result<void> prepared = steps.run({
+        {.run = [&] { return find_files(); }, .retry = never},
+        {.run = [&] { return stage(); }, .retry = never},
+        // All instances stop before the first is restored, or it would learn their newer data.
+        {.run =
+             [&] {
+               return advance(groups_, {Phase::prepared, Phase::frozen, Phase::captured});
+             },
+         .retry = never},
+        // A command may take long, so it can still be cancelled.
+        {.run = [&] { return is_dump() ? Result<void>() : agents_.commit(); }},
+    });
+    if (!prepared) return prepared;
+    steps.advise("the restore may be incomplete, so repeat it", Outcome::maybe);
+    return steps.run(
+        {{.run = [&] { return apply(); }, .retry = never, .ignores_cancel = !is_dump()}});
   }
 
  private:
@@ -113,6 +118,17 @@ class Restore {
           "the instances may have been saved at different moments; if they replicate "
           "each other, rebuild the replicas from the primary");
     }
+  }
+
+  Result<void> stage() {
+    Result<void> done;
+    for (Group& group : groups_) {
+      if (done) done = start(group);
+    }
+    for (const Group& group : groups_) {
+      if (done) done = group.operation->is_staged() ? send(group) : verify(group);
+    }
+    return done;
   }
 
   Result<void> start(Group& group) {
@@ -197,10 +213,7 @@ class Restore {
       if (auto switched = report(*group, group->operation->await()); done)
         done = std::move(switched);
     }
-    if (done) return done;
-    return Error{done.error().code,
-                 done.error().context + "; the restore may be incomplete, so repeat it",
-                 Outcome::maybe};
+    return done;
   }
 
   Result<void> report(const Group& group, Result<void> result) const {
@@ -221,8 +234,8 @@ class Restore {
 
 }  // namespace
 
-Result<void> restore(Agents& agents, const Request& request) {
-  return Restore(agents, request).run();
+Result<void> restore(calls::StepRunner& steps, Agents& agents, const Request& request) {
+  return Restore(agents, request).run(steps);
 }
 
 }  // namespace cluster::backups

@@ -5,7 +5,7 @@
 #include "client/services/deployment_progress.hpp"
 #include "client/services/deployments.hpp"
 #include "client/services/services.hpp"
-#include "client/volumes/on_thread.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "client/steps/on_thread.hpp"
 #include "client/tasks/agent_poll.hpp"
-#include "client/volumes/on_thread.hpp"
 
 namespace cluster::calls {
 namespace {

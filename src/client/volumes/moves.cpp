@@ -6,7 +6,7 @@
 
 #include "api/model/evacuation.hpp"
 #include "client/receipts.hpp"
-#include "client/volumes/on_thread.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {

@@ -4,8 +4,8 @@
 
 #include "api/wire/service_messages.hpp"
 #include "base/task/spec_rules.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/volumes/keyed_volumes.hpp"
-#include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {

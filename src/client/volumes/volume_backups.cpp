@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/wire/service_messages.hpp"
+#include "client/steps/call_host.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "client/volume_backups/backups.hpp"
 #include "client/volumes/backup_records.hpp"
@@ -112,7 +113,7 @@ Result<void> back_up_work(const std::string& name, const std::string& place,
     context.report({.files = {{part.name, file, size}}});
     written.push_back(backup_record(part, file, size));
   };
-  auto done = backups::back_up(context.agents, request, on_written);
+  auto done = backups::back_up(context.steps, context.agents, request, on_written);
   if (const auto recorded = record_backups(context.call, written, expired); !recorded) {
     context.report(
         {.warnings = {"the backup is written, but `cluster volumes backups` may not list it: " +
@@ -175,11 +176,16 @@ Result<void> restore_work(const std::string& name, const std::string& place,
   auto parts = find_backup_parts(context, name, options.agent, request, "");
   if (!parts) return parts.error();
   request.parts = *std::move(parts);
-  if (auto done = backups::restore(context.agents, request); !done) return done;
+  if (auto done = backups::restore(context.steps, context.agents, request); !done) return done;
   const backups::Observer& observer = context.agents.observer();
   if (options.command.empty()) {
     for (const backups::Part& part : request.parts) context.report({.volumes = {ref_of(part)}});
-    const auto adopted = adopt_restored_volumes(context.call.detached(), request.parts, observer);
+    const Call call = context.call.detached();
+    CallHost<> host(call);
+    StepRunner steps(host, observer.on_notice);
+    steps.set_begun();
+    const auto adopted =
+        steps.run({{.run = [&] { return adopt_restored_volumes(call, request.parts, observer); }}});
     if (!adopted)
       observer.on_warning("check with `cluster why` that the instances start: " +
                           adopted.error().context);

@@ -1,10 +1,8 @@
 #include "client/volumes/volume_work.hpp"
 
-#include <atomic>
-#include <deque>
-
-#include "client/start.hpp"
-#include "client/tasks/notifier.hpp"
+#include "client/steps/call_host.hpp"
+#include "client/steps/on_thread.hpp"
+#include "client/steps/work_source.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -12,7 +10,8 @@ namespace {
 
 constexpr std::size_t volume_output_max = 1 << 20;
 constexpr std::size_t volume_error_text_max = 2000;
-constexpr Duration volume_reader_pause = std::chrono::milliseconds(20);
+constexpr Duration volume_heartbeat_interval = std::chrono::seconds(10);
+constexpr Duration volume_heartbeat_timeout = std::chrono::seconds(60);
 
 using VolumeReporter = std::function<void(VolumeResult)>;
 
@@ -30,7 +29,25 @@ backups::SendRequest sender_of(const Call& call) {
   };
 }
 
-Result<void> do_volume_work(const Call& call, const std::stop_token& stop, const VolumeWork& work,
+// It does not wait for responses, so that a slow one delays no heartbeat.
+Op<void> send_volume_heartbeats(Call call, admin::AgentTarget agent, wire::AdminBody request) {
+  for (;;) {
+    const auto slept = co_await call.sleep(volume_heartbeat_interval);
+    if (!slept) co_return slept;
+    static_cast<void>(call.ask_agent<void>(agent, request, volume_heartbeat_timeout));
+  }
+}
+
+std::shared_ptr<const void> keep_operation_alive(const Call& call, const admin::AgentTarget& agent,
+                                                 const wire::AdminBody& request) {
+  const std::stop_source stop;
+  call.host().post([limited = call.until(stop.get_token()), agent, request] {
+    static_cast<void>(send_volume_heartbeats(limited, agent, request));
+  });
+  return {nullptr, [stop](const void*) { stop.request_stop(); }};
+}
+
+Result<void> do_volume_work(const Call& call, const VolumeWork& work,
                             const VolumeReporter& report) {
   bool has_error_output = false;
   backups::Observer observer;
@@ -40,26 +57,14 @@ Result<void> do_volume_work(const Call& call, const std::stop_token& stop, const
   };
   observer.on_notice = [&](const std::string& text) { report({.notices = {text}}); };
   observer.on_warning = [&](const std::string& text) { report({.warnings = {text}}); };
-  backups::Agents agents(agent_link_of(call, stop), std::move(observer));
-  Result<void> done = work({call, agents, report, has_error_output});
+  const StopWithCall stop(call);
+  CallHost<> host(call);
+  StepRunner steps(host, observer.on_notice);
+  backups::Agents agents(agent_link_of(call, stop.token()), std::move(observer));
+  Result<void> done = work({call, steps, agents, report, has_error_output});
   const auto ended = call.ended();
   if (done || !ended) return done;
   return Error{ended->code, done.error().context, done.error().outcome};
-}
-
-// `report` is called on the work's thread.
-Op<void> run_until_cancelled(Call call, VolumeWork work, VolumeReporter report) {
-  std::stop_source stop;
-  // This sleep ends only with the call, or with the work.
-  call.until(stop.get_token()).sleep(Duration::max()).then([stop](const Result<void>&) mutable {
-    stop.request_stop();
-  });
-  const std::function<Result<void>()> body = [&] {
-    return do_volume_work(call, stop.get_token(), work, report);
-  };
-  auto done = co_await call.blocking(body);
-  stop.request_stop();
-  co_return done;
 }
 
 ByteView last_bytes(ByteView text, std::size_t size_max) {
@@ -94,89 +99,29 @@ Result<void> do_keyed_work(const CallKey& key, const VolumeWork& work,
     merge_volume_results(all, {.volumes = part.volumes, .files = part.files});
     context.report(std::move(part));
   };
-  if (auto done = work({context.call, context.agents, report, context.has_error_output, key});
+  if (auto done = work(
+          {context.call, context.steps, context.agents, report, context.has_error_output, key});
       !done)
     return done;
   const auto kept = keep_result(context.call.detached(), key, all).get();
   return kept ? Result<void>() : kept.error();
 }
 
-Op<VolumeResult> volume_work_call(Call call, VolumeWork work) {
+Result<VolumeResult> volume_work_call(const Call& call, const VolumeWork& work) {
   VolumeResult all;
   const VolumeReporter report = [&all](const VolumeResult& part) {
     merge_volume_results(all, part);
   };
-  const auto done = co_await run_until_cancelled(call, work, report);
-  if (done) co_return all;
+  const auto done = do_volume_work(call, work, report);
+  if (done) return all;
   Error error = done.error();
   if (!all.error.empty())
     error.context.append(": ").append(
         without_spaces(last_bytes(all.error.view(), volume_error_text_max)));
   for (const std::string& warning : all.warnings) error.context += "; " + warning;
   for (const VolumeRef& volume : all.volumes) error.context += "; " + volume.name + " was created";
-  co_return error;
+  return error;
 }
-
-class VolumeProgressSource final : public Source<VolumeResult> {
- public:
-  explicit VolumeProgressSource(VolumeWork work) : work_(std::move(work)) {}
-  ~VolumeProgressSource() override { stop_.request_stop(); }
-
-  Op<std::optional<VolumeResult>> next(Call call) override {
-    if (work_) {
-      if (auto ended = call.ended()) co_return *std::move(ended);
-      begin(call.detached().until(stop_.get_token()));
-    }
-    while (state_->parts.empty() && !state_->result) {
-      const auto woken = co_await state_->changed.wait(call);
-      if (woken) continue;
-      if (woken.error().code != Errc::cancelled)
-        co_return Error{woken.error().code, woken.error().context, Outcome::maybe};
-      // The work's own result says how far it has come.
-      stop_.request_stop();
-      call = call.detached();
-    }
-    if (state_->parts.empty()) {
-      if (!*state_->result) co_return state_->result->error();
-      co_return std::optional<VolumeResult>();
-    }
-    std::optional part(std::move(state_->parts.front()));
-    state_->parts.pop_front();
-    state_->unread -= part->output.size() + part->error.size();
-    if (const auto ended = call.ended(); ended && ended->code == Errc::cancelled)
-      stop_.request_stop();
-    co_return part;
-  }
-
- private:
-  struct State {
-    std::deque<VolumeResult> parts;
-    std::optional<Result<void>> result;
-    Notifier changed;
-    std::atomic<std::size_t> unread{0};  // Only this is used outside the node thread.
-  };
-
-  void begin(const Call& call) {
-    const VolumeReporter report = [call, state = state_](VolumeResult part) {
-      while (state->unread > volume_output_max && call.sleep(volume_reader_pause).get()) {
-      }
-      state->unread += part.output.size() + part.error.size();
-      call.host().post([state, news = std::move(part)]() mutable {
-        state->parts.push_back(std::move(news));
-        state->changed.notify();
-      });
-    };
-    run_until_cancelled(call, std::exchange(work_, nullptr), report)
-        .then([state = state_](Result<void> result) {
-          state->result = std::move(result);
-          state->changed.notify();
-        });
-  }
-
-  VolumeWork work_;  // Null once it has begun.
-  const std::shared_ptr<State> state_ = std::make_shared<State>();
-  std::stop_source stop_;
-};
 
 }  // namespace
 
@@ -186,15 +131,23 @@ VolumeWork keyed_work(CallKey key, VolumeWork work) {
 }
 
 Op<VolumeResult> run_volume_work(const Client& client, VolumeWork work) {
-  return start(client, volume_work_call, std::move(work));
+  return start_on_thread(client, volume_work_call, std::move(work));
 }
 
 Stream<VolumeResult> stream_volume_work(const Client& client, VolumeWork work) {
-  return stream<VolumeResult>(client, std::make_shared<VolumeProgressSource>(std::move(work)));
+  const auto output_size = [](const VolumeResult& part) -> std::size_t {
+    return part.output.size() + part.error.size();
+  };
+  return stream_work<VolumeResult>(client,
+                                   [body = std::move(work)](const auto& context) {
+                                     return do_volume_work(context.call, body, context.report);
+                                   },
+                                   {.awaits_result = true, .size_of = output_size});
 }
 
 backups::AgentLink agent_link_of(const Call& call, std::stop_token stop) {
-  return {sender_of(call), sender_of(call.detached()), std::move(stop)};
+  return {sender_of(call), sender_of(call.detached()), std::move(stop),
+          std::bind_front(keep_operation_alive, call.detached())};
 }
 
 backups::Part part_of(const VolumePlace& place) {

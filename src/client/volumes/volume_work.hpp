@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "client/receipts.hpp"
+#include "client/steps/step_runner.hpp"
 #include "client/volume_backups/agents.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "cluster/client.hpp"
@@ -13,6 +14,7 @@ namespace cluster::calls {
 
 struct VolumeContext {
   const Call& call;
+  StepRunner& steps;
   backups::Agents& agents;
   const std::function<void(VolumeResult)>& report;  // Adds to the result.
   const bool& has_error_output;                     // A command has written to its standard error.

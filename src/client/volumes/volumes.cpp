@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "api/wire/service_messages.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/volumes/external_volumes.hpp"
 #include "client/volumes/keyed_volumes.hpp"
-#include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {

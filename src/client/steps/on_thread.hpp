@@ -1,4 +1,4 @@
-// Most calls about volumes wait for disks, files and other programs, so they are plain functions
+// Calls that have many steps, or wait for disks, files and other programs, are plain functions
 // that block a thread of their own.
 #pragma once
 

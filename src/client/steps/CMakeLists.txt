@@ -1,0 +1,1 @@
+cluster_layer(client_steps COLD LINK cluster_base_core SOURCES step_runner.cpp)
