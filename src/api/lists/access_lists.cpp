@@ -1,82 +1,74 @@
 #include "api/lists/access_lists.hpp"
 
-#include <algorithm>
 #include <utility>
 
-#include "api/lists/cells.hpp"
 #include "api/lists/lists.hpp"
+#include "api/lists/tables.hpp"
 #include "api/model/group_names.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
 
-namespace cluster {
-
-Listing list_of(const std::vector<SecretInfo>& secrets, WallTime now) {
-  Listing list({{"name", "SECRET"},
-                {"bytes", "BYTES"},
-                {"set", "AGE"},
-                {"set_by", "SET BY"},
-                {"key", "KEY"}});
-  for (const SecretInfo& row : secrets) {
-    list.add({row.name, operators::number_cell(row.size), operators::time_cell(row.set_at, now),
-              row.set_by, row.key});
-  }
-  return list;
-}
-
-Listing list_of(const std::vector<AuditEntry>& audit) {
-  const bool has_refusals =
-      std::ranges::any_of(audit, [](const AuditEntry& row) { return !row.refused.empty(); });
-  Listing list({{"at", "WHEN"},
-                {"position", ""},
-                {"who", "WHO"},
-                {"from", "FROM"},
-                {"what", "WHAT"},
-                {"refused", has_refusals ? "REFUSED" : ""}});
-  for (const AuditEntry& row : audit) {
-    list.add({utc_text(row.at), operators::number_cell(row.position), row.who, row.from, row.what,
-              row.refused.empty() ? Cell::none("") : Cell(row.refused)});
-  }
-  return list;
-}
-
-Listing list_of(const std::vector<GrantRecord>& grants, WallTime now) {
-  Listing list({{"principal", "WHO"},
-                {"rights", "RIGHTS"},
-                {"role", "ROLE"},
-                {"job", "JOB"},
-                {"users", "USERS"},
-                {"set", "AGE"},
-                {"set_by", "SET BY"},
-                {"id", ""}});
-  for (const GrantRecord& grant : grants) {
-    list.add({operators::shown_name(grant.principal), operators::joined(grant.rights), grant.role,
-              grant.job, operators::joined(grant.users), operators::time_cell(grant.set_at, now),
-              grant.set_by, grant.id});
-  }
-  return list;
-}
-
-Listing list_of(const std::vector<TokenInfo>& tokens, WallTime now) {
-  Listing list({{"id", "TOKEN"},
-                {"principal", "WHO"},
-                {"groups", "GROUPS"},
-                {"expires", "EXPIRES"},
-                {"made", "AGE"},
-                {"made_by", "MADE BY"},
-                {"description", "DESCRIPTION"}});
-  for (const TokenInfo& token : tokens) {
-    const std::string expires = utc_text(token.expires_at);
-    list.add({token.id, token.principal, operators::joined(token.groups),
-              Cell(expires, token.expires_at <= now ? "expired" : expires),
-              operators::time_cell(token.created_at, now), token.created_by, token.description});
-  }
-  return list;
-}
-
-}  // namespace cluster
-
 namespace cluster::operators {
+namespace {
+
+const FieldTable<SecretInfo>& secret_row_table() {
+  using Row = SecretInfo;
+  static const FieldTable<Row> table{{"name", &Row::name, "SECRET"},
+                                     {"bytes", &Row::size, "BYTES"},
+                                     {"set", age_of(&Row::set_at), "AGE"},
+                                     {"set_by", &Row::set_by, "SET BY"},
+                                     {"key", &Row::key, "KEY"}};
+  return table;
+}
+
+}  // namespace
+
+const FieldTable<AuditEntry>& audit_row_table() {
+  using Row = AuditEntry;
+  static const FieldTable<Row> table(
+      "AuditRow", "A change, or a request that was refused.",
+      {{"at", &Row::at, "WHEN"},
+       {"position", &Row::position},
+       {"who", &Row::who, "WHO"},
+       {"from", &Row::from, "FROM"},
+       {"what", &Row::what, "WHAT"},
+       {"refused", or_null(&Row::refused),
+        HeadingIfAny("REFUSED", [](const Row& row) { return !row.refused.empty(); })}});
+  return table;
+}
+
+const FieldTable<GrantRecord>& grant_row_table() {
+  using Row = GrantRecord;
+  static const FieldTable<Row> table(
+      "GrantRow", "A grant. Commas separate its `rights` and `users`.",
+      {{"principal", [](const Row& row) { return shown_name(row.principal); }, "WHO"},
+       {"rights", [](const Row& row) { return joined(row.rights); }, "RIGHTS"},
+       {"role", &Row::role, "ROLE"},
+       {"job", &Row::job, "JOB"},
+       {"users", [](const Row& row) { return joined(row.users); }, "USERS"},
+       {"set", age_of(&Row::set_at), "AGE"},
+       {"set_by", &Row::set_by, "SET BY"},
+       {"id", &Row::id}});
+  return table;
+}
+
+const FieldTable<TokenInfo>& token_row_table() {
+  using Row = TokenInfo;
+  static const FieldTable<Row> table(
+      "TokenRow", "An access token, without its secret.",
+      {{"id", &Row::id, "TOKEN"},
+       {"principal", &Row::principal, "WHO"},
+       {"groups", [](const Row& row) { return joined(row.groups); }, "GROUPS"},
+       {"expires",
+        [](const Row& row, WallTime now) {
+          return with_text(row.expires_at, row.expires_at <= now ? "expired" : "");
+        },
+        "EXPIRES"},
+       {"made", age_of(&Row::created_at), "AGE"},
+       {"made_by", &Row::created_by, "MADE BY"},
+       {"description", &Row::description, "DESCRIPTION"}});
+  return table;
+}
 
 SecretInfo info_of(SecretRecord secret) {
   return {.name = std::move(secret.name),
@@ -133,3 +125,23 @@ Listing tokens_of(const wire::AccessRows& access, WallTime now) {
 }
 
 }  // namespace cluster::operators
+
+namespace cluster {
+
+Listing list_of(const std::vector<SecretInfo>& secrets, WallTime now) {
+  return operators::secret_row_table().list(secrets, now);
+}
+
+Listing list_of(const std::vector<AuditEntry>& audit) {
+  return operators::audit_row_table().list(audit);
+}
+
+Listing list_of(const std::vector<GrantRecord>& grants, WallTime now) {
+  return operators::grant_row_table().list(grants, now);
+}
+
+Listing list_of(const std::vector<TokenInfo>& tokens, WallTime now) {
+  return operators::token_row_table().list(tokens, now);
+}
+
+}  // namespace cluster

@@ -1,46 +1,16 @@
 // Shows the machines that are reserved for roles.
 #include <algorithm>
 
-#include "api/lists/json/json_parts.hpp"
 #include "api/lists/lists.hpp"
 #include "api/lists/resource_lists.hpp"
+#include "api/lists/tables.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster {
 
 Listing list_of(const std::vector<AgentReservation>& bookings) {
-  Listing list({{"name", "RESERVATION"},
-                {"role", "ROLE"},
-                {"state", "STATE"},
-                {"from", "FROM"},
-                {"until", "UNTIL"},
-                {"agents", ""},
-                {"count", "AGENTS"},
-                {"wanted", ""},
-                {"resources", ""},
-                {"attributes", ""},
-                {"message", "MESSAGE"},
-                {"made_at", ""},
-                {"made_by", ""}});
-  const auto minute_cell = [](WallTime at) -> Cell {
-    if (at == WallTime()) return Cell::none();
-    return {utc_text(at), utc_text(at).substr(0, 16) + "Z"};
-  };
-  for (const AgentReservation& booking : bookings) {
-    const auto count = static_cast<std::int64_t>(booking.agents.size());
-    const bool has_less = booking.count > booking.agents.size();
-    list.add(
-        {booking.name, booking.role, std::string(word_of(booking.state)),
-         minute_cell(booking.begins), minute_cell(booking.ends.value_or(WallTime())),
-         Cell::structure(operators::text_of(operators::Json(booking.agents))),
-         Cell::number(
-             count, has_less ? std::to_string(count) + " of " + std::to_string(booking.count) : ""),
-         booking.count == 0 ? Cell::none() : Cell::number(booking.count),
-         booking.resources.to_string(), booking.attributes, booking.message,
-         utc_text(booking.created_at), booking.created_by});
-  }
-  return list;
+  return operators::reservation_row_table().list(bookings);
 }
 
 void note_reservations(std::vector<AgentInfo>& agents,
@@ -61,6 +31,40 @@ void note_reservations(std::vector<AgentInfo>& agents,
 }  // namespace cluster
 
 namespace cluster::operators {
+namespace {
+
+std::optional<WithText<WallTime>> shown_minute(WallTime at) {
+  return null_unless(at != WallTime(), with_text(at, utc_text(at).substr(0, 16) + "Z"));
+}
+
+WithText<std::size_t> shown_agent_count(const AgentReservation& booking) {
+  const std::size_t count = booking.agents.size();
+  if (booking.count <= count) return {count, ""};
+  return {count, std::to_string(count) + " of " + std::to_string(booking.count)};
+}
+
+}  // namespace
+
+const FieldTable<AgentReservation>& reservation_row_table() {
+  using Row = AgentReservation;
+  static const FieldTable<Row> table(
+      "ReservationRow", "A reservation of whole agents.",
+      {{"name", &Row::name, "RESERVATION"},
+       {"role", &Row::role, "ROLE"},
+       {"state", &Row::state, "STATE"},
+       {"from", [](const Row& row) { return shown_minute(row.begins); }, "FROM"},
+       {"until", [](const Row& row) { return shown_minute(row.ends.value_or(WallTime())); },
+        "UNTIL"},
+       {"agents", &Row::agents},
+       {"count", shown_agent_count, "AGENTS"},
+       {"wanted", or_null(&Row::count)},
+       {"resources", &Row::resources},
+       {"attributes", &Row::attributes},
+       {"message", &Row::message, "MESSAGE"},
+       {"made_at", &Row::created_at},
+       {"made_by", &Row::created_by}});
+  return table;
+}
 
 static_assert(Words<BookingState>::all == Words<AgentReservationState>::all);
 

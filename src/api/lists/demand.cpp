@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/lists/tables.hpp"
 #include "api/lists/text.hpp"
 #include "api/model/holdings.hpp"
+#include "base/field_json.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -63,58 +65,67 @@ Demand demand_of(const wire::AgentRows& agents, const std::vector<wire::TaskRow>
   return demand;
 }
 
-}  // namespace cluster::operators
-
-namespace cluster {
 namespace {
 
 double whole_seconds(Duration time) {
   return static_cast<double>(std::chrono::floor<std::chrono::seconds>(time).count());
 }
 
+const FieldTable<WaitingTasks>& waiting_table() {
+  using Row = WaitingTasks;
+  static const FieldTable<Row> table(
+      "WaitingRow", "Tasks that each wait for these resources.",
+      {{"tasks", &Row::count, "WAITING"},
+       {"cpus", [](const Row& row) { return row.resources.cpus(); }, "CPUS EACH"},
+       {"mem", [](const Row& row) { return row.resources.mem(); }, "MEM EACH"},
+       {"resources", &Row::resources},
+       {"why", &Row::why, "WHY"}});
+  return table;
+}
+
+const FieldTable<AgentUse>& agent_load_table() {
+  using Row = AgentUse;
+  static const FieldTable<Row> table(
+      "AgentLoadRow", "How long an agent has been idle.",
+      {{"id", &Row::id, "AGENT"},
+       {"hostname", &Row::hostname, "HOST"},
+       {"service", &Row::service, "SERVICE"},
+       {"tasks", &Row::tasks, "TASKS"},
+       {"idle_seconds",
+        [](const Row& row) {
+          return null_unless(row.tasks == 0,
+                             with_text(whole_seconds(row.idle), age_text(row.idle)));
+        },
+        "IDLE"},
+       {"cpus", [](const Row& row) { return row.total.cpus(); }, "CPUS"},
+       {"mem", [](const Row& row) { return row.total.mem(); }, "MEM"}});
+  return table;
+}
+
 }  // namespace
 
+const FieldTable<Demand>& demand_table() {
+  using Row = Demand;
+  static const FieldTable<Row> table(
+      "DemandReport", "What a program needs to know to add or remove machines.",
+      {{"waiting", &Row::waiting, waiting_table()}, {"agents", &Row::agents, agent_load_table()}});
+  return table;
+}
+
+}  // namespace cluster::operators
+
+namespace cluster {
+
 Listing waiting_list(const Demand& demand) {
-  Listing list({{"tasks", "WAITING"},
-                {"cpus", "CPUS EACH"},
-                {"mem", "MEM EACH"},
-                {"resources", ""},
-                {"why", "WHY"}});
-  for (const WaitingTasks& tasks : demand.waiting) {
-    const Resources& each = tasks.resources;
-    list.add(
-        {Cell::number(tasks.count), Cell::real(each.cpus().to_double(), each.cpus().to_string()),
-         Cell::real(each.mem().to_double(), each.mem().to_string()), each.to_string(), tasks.why});
-  }
-  return list;
+  return operators::waiting_table().list(demand.waiting);
 }
 
 Listing agent_list(const Demand& demand) {
-  Listing list({{"id", "AGENT"},
-                {"hostname", "HOST"},
-                {"service", "SERVICE"},
-                {"tasks", "TASKS"},
-                {"idle_seconds", "IDLE"},
-                {"cpus", "CPUS"},
-                {"mem", "MEM"}});
-  for (const AgentUse& agent : demand.agents) {
-    list.add({agent.id, agent.hostname, agent.service, Cell::number(agent.tasks),
-              agent.tasks > 0 ? Cell::none()
-                              : Cell::real(whole_seconds(agent.idle), age_text(agent.idle)),
-              Cell::real(agent.total.cpus().to_double(), agent.total.cpus().to_string()),
-              Cell::real(agent.total.mem().to_double(), agent.total.mem().to_string())});
-  }
-  return list;
+  return operators::agent_load_table().list(demand.agents);
 }
 
 std::string to_json(const Demand& demand) {
-  const auto array = [](const Listing& list) {
-    std::string text = list.json();
-    while (text.ends_with('\n')) text.pop_back();
-    return text;
-  };
-  return "{\"waiting\": " + array(waiting_list(demand)) +
-         ",\n\"agents\": " + array(agent_list(demand)) + "}";
+  return printed(json_from<operators::Json>(operators::demand_table().json(demand)), 2);
 }
 
 }  // namespace cluster

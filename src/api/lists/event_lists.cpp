@@ -1,13 +1,11 @@
-// Formats events and the differences between specs.
+// Formats events, plans, explanations and the differences between specs.
 #include <string>
 #include <vector>
 
-#include "api/lists/cells.hpp"
-#include "api/lists/json/json_parts.hpp"
-#include "base/text/json_text.hpp"
+#include "api/lists/tables.hpp"
 #include "cluster/client/listings.hpp"
 
-namespace cluster {
+namespace cluster::operators {
 namespace {
 
 const std::string& subject_of_event(const RecordedEvent& event) {
@@ -38,47 +36,97 @@ std::string details_of_event(const RecordedEvent& event) {
   return text;
 }
 
+const FieldTable<RecordedEvent>& event_table() {
+  using Row = RecordedEvent;
+  static const FieldTable<Row> table{
+      {"id", &Row::id},
+      {"at", [](const Row& row) { return with_text(row.at, utc_seconds_text(row.at)); }, "TIME"},
+      {"last_at", &Row::last_at},
+      {"count", &Row::count},
+      {"kind", &Row::kind, "EVENT"},
+      {"severity", &Row::severity},
+      {"subject", subject_of_event, "SUBJECT"},
+      {"hostname",
+       [](const Row& row) {
+         return with_text(row.hostname, !row.task.empty() && row.agent.empty() ? "(others)" : "");
+       },
+       "HOST"},
+      {"reason", &Row::reason},
+      {"message", [](const Row& row) { return with_text(row.message, details_of_event(row)); },
+       "DETAILS"},
+      {"actor", &Row::actor},
+      {"project", &Row::project},
+      {"service", &Row::service},
+      {"version", &Row::version},
+      {"job", &Row::job},
+      {"framework", &Row::framework},
+      {"task", &Row::task},
+      {"last_task", &Row::last_task},
+      {"agent", &Row::agent}};
+  return table;
+}
+
+const FieldTable<SpecChange>& spec_change_table() {
+  using Row = SpecChange;
+  static const FieldTable<Row> table("SpecChange", "",
+                                     {{"field", &Row::field, "FIELD"},
+                                      {"before", &Row::before, "BEFORE"},
+                                      {"after", &Row::after, "AFTER"},
+                                      {"is_hidden", &Row::is_hidden}});
+  return table;
+}
+
+const FieldTable<VersionDiff>& version_diff_table() {
+  using Row = VersionDiff;
+  static const FieldTable<Row> table{
+      {"from", &Row::from}, {"to", &Row::to}, {"changes", &Row::changes, spec_change_table()}};
+  return table;
+}
+
+const FieldTable<PlannedStep>& planned_step_table() {
+  using Row = PlannedStep;
+  static const FieldTable<Row> table("PlannedStep", "",
+                                     {{"action", &Row::action},
+                                      {"job", &Row::job},
+                                      {"task", &Row::task},
+                                      {"from", &Row::from},
+                                      {"to", &Row::to},
+                                      {"why", &Row::why}});
+  return table;
+}
+
 }  // namespace
 
+const FieldTable<ChangePlan>& plan_table() {
+  using Row = ChangePlan;
+  static const FieldTable<Row> table("Plan", "What a change would do.",
+                                     {{"summary", &Row::summary},
+                                      {"steps", &Row::steps, planned_step_table()},
+                                      {"changes", &Row::changes, spec_change_table()}});
+  return table;
+}
+
+const FieldTable<Explanation>& reasons_table() {
+  using Row = Explanation;
+  static const FieldTable<Row> table("Reasons",
+                                     "Why something waits. Each of the `changes` would help.",
+                                     {{"summary", &Row::summary},
+                                      {"reasons", &Row::reasons},
+                                      {"changes", &Row::changes},
+                                      {"reach", &Row::reach, omit_empty}});
+  return table;
+}
+
+}  // namespace cluster::operators
+
+namespace cluster {
+
 Listing list_of(const std::vector<RecordedEvent>& events) {
-  Listing list({{"id", ""},
-                {"at", "TIME"},
-                {"last_at", ""},
-                {"count", ""},
-                {"kind", "EVENT"},
-                {"severity", ""},
-                {"subject", "SUBJECT"},
-                {"hostname", "HOST"},
-                {"reason", ""},
-                {"message", "DETAILS"},
-                {"actor", ""},
-                {"project", ""},
-                {"service", ""},
-                {"version", ""},
-                {"job", ""},
-                {"framework", ""},
-                {"task", ""},
-                {"last_task", ""},
-                {"agent", ""}});
-  for (const RecordedEvent& event : events) {
-    const bool is_widespread = !event.task.empty() && event.agent.empty();
-    list.add({event.id, Cell(utc_text(event.at), utc_seconds_text(event.at)),
-              utc_text(event.last_at), operators::number_cell(event.count), event.kind,
-              std::string(word_of(event.severity)), subject_of_event(event),
-              Cell(event.hostname, is_widespread ? "(others)" : ""), event.reason,
-              Cell(event.message, details_of_event(event)), event.actor, event.project,
-              event.service, operators::number_cell(event.version), event.job, event.framework,
-              event.task, event.last_task, event.agent});
-  }
-  return list;
+  return operators::event_table().list(events);
 }
 
 Listing list_of(const std::vector<SpecChange>& changes) {
-  Listing list({{"field", "FIELD"}, {"before", "BEFORE"}, {"after", "AFTER"}, {"is_hidden", ""}});
-  for (const SpecChange& change : changes) {
-    list.add({change.field, change.before, change.after, Cell::truth(change.is_hidden)});
-  }
-  return list;
+  return operators::spec_change_table().list(changes);
 }
 
 std::string changes_text(const std::vector<SpecChange>& changes) {
@@ -97,11 +145,12 @@ std::string changes_text(const std::vector<SpecChange>& changes) {
   return for_terminal(text);
 }
 
-std::string to_json(const VersionDiff& diff) {
-  return operators::text_of(
-      {{"from", diff.from},
-       {"to", diff.to},
-       {"changes", json_from<operators::Json>(list_of(diff.changes).json())}});
+std::string to_json(const VersionDiff& diff) { return operators::version_diff_table().json(diff); }
+
+std::string to_json(const ChangePlan& plan) { return operators::plan_table().json(plan); }
+
+std::string to_json(const Explanation& explanation) {
+  return operators::reasons_table().json(explanation);
 }
 
 }  // namespace cluster

@@ -1,69 +1,64 @@
 // Shows the instances of services to people and to programs.
-#include <nlohmann/json.hpp>
 
 #include "api/lists/service_lists.hpp"
-#include "base/text/json_text.hpp"
+#include "api/lists/tables.hpp"
 #include "cluster/client/listings.hpp"
 
-namespace cluster {
+namespace cluster::operators {
 namespace {
 
-std::string instance_address(const InstanceInfo& row, const InstancePortInfo& port) {
-  return to_string(Endpoint{row.address, port.port});
+std::string instance_addresses(const InstanceInfo& row) {
+  std::string places;
+  for (const InstancePortInfo& port : row.ports) {
+    places += places.empty() ? "" : ", ";
+    if (!port.name.empty()) places += port.name + "=";
+    places += to_string(Endpoint{row.address, port.port}) +
+              (port.protocol == "tcp" ? "" : "/" + port.protocol);
+  }
+  return places.empty() ? row.address : places;
+}
+
+const FieldTable<InstanceInfo>& instance_row_table() {
+  using Row = InstanceInfo;
+  static const FieldTable<Row> table{
+      {"service", &Row::service, "SERVICE"},
+      {"version", or_null(&Row::version), "VERSION"},
+      {"task", &Row::task, "TASK"},
+      {"hostname", &Row::hostname, "HOST"},
+      {"address", instance_addresses, "ADDRESS"},
+      {"state", [](const Row& row) { return row.is_ready ? "ready" : "not ready"; }, "STATE"}};
+  return table;
+}
+
+const FieldTable<InstancePortInfo>& instance_port_table() {
+  using Row = InstancePortInfo;
+  static const FieldTable<Row> table("InstancePortInfo", "",
+                                     {{"name", &Row::name},
+                                      {"port", &Row::port},
+                                      {"protocol", &Row::protocol},
+                                      {"service_port", &Row::service_port}});
+  return table;
 }
 
 }  // namespace
 
-Listing list_of(const std::vector<InstanceInfo>& instances) {
-  Listing list({{"service", "SERVICE"},
-                {"version", "VERSION"},
-                {"task", "TASK"},
-                {"hostname", "HOST"},
-                {"address", "ADDRESS"},
-                {"state", "STATE"}});
-  for (const InstanceInfo& row : instances) {
-    std::string places;
-    for (const InstancePortInfo& port : row.ports) {
-      places += places.empty() ? "" : ", ";
-      if (!port.name.empty()) places += port.name + "=";
-      places += instance_address(row, port) + (port.protocol == "tcp" ? "" : "/" + port.protocol);
-    }
-    list.add({row.service, row.version == 0 ? Cell::none() : Cell::number(row.version), row.task,
-              row.hostname, places.empty() ? row.address : places,
-              row.is_ready ? "ready" : "not ready"});
-  }
-  return list;
+const FieldTable<InstanceInfo>& instance_address_table() {
+  using Row = InstanceInfo;
+  static const FieldTable<Row> table("InstanceAddress",
+                                     "An instance. Clients should use only those that are ready.",
+                                     {{"service", &Row::service},
+                                      {"version", &Row::version},
+                                      {"job", &Row::job},
+                                      {"task", &Row::task},
+                                      {"agent", &Row::agent},
+                                      {"hostname", &Row::hostname},
+                                      {"address", &Row::address},
+                                      {"ports", &Row::ports, instance_port_table()},
+                                      {"ready", &Row::is_ready},
+                                      {"index", &Row::index, omit_empty},
+                                      {"allow_from", &Row::allow_from, omit_empty}});
+  return table;
 }
-
-std::string to_json(const std::vector<InstanceInfo>& instances) {
-  using Json = nlohmann::ordered_json;
-  Json list = Json::array();
-  for (const InstanceInfo& row : instances) {
-    Json ports = Json::array();
-    for (const InstancePortInfo& port : row.ports) {
-      ports.push_back({{"name", port.name},
-                       {"port", port.port},
-                       {"protocol", port.protocol},
-                       {"service_port", port.service_port}});
-    }
-    list.push_back({{"service", row.service},
-                    {"version", row.version},
-                    {"job", row.job},
-                    {"task", row.task},
-                    {"agent", row.agent},
-                    {"hostname", row.hostname},
-                    {"address", row.address},
-                    {"ports", std::move(ports)},
-                    {"ready", row.is_ready}});
-    if (row.index) list.back()["index"] = *row.index;
-    if (!row.allow_from.empty()) list.back()["allow_from"] = row.allow_from;
-  }
-  return printed(list);
-}
-
-}  // namespace cluster
-
-namespace cluster::operators {
 
 std::vector<InstanceInfo> instances_in(const wire::InstanceRows& instances) {
   std::vector<InstanceInfo> all;
@@ -94,3 +89,20 @@ std::string json_of(const wire::InstanceRows& instances) {
 }
 
 }  // namespace cluster::operators
+
+namespace cluster {
+
+Listing list_of(const std::vector<InstanceInfo>& instances) {
+  return operators::instance_row_table().list(instances);
+}
+
+std::string to_json(const std::vector<InstanceInfo>& instances) {
+  std::string text;
+  JsonWriter out(text);
+  out.open_array();
+  for (const InstanceInfo& row : instances) out.raw(operators::instance_address_table().json(row));
+  out.close_array();
+  return text;
+}
+
+}  // namespace cluster

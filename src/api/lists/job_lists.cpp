@@ -1,14 +1,8 @@
 #include "api/lists/job_lists.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "api/lists/standing.hpp"
-#include "api/lists/work_cells.hpp"
 #include "cluster/client/listings.hpp"
 
 namespace cluster::operators {
@@ -89,80 +83,3 @@ Listing list_of(const wire::JobRows& jobs, const std::vector<JobCount>& counts, 
 }
 
 }  // namespace cluster::operators
-
-namespace cluster {
-namespace {
-
-// Shows how many tasks of a batch have ended: "12/1000".
-Cell job_tasks_cell(const JobInfo& job) {
-  const JobCount& count = job.counts;
-  if (job.kind == JobKind::service || count.total < 2) return operators::number_cell(count.total);
-  return Cell::number(
-      static_cast<std::int64_t>(count.total),
-      std::to_string(count.succeeded + count.failed) + "/" + std::to_string(count.total));
-}
-
-Cell job_message_cell(const JobInfo& job) {
-  if (!job.message.empty() || job.waits_for.empty()) return job.message;
-  return {job.message, fmt::format("waits for {}", fmt::join(job.waits_for, ","))};
-}
-
-}  // namespace
-
-Listing list_of(const std::vector<JobInfo>& jobs, WallTime now) {
-  work_cells::StandingColumns columns;
-  for (const JobInfo& job : jobs) columns.add(job);
-  Listing list({{"id", "JOB"},
-                {"name", "NAME"},
-                {"kind", "KIND"},
-                columns.role(),
-                columns.task_class(),
-                columns.priority(),
-                {"state", "STATE"},
-                {"tasks", "TASKS"},
-                {"waiting", "WAITING"},
-                {"launched", "LAUNCHED"},
-                {"succeeded", "SUCCEEDED"},
-                {"failed", "FAILED"},
-                {"launches", ""},
-                {"failures", "FAILURES"},
-                {"losses", "LOSSES"},
-                {"submitted", "AGE"},
-                {"ended", ""},
-                {"message", "MESSAGE"}});
-  std::vector<const JobInfo*> sorted;
-  sorted.reserve(jobs.size());
-  for (const JobInfo& job : jobs) sorted.push_back(&job);
-  std::ranges::stable_sort(sorted, std::greater{},
-                           [](const auto* job) { return job->submitted_at; });
-  for (const JobInfo* job : sorted) {
-    const JobCount& count = job->counts;
-    list.add({job->id, job->name, job->kind == JobKind::service ? "service" : "batch", job->role,
-              work_cells::text_or_none(job->task_class), operators::number_cell(job->priority),
-              std::string(to_string(job->state)), job_tasks_cell(*job),
-              operators::number_cell(is_terminal(job->state) ? 0 : count.waiting),
-              operators::number_cell(count.launched), operators::number_cell(count.succeeded),
-              operators::number_cell(count.failed), operators::number_cell(count.launches),
-              operators::number_cell(count.failures), operators::number_cell(count.losses),
-              operators::time_cell(job->submitted_at, now),
-              job->ended_at == WallTime{} ? Cell::none() : Cell(utc_text(job->ended_at)),
-              job_message_cell(*job)});
-  }
-  return list;
-}
-
-Listing list_of(const std::vector<JobFailure>& failures) {
-  Listing list(
-      {{"task", "FAILED TASK"}, {"attempts", "ATTEMPTS"}, {"exit", "EXIT"}, {"why", "WHY"}});
-  for (const JobFailure& one : failures) {
-    Cell exit = one.exit ? Cell::number(one.exit->code) : Cell::none();
-    if (one.exit && one.exit->signal != 0)
-      exit = Cell::number(128 + one.exit->signal, fmt::format("signal {}", one.exit->signal));
-    const bool has_both = !one.reason.empty() && !one.message.empty();
-    list.add({one.task, Cell::number(one.attempts), exit,
-              one.reason + (has_both ? ": " : "") + one.message});
-  }
-  return list;
-}
-
-}  // namespace cluster

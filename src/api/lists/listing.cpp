@@ -59,6 +59,8 @@ std::size_t width_of(const std::string& text) {
 
 }  // namespace
 
+std::string operators::text_of(const Json& json) { return printed(json); }
+
 operators::Json operators::json_of(const Listing& list, std::size_t row) {
   const std::vector<Column>& columns = list.columns();
   operators::Json object = operators::Json::object();

@@ -2,15 +2,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/field_json.hpp"
+#include "api/lists/tables.hpp"
 #include "cluster/client/listings.hpp"
 
-namespace cluster {
+namespace cluster::operators {
 namespace {
-
-Cell route_names_cell(const std::vector<std::string>& names) {
-  return Cell::structure(printed(fields::json_of(names)));
-}
 
 std::string route_status(const IngressRouteInfo& route) {
   if (!route.problem.empty()) return "not served: " + route.problem;
@@ -19,41 +15,42 @@ std::string route_status(const IngressRouteInfo& route) {
                                  : fmt::format("shared with {}", fmt::join(route.shared_by, ", "));
 }
 
+const FieldTable<IngressRouteInfo>& ingress_route_table() {
+  using Row = IngressRouteInfo;
+  static const FieldTable<Row> table{
+      {"route", [](const Row& row) { return route_text(row); }, "ROUTE"},
+      {"service", &Row::service, "SERVICE"},
+      {"owner", &Row::owner, "OWNER"},
+      {"group_names", [](const Row& row) { return joined(row.groups); }, "GROUPS"},
+      {"ready", &Row::ready, "READY"},
+      {"status", route_status, "STATUS"},
+      {"host", &Row::host},
+      {"path", &Row::path},
+      {"tcp", &Row::tcp},
+      {"port", &Row::port},
+      {"protocol", &Row::protocol},
+      {"share_with", &Row::share_with},
+      {"weight", &Row::weight},
+      {"shared_by", &Row::shared_by},
+      {"needs_password", &Row::needs_password},
+      {"allow_addresses", &Row::allow_addresses},
+      {"groups", &Row::groups},
+      {"problem", &Row::problem}};
+  return table;
+}
+
 }  // namespace
+
+}  // namespace cluster::operators
+
+namespace cluster {
 
 std::string route_text(const IngressRouteInfo& route) {
   return route.tcp == 0 ? route.host + route.path : "port " + std::to_string(route.tcp);
 }
 
 Listing list_of(const std::vector<IngressRouteInfo>& routes) {
-  Listing list({{"route", "ROUTE"},
-                {"service", "SERVICE"},
-                {"owner", "OWNER"},
-                {"group_names", "GROUPS"},
-                {"ready", "READY"},
-                {"status", "STATUS"},
-                {"host", ""},
-                {"path", ""},
-                {"tcp", ""},
-                {"port", ""},
-                {"protocol", ""},
-                {"share_with", ""},
-                {"weight", ""},
-                {"shared_by", ""},
-                {"needs_password", ""},
-                {"allow_addresses", ""},
-                {"groups", ""},
-                {"problem", ""}});
-  for (const IngressRouteInfo& route : routes) {
-    list.add({route_text(route), route.service, route.owner,
-              fmt::to_string(fmt::join(route.groups, ",")), Cell::number(route.ready),
-              route_status(route), route.host, route.path, Cell::number(route.tcp), route.port,
-              std::string(word_of(route.protocol)), route_names_cell(route.share_with),
-              Cell::number(route.weight), route_names_cell(route.shared_by),
-              Cell::truth(route.needs_password), route_names_cell(route.allow_addresses),
-              route_names_cell(route.groups), route.problem});
-  }
-  return list;
+  return operators::ingress_route_table().list(routes);
 }
 
 }  // namespace cluster

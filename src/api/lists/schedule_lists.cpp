@@ -3,11 +3,61 @@
 #include <utility>
 
 #include "api/lists/job_lists.hpp"
-#include "api/lists/json/json_parts.hpp"
+#include "api/lists/tables.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::operators {
+namespace {
+
+// "in 2h", "after extract, load", "paused" or "-".
+WithText<std::optional<WallTime>> shown_next_run(const ScheduleInfo& schedule, WallTime now) {
+  if (schedule.next != WallTime()) {
+    const auto until = std::chrono::duration_cast<Duration>(std::max(schedule.next, now) - now);
+    return {schedule.next, "in " + age_text(until)};
+  }
+  std::string text;
+  for (const std::string& name : schedule.waits_for) {
+    text += (text.empty() ? "after " : ", ") + name;
+  }
+  if (text.empty()) text = schedule.is_paused ? "paused" : "-";
+  return {std::nullopt, std::move(text)};
+}
+
+}  // namespace
+
+const FieldTable<ScheduleInfo>& schedule_row_table() {
+  using Row = ScheduleInfo;
+  static const FieldTable<Row> table(
+      "ScheduleRow",
+      "A schedule. `coming` has its next 50 times, or fewer if there are over 200 schedules.",
+      {{"name", &Row::name, "SCHEDULE"},
+       {"schedule", [](const Row& row) { return row.settings.times; }, "TIMES"},
+       {"time_zone",
+        [](const Row& row) {
+          return row.settings.time_zone.empty() ? "UTC" : row.settings.time_zone;
+        },
+        "TIME ZONE"},
+       {"last_run",
+        [](const Row& row) {
+          return row.runs.empty() ? std::nullopt : std::optional(row.runs.back());
+        },
+        "LAST RUN"},
+       {"last_state",
+        [](const Row& row) {
+          return row.last_state ? std::optional(to_string(*row.last_state)) : std::nullopt;
+        },
+        "STATE"},
+       {"next", shown_next_run, "NEXT"},
+       {"message", &Row::message, "MESSAGE"},
+       {"missed", [](const Row& row) { return row.settings.missed; }},
+       {"overlap", [](const Row& row) { return row.settings.overlap; }},
+       {"paused", &Row::is_paused},
+       {"waiting", [](const Row& row) { return row.waiting.size(); }},
+       {"waits_for", &Row::waits_for},
+       {"coming", &Row::coming}});
+  return table;
+}
 
 ScheduleInfo info_of(const wire::ScheduleRow& row) {
   const ScheduleRecord& record = row.record;
@@ -42,52 +92,9 @@ Listing list_of(const wire::ScheduleRows& schedules, WallTime now) {
 }  // namespace cluster::operators
 
 namespace cluster {
-namespace {
-
-// "in 2h", "after extract, load", "paused" or "-".
-Cell next_run_cell(const ScheduleInfo& schedule, WallTime now) {
-  if (schedule.next != WallTime()) {
-    const auto until = std::chrono::duration_cast<Duration>(std::max(schedule.next, now) - now);
-    return {utc_text(schedule.next), "in " + age_text(until)};
-  }
-  std::string text;
-  for (const std::string& name : schedule.waits_for) {
-    text += (text.empty() ? "after " : ", ") + name;
-  }
-  if (text.empty()) text = schedule.is_paused ? "paused" : "-";
-  return Cell::none(std::move(text));
-}
-
-}  // namespace
 
 Listing list_of(const std::vector<ScheduleInfo>& schedules, WallTime now) {
-  Listing list({{"name", "SCHEDULE"},
-                {"schedule", "TIMES"},
-                {"time_zone", "TIME ZONE"},
-                {"last_run", "LAST RUN"},
-                {"last_state", "STATE"},
-                {"next", "NEXT"},
-                {"message", "MESSAGE"},
-                {"missed", ""},
-                {"overlap", ""},
-                {"paused", ""},
-                {"waiting", ""},
-                {"waits_for", ""},
-                {"coming", ""}});
-  for (const ScheduleInfo& schedule : schedules) {
-    const ScheduleSettings& settings = schedule.settings;
-    list.add(
-        {schedule.name, settings.times,
-         Cell(settings.time_zone.empty() ? "UTC" : settings.time_zone),
-         schedule.runs.empty() ? Cell::none() : Cell(schedule.runs.back()),
-         schedule.last_state ? Cell(std::string(to_string(*schedule.last_state))) : Cell::none(),
-         next_run_cell(schedule, now), schedule.message, std::string(word_of(settings.missed)),
-         std::string(word_of(settings.overlap)), Cell::truth(schedule.is_paused),
-         Cell::number(static_cast<std::int64_t>(schedule.waiting.size())),
-         Cell::structure(operators::text_of(operators::Json(schedule.waits_for))),
-         Cell::structure(operators::text_of(operators::list_json(schedule.coming, utc_text)))});
-  }
-  return list;
+  return operators::schedule_row_table().list(schedules, now);
 }
 
 }  // namespace cluster

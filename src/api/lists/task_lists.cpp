@@ -1,9 +1,10 @@
 #include "api/lists/task_lists.hpp"
 
-#include "api/lists/json/json_parts.hpp"
+#include "api/lists/json/object_json.hpp"
 #include "api/lists/lists.hpp"
 #include "api/model/agent_network.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/field_json.hpp"
 #include "base/text/json_text.hpp"
 #include "cluster/client/listings.hpp"
 

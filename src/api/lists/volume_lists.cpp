@@ -3,10 +3,11 @@
 
 #include <algorithm>
 
+#include "api/lists/tables.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
 
-namespace cluster {
+namespace cluster::operators {
 namespace {
 
 // "39M of 10G"
@@ -17,38 +18,65 @@ std::string volume_fill_text(const VolumeInfo& row) {
   return row.bytes_max == 0 ? used : used + " of " + bytes_text(static_cast<double>(row.bytes_max));
 }
 
-std::vector<Cell> volume_cells(const VolumeInfo& volume, WallTime now) {
-  const auto text = [](const std::string& value) {
-    return value.empty() ? Cell::none() : Cell(value);
-  };
-  const auto reported = [&](const Cell& cell) {
-    return volume.state == VolumeState::no_answer ? Cell::none() : cell;
-  };
+std::string shown_volume_state(const VolumeInfo& volume) {
   std::string state(word_of(volume.state));
   std::ranges::replace(state, '_', ' ');
-  const Duration age = std::max(now, volume.used_at) - volume.used_at;
-  return {
-      volume.name,
-      text(volume.service),
-      volume.instance ? Cell::number(*volume.instance) : Cell::none(),
-      volume.agent,
-      reported(volume.hostname),
-      reported(Cell::number(static_cast<std::int64_t>(volume.bytes), volume_fill_text(volume))),
-      volume.bytes_max == 0 ? Cell::none()
-                            : Cell::number(static_cast<std::int64_t>(volume.bytes_max)),
-      reported(Cell(utc_text(volume.used_at), volume.tasks > 0 ? "now" : age_text(age) + " ago")),
-      reported(Cell::number(volume.tasks)),
-      state,
-      text(volume.driver),
-      text(volume.id),
-      text(volume.problem),
-      text(volume.role),
-      reported(Cell::number(static_cast<std::int64_t>(volume.generation))),
-      reported(Cell::truth(volume.is_stale)),
-      text(volume.snapshot_of)};
+  return state;
+}
+
+WithText<WallTime> shown_last_use(const VolumeInfo& volume, WallTime now) {
+  return {volume.used_at, volume.tasks > 0 ? "now" : with_age(volume.used_at, now).text + " ago"};
+}
+
+const FieldTable<VolumeInfo>& volume_table() {
+  using Row = VolumeInfo;
+  const OnlyIf reported([](const Row& row) { return row.state != VolumeState::no_answer; });
+  static const FieldTable<Row> table{
+      {"name", &Row::name, "VOLUME"},
+      {"service", or_null(&Row::service), "SERVICE"},
+      {"instance", &Row::instance, "INSTANCE"},
+      {"agent", &Row::agent, "AGENT"},
+      {"hostname", &Row::hostname, "HOST", reported},
+      {"bytes", [](const Row& row) { return with_text(row.bytes, volume_fill_text(row)); }, "SIZE",
+       reported},
+      {"bytes_max", or_null(&Row::bytes_max)},
+      {"used_at", shown_last_use, "LAST USE", reported},
+      {"tasks", &Row::tasks, reported},
+      {"state", shown_volume_state, "STATE"},
+      {"driver", or_null(&Row::driver)},
+      {"id", or_null(&Row::id)},
+      {"problem", or_null(&Row::problem)},
+      {"role", or_null(&Row::role)},
+      {"generation", &Row::generation, reported},
+      {"stale", &Row::is_stale, reported},
+      {"snapshot_of", or_null(&Row::snapshot_of)}};
+  return table;
+}
+
+const FieldTable<VolumeBackupInfo>& volume_backup_table() {
+  using Row = VolumeBackupInfo;
+  static const FieldTable<Row> table{{"name", &Row::name, "NAME"},
+                                     {"service", &Row::service},
+                                     {"created_at", age_of(&Row::created_at), "AGE"},
+                                     {"size",
+                                      [](const Row& row) {
+                                        return with_text(row.size,
+                                                         bytes_text(static_cast<double>(row.size)));
+                                      },
+                                      "SIZE"},
+                                     {"machine", &Row::machine, "MACHINE"},
+                                     {"place", &Row::place, "LOCATION"},
+                                     {"is_dump", &Row::is_dump},
+                                     {"created_by", &Row::created_by},
+                                     {"role", &Row::role}};
+  return table;
 }
 
 }  // namespace
+
+}  // namespace cluster::operators
+
+namespace cluster {
 
 std::string bytes_text(double bytes) {
   constexpr const char* units = " KMGTP";
@@ -62,47 +90,11 @@ std::string bytes_text(double bytes) {
 }
 
 Listing list_of(const std::vector<VolumeInfo>& volumes, WallTime now) {
-  Listing list({{"name", "VOLUME"},
-                {"service", "SERVICE"},
-                {"instance", "INSTANCE"},
-                {"agent", "AGENT"},
-                {"hostname", "HOST"},
-                {"bytes", "SIZE"},
-                {"bytes_max", ""},
-                {"used_at", "LAST USE"},
-                {"tasks", ""},
-                {"state", "STATE"},
-                {"driver", ""},
-                {"id", ""},
-                {"problem", ""},
-                {"role", ""},
-                {"generation", ""},
-                {"stale", ""},
-                {"snapshot_of", ""}});
-  for (const VolumeInfo& volume : volumes) list.add(volume_cells(volume, now));
-  return list;
+  return operators::volume_table().list(volumes, now);
 }
 
 Listing list_of(const std::vector<VolumeBackupInfo>& backups, WallTime now) {
-  Listing list({{"name", "NAME"},
-                {"service", ""},
-                {"created_at", "AGE"},
-                {"size", "SIZE"},
-                {"machine", "MACHINE"},
-                {"place", "LOCATION"},
-                {"is_dump", ""},
-                {"created_by", ""},
-                {"role", ""}});
-  for (const VolumeBackupInfo& backup : backups) {
-    list.add({backup.name, backup.service,
-              Cell(utc_text(backup.created_at),
-                   age_text(std::max(now, backup.created_at) - backup.created_at)),
-              Cell::number(static_cast<std::int64_t>(backup.size),
-                           bytes_text(static_cast<double>(backup.size))),
-              backup.machine, backup.place, Cell::truth(backup.is_dump), backup.created_by,
-              backup.role});
-  }
-  return list;
+  return operators::volume_backup_table().list(backups, now);
 }
 
 }  // namespace cluster

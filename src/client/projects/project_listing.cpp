@@ -1,42 +1,43 @@
 // The table of projects.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "api/lists/common_fields.hpp"
 #include "cluster/client/listings.hpp"
+
+namespace cluster::operators {
+namespace {
+
+const FieldTable<ProjectInfo>& project_table() {
+  using Row = ProjectInfo;
+  static const FieldTable<Row> table{
+      {"name", &Row::name, "PROJECT"},
+      {"role", &Row::role, "ROLE"},
+      {"state", &Row::state, "STATE"},
+      {"services", &Row::services, "SERVICES"},
+      {"jobs", &Row::jobs, "JOBS"},
+      {"schedules", &Row::schedules, "SCHEDULES"},
+      {"secrets", &Row::secrets, "SECRETS"},
+      {"allow_from",
+       [](const Row& row) { return with_text(row.allow_from, joined(row.allow_from)); },
+       "ALLOW FROM"},
+      {"default_resources", &Row::default_resources,
+       HeadingIfAny("DEFAULT RESOURCES",
+                    [](const Row& row) { return !row.default_resources.empty(); })},
+      {"notes", &Row::notes},
+      {"revision", &Row::revision}};
+  return table;
+}
+
+}  // namespace
+
+}  // namespace cluster::operators
 
 namespace cluster {
 
 Listing list_of(const std::vector<ProjectInfo>& projects) {
-  const bool has_defaults = std::ranges::any_of(
-      projects, [](const ProjectInfo& project) { return !project.default_resources.empty(); });
-  Listing list({{"name", "PROJECT"},
-                {"role", "ROLE"},
-                {"state", "STATE"},
-                {"services", "SERVICES"},
-                {"jobs", "JOBS"},
-                {"schedules", "SCHEDULES"},
-                {"secrets", "SECRETS"},
-                {"allow_from", "ALLOW FROM"},
-                {"default_resources", has_defaults ? "DEFAULT RESOURCES" : ""},
-                {"notes", ""},
-                {"revision", ""}});
-  for (const ProjectInfo& project : projects) {
-    // Names of projects need no escapes.
-    const auto& others = project.allow_from;
-    Cell allowed = Cell::structure(
-        others.empty() ? "[]" : fmt::format("[\"{}\"]", fmt::join(others, "\",\"")));
-    allowed.text = others.empty() ? "-" : fmt::format("{}", fmt::join(others, ","));
-    list.add({project.name, Cell(project.role, project.role.empty() ? "-" : ""),
-              std::string(word_of(project.state)), Cell::number(project.services),
-              Cell::number(project.jobs), Cell::number(project.schedules),
-              Cell::number(project.secrets), allowed, project.default_resources, project.notes,
-              Cell::number(static_cast<std::int64_t>(project.revision))});
-  }
-  return list;
+  return operators::project_table().list(projects);
 }
 
 }  // namespace cluster

@@ -1,7 +1,9 @@
 // Scripts read the JSON of commands and of the web API: no key that they know may get lost or
 // change its value. The expected texts are what earlier versions printed.
-#include "api/lists/json/json_parts.hpp"
+#include "api/lists/json/object_json.hpp"
+#include "api/lists/lists.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/field_json.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::operators::test {

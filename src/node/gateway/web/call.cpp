@@ -7,9 +7,9 @@
 #include "base/text/json_text.hpp"
 #include "cluster/client/json.hpp"
 
-#include "base/text/json_writer.hpp"
 #include "master/state/access_control.hpp"
 #include "node/gateway/admission.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -49,6 +49,27 @@ std::string_view without_quotes(std::string_view text) {
 
 }  // namespace
 
+const FieldTable<Error>& failure_table() {
+  using Row = Error;
+  static const FieldTable<Row> table(
+      "Failure",
+      "An error. `code` is a word such as not_found, and `right` names a missing permission.",
+      {{"error",
+        [](const Row& row) {
+          return std::string(row.context.empty() ? to_string(row.code) : row.context);
+        }},
+       // The codes have the same names as in the bindings.
+       {"code",
+        [](const Row& row) {
+          return json_from<nlohmann::json>(record_to_json(row)).value("code", "");
+        }},
+       {"may_have_applied",
+        [](const Row& row) { return operators::null_unless(row.outcome == Outcome::maybe, true); },
+        omit_empty},
+       {"right", [](const Row& row) { return right_in(row.context); }, omit_empty}});
+  return table;
+}
+
 HttpResponse json_response(std::string json, int status) {
   return {
       .status = status,
@@ -58,19 +79,9 @@ HttpResponse json_response(std::string json, int status) {
 }
 
 HttpResponse json_refusal(const Error& error, const Caller& caller) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("error", error.context.empty() ? to_string(error.code) : error.context);
-  // The codes have the same names as in the bindings.
-  out.field("code", json_from<nlohmann::json>(record_to_json(error)).value("code", ""));
-  if (error.outcome == Outcome::maybe) out.field("may_have_applied", true);
-  if (const std::string_view right = right_in(error.context); !right.empty()) {
-    out.field("right", right);
-  }
-  out.close_object();
   const bool is_anonymous = caller.name.empty() && !caller.is_trusted;
-  HttpResponse response = json_response(std::move(text), status_of(error.code, is_anonymous));
+  HttpResponse response =
+      json_response(failure_table().json(error), status_of(error.code, is_anonymous));
   // "Basic" would make browsers ask for a password by themselves.
   if (response.status == 401) response.headers.emplace_back("WWW-Authenticate", "Bearer");
   return response;

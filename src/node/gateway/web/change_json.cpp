@@ -16,6 +16,7 @@
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_writer.hpp"
+#include "node/gateway/web/response_tables.hpp"
 #include "node/gateway/web/routes/bodies.hpp"
 #include "runtime/http/parameters.hpp"
 
@@ -107,7 +108,7 @@ Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job
   auto file = job_file_in(call, read_job);
   if (!file) return std::move(file).error();
   if (!file->schedule.times.empty()) {
-    std::string name = object_with("schedule", file->job.name);
+    std::string name = submitted_table().json({.schedule = file->job.name});
     return WebChange{.request = *std::move(file), .done = std::move(name)};
   }
   // A repeated request must name the same job.
@@ -116,7 +117,7 @@ Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job
     job.id = jobfile::derived_job_id(job.name, role_of(job) + '\n' + job.name + '\n' + guard->key,
                                      project_of(job));
   }
-  std::string done = object_with("id", file->job.id.value());
+  std::string done = submitted_table().json({.id = file->job.id.value()});
   return WebChange{.request = wire::SubmitJobRequest{std::move(file->job)},
                    .done = std::move(done)};
 }
@@ -223,7 +224,7 @@ Result<WebChange> new_grant(const WebCall& call) {
   GrantRecord stored = grant;
   stored.principal = operators::stored_principal(grant.principal);
   return WebChange{.request = wire::SetGrantRequest{grant},
-                   .done = object_with("id", grant_id(stored))};
+                   .done = created_table().json(grant_id(stored))};
 }
 
 Result<WebChange> new_token(const WebCall& call) {

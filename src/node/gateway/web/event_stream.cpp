@@ -4,8 +4,8 @@
 #include <charconv>
 #include <utility>
 
-#include "base/text/json_writer.hpp"
 #include "master/operator/service.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -16,32 +16,37 @@ constexpr Duration client_pause = std::chrono::milliseconds(100);
 constexpr std::size_t events_waiting_max = 4u
                                            << 20;  // No further changes are read for a slow client.
 
+const FieldTable<wire::ChangedRow>& changed_row_table() {
+  using Row = wire::ChangedRow;
+  static const FieldTable<Row> table(
+      "ChangedRow", "The new row of a list; null if it was removed.",
+      {{"table", &Row::table},
+       {"key", &Row::key},
+       {"row", [](const Row& row) { return RawJson{row.row.empty() ? "null" : row.row}; },
+        SchemaType{"AgentRow|FrameworkRow|RoleRow|JobRow|TaskRow|ServiceRow|null"}}});
+  return table;
+}
+
 }  // namespace
+
+const FieldTable<wire::ChangesAnswer>& changes_table() {
+  using Row = wire::ChangesAnswer;
+  static const FieldTable<Row> table(
+      "Changes",
+      "With `is_reset`, forget all rows first. With `is_partial`, more rows follow at once.",
+      {{"cursor", &Row::cursor},
+       {"position", &Row::position},
+       {"is_reset", &Row::is_reset},
+       {"is_partial", &Row::is_partial},
+       {"rows", &Row::rows, changed_row_table()}});
+  return table;
+}
 
 EventStreams::EventStreams(const MasterParts& parts)
     : parts_(parts), alarm_(parts.host.make_alarm([this] { look_at_slow(); })) {}
 
 std::string changes_json(const wire::ChangesAnswer& changes) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("cursor", changes.cursor);
-  out.field("position", changes.position);
-  out.field("is_reset", changes.is_reset);
-  out.field("is_partial", changes.is_partial);
-  out.key("rows");
-  out.open_array();
-  for (const wire::ChangedRow& row : changes.rows) {
-    out.open_object();
-    out.field("table", row.table);
-    out.field("key", row.key);
-    out.key("row");
-    out.raw(row.row.empty() ? "null" : row.row);
-    out.close_object();
-  }
-  out.close_array();
-  out.close_object();
-  return text;
+  return changes_table().json(changes);
 }
 
 void EventStreams::respond(const WebCall& call) const {

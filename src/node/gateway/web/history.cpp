@@ -5,12 +5,21 @@
 #include <limits>
 #include <set>
 #include <utility>
-
-#include "api/lists/text.hpp"
-#include "base/text/json_writer.hpp"
-#include "node/gateway/web/lists/row_json.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct HistoryResponse {
+  struct Series {
+    std::string_view name;
+    std::string_view help;
+    Metric::Kind kind;
+    std::vector<double> values{};  // NaN becomes null.
+  };
+  WallTime begins;
+  std::vector<Series> series{};
+};
+
 namespace {
 
 constexpr Duration interval = std::chrono::seconds(10);
@@ -29,7 +38,28 @@ std::set<std::string, std::less<>> names_in(std::string_view text) {
   return names;
 }
 
+const FieldTable<HistoryResponse::Series>& metric_series_table() {
+  using Row = HistoryResponse::Series;
+  static const FieldTable<Row> table(
+      "MetricSeries", "The samples of one metric.",
+      {{"name", &Row::name},
+       {"help", &Row::help},
+       {"kind", [](const Row& row) { return name_of(row.kind); }, SchemaType{"=gauge,counter"}},
+       {"values", &Row::values, SchemaType{"[number|null]"}}});
+  return table;
+}
+
 }  // namespace
+
+const FieldTable<HistoryResponse>& metrics_history_table() {
+  using Row = HistoryResponse;
+  static const FieldTable<Row> table(
+      "MetricsHistory", "Samples from `begins` on, every `interval` seconds.",
+      {{"begins", &Row::begins},
+       {"interval", [](const Row&) { return interval / std::chrono::seconds(1); }},
+       {"series", &Row::series, metric_series_table()}});
+  return table;
+}
 
 MetricsHistory::MetricsHistory(const MasterParts& parts)
     : parts_(parts), alarm_(parts.host.make_alarm([this] { sample(); })) {
@@ -61,31 +91,17 @@ void MetricsHistory::sample() {
 void MetricsHistory::respond(const WebCall& call) const {
   const auto names = names_in(call.parameter("names"));
   const std::size_t count = std::min(taken_, samples);
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
   const auto age = interval * static_cast<std::int64_t>(count - 1);
-  out.field("begins", operators::iso_text(
-                          last_ - std::chrono::duration_cast<std::chrono::milliseconds>(age)));
-  out.field("interval", interval / std::chrono::seconds(1));
-  out.key("series");
-  out.open_array();
+  HistoryResponse history{.begins =
+                              last_ - std::chrono::duration_cast<std::chrono::milliseconds>(age)};
   for (const auto& [name, series] : series_) {
     const std::string_view family = std::string_view(name).substr(0, name.find('{'));
     if (!names.empty() && !names.contains(name) && !names.contains(family)) continue;
-    out.open_object();
-    out.field("name", name);
-    out.field("help", series.help);
-    out.field("kind", name_of(series.kind));
-    out.key("values");
-    out.open_array();
-    for (std::size_t i = taken_ - count; i < taken_; ++i) out.value(series.values[i % samples]);
-    out.close_array();
-    out.close_object();
+    history.series.push_back({name, series.help, series.kind});
+    for (std::size_t i = taken_ - count; i < taken_; ++i)
+      history.series.back().values.push_back(series.values[i % samples]);
   }
-  out.close_array();
-  out.close_object();
-  call.respond(std::move(text));
+  call.respond(metrics_history_table().short_json(history));
 }
 
 }  // namespace cluster::gateway

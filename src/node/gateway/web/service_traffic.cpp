@@ -5,21 +5,55 @@
 
 #include "api/model/service.hpp"
 #include "api/wire/monitor_messages.hpp"
-#include "base/text/json_writer.hpp"
 #include "master/agent_token.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct TrafficResponse {
+  struct Service {
+    std::string name;
+    std::uint64_t connections;
+    std::uint64_t errors;
+    std::set<std::string> allow_from;
+  };
+  std::size_t agents;
+  std::size_t answered;
+  std::vector<Service> services{};
+};
+
 namespace {
 
 constexpr std::size_t counting_agents_max = 200;
 constexpr Duration traffic_patience = std::chrono::seconds(2);
 constexpr Duration traffic_age_max = std::chrono::seconds(5);
 
+const FieldTable<TrafficResponse::Service>& service_traffic_table() {
+  using Row = TrafficResponse::Service;
+  static const FieldTable<Row> table("ServiceTraffic", "The connections to one service.",
+                                     {{"name", &Row::name},
+                                      {"connections", &Row::connections},
+                                      {"errors", &Row::errors},
+                                      {"allow_from", &Row::allow_from}});
+  return table;
+}
+
 }  // namespace
+
+const FieldTable<TrafficResponse>& traffic_table() {
+  using Row = TrafficResponse;
+  static const FieldTable<Row> table(
+      "Traffic",
+      "The connections that the agents have counted, of which `answered` have responded.",
+      {{"agents", &Row::agents},
+       {"answered", &Row::answered},
+       {"services", &Row::services, service_traffic_table()}});
+  return table;
+}
 
 ServiceTraffic::ServiceTraffic(const MasterParts& parts)
     : parts_(parts),
@@ -77,29 +111,13 @@ std::string ServiceTraffic::json_for(const Caller& caller) const {
     if (!rights.allows(Right::view, registry::object_of(spec))) continue;
     allowed[spec.service].insert(names.begin(), names.end());
   }
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("agents", known_);
-  out.field("answered", answered_);
-  out.key("services");
-  out.open_array();
+  TrafficResponse traffic{.agents = known_, .answered = answered_};
   for (const auto& [service, names] : allowed) {
     const auto found = counts_.find(service);
     const Count count = found == counts_.end() ? Count() : found->second;
-    out.open_object();
-    out.field("name", service);
-    out.field("connections", count.connections);
-    out.field("errors", count.errors);
-    out.key("allow_from");
-    out.open_array();
-    for (const std::string& name : names) out.value(name);
-    out.close_array();
-    out.close_object();
+    traffic.services.push_back({service, count.connections, count.errors, names});
   }
-  out.close_array();
-  out.close_object();
-  return text;
+  return traffic_table().json(traffic);
 }
 
 }  // namespace cluster::gateway

@@ -4,16 +4,27 @@
 #include <charconv>
 #include <utility>
 
-#include "api/lists/text.hpp"
 #include "api/wire/monitor_messages.hpp"
-#include "base/text/json_writer.hpp"
 #include "master/agent_token.hpp"
 #include "master/driver.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/web/lists/objects.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct OutputResponse {
+  std::string_view data;
+  std::uint64_t offset;
+  bool ended;
+};
+
+struct DirectoryResponse {
+  std::string path;
+  std::vector<wire::FileRow> entries;
+};
+
 namespace {
 
 constexpr std::uint32_t part_size_max = 256 * 1024;
@@ -53,15 +64,7 @@ std::string output_json(const wire::LogChunk& chunk, bool may_begin_anywhere) {
   }
   const std::size_t rest = chunk.ended ? 0 : open_character(data);
   if (rest < data.size()) data.remove_suffix(rest);
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("data", data);
-  out.field("offset", offset);
-  out.field("end", offset + data.size());
-  out.field("ended", chunk.ended);
-  out.close_object();
-  return text;
+  return output_table().json({data, offset, chunk.ended});
 }
 
 const char* kind_of(const wire::FileRow& file) {
@@ -74,27 +77,37 @@ const char* kind_of(const wire::FileRow& file) {
   }
 }
 
-std::string files_json(const std::string& path, const wire::FileRows& files) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("path", path);
-  out.key("entries");
-  out.open_array();
-  for (const wire::FileRow& file : files.rows) {
-    out.open_object();
-    out.field("name", file.name);
-    out.field("type", kind_of(file));
-    out.field("size", file.size);
-    out.field("modified", operators::iso_text(file.modified));
-    out.close_object();
-  }
-  out.close_array();
-  out.close_object();
-  return text;
+const FieldTable<wire::FileRow>& directory_entry_table() {
+  using Row = wire::FileRow;
+  static const FieldTable<Row> table("DirectoryEntry", "A file of a sandbox.",
+                                     {{"name", &Row::name},
+                                      {"type", [](const Row& row) { return kind_of(row); },
+                                       SchemaType{"=file,directory,link,other"}},
+                                      {"size", &Row::size},
+                                      {"modified", &Row::modified}});
+  return table;
 }
 
 }  // namespace
+
+const FieldTable<DirectoryResponse>& directory_table() {
+  using Row = DirectoryResponse;
+  static const FieldTable<Row> table(
+      "Directory", "A directory of a sandbox.",
+      {{"path", &Row::path}, {"entries", &Row::entries, directory_entry_table()}});
+  return table;
+}
+
+const FieldTable<OutputResponse>& output_table() {
+  using Row = OutputResponse;
+  static const FieldTable<Row> table(
+      "OutputPart", "Output as text. The next part has the offset `end`.",
+      {{"data", &Row::data},
+       {"offset", &Row::offset},
+       {"end", [](const Row& row) { return row.offset + row.data.size(); }},
+       {"ended", &Row::ended}});
+  return table;
+}
 
 TaskFiles::TaskFiles(const MasterParts& parts)
     : parts_(parts),
@@ -197,7 +210,7 @@ void TaskFiles::respond_files(const WebCall& call) {
       .then([call, path = list.path](Result<wire::AdminBody> body) {
         const auto files = admin::expect<wire::FileRows>(std::move(body));
         if (!files) return call.refuse(files.error());
-        call.respond(files_json(path, *files));
+        call.respond(directory_table().json({path, files->rows}));
       });
 }
 

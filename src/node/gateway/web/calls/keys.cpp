@@ -6,8 +6,8 @@
 #include "api/wire/member_messages.hpp"
 #include "base/field_json.hpp"
 #include "base/text/base64.hpp"
-#include "base/text/json_writer.hpp"
 #include "node/gateway/web/change_json.hpp"
+#include "node/gateway/web/response_tables.hpp"
 #include "registry/client/remote_keys.hpp"
 
 namespace cluster::gateway {
@@ -37,40 +37,40 @@ Result<Transaction> transaction_of(const WebCall& web) {
   return change;
 }
 
-void write_key_fields(JsonWriter& out, const KeyValue& key) {
+std::string value_in_base64(const KeyValue& key) {
   std::string value;
   append_base64(key.value.view(), value);
-  out.field("key", key.key);
-  out.field("value", value);
-  out.field("revision", key.modified.value());
-  out.field("version", key.version);
+  return value;
+}
+
+const FieldTable<KeyValue>& key_table() {
+  using Row = KeyValue;
+  static const FieldTable<Row> table(
+      "Key", "A key. `revision` is that of its last change, and `version` counts its changes.",
+      {{"key", &Row::key},
+       {"value", value_in_base64, SchemaType{"base64"}},
+       {"revision", [](const Row& row) { return row.modified.value(); }},
+       {"version", &Row::version}});
+  return table;
+}
+
+const FieldTable<KeyEvent>& key_change_table() {
+  using Row = KeyEvent;
+  static const FieldTable<Row> table(
+      "KeyChange", "A key that was set or deleted.",
+      {{key_table(), &Row::now},
+       {"is_deleted", [](const Row& row) { return row.kind == KeyEvent::Kind::deleted; }}});
+  return table;
 }
 
 Result<std::string> keys_json(const WebCall& web, const registry::KeyAnswer& answer) {
   if (!answer.succeeded)
     return Error{Errc::conflict, "the key does not have the expected revision; read it again"};
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  if (!web.is_get()) {
-    out.field("revision", answer.revision.value());
-  } else if (const auto& range = std::get<RangeResult>(answer.results.front()); web.is({"keys"})) {
-    out.field("revision", range.revision.value());
-    out.field("has_more", range.has_more);
-    out.key("keys");
-    out.open_array();
-    for (const KeyValue& key : range.keys) {
-      out.open_object();
-      write_key_fields(out, key);
-      out.close_object();
-    }
-    out.close_array();
-  } else {
-    if (range.keys.empty()) return Error{Errc::not_found, "no key " + web.path[1]};
-    write_key_fields(out, range.keys.front());
-  }
-  out.close_object();
-  return text;
+  if (!web.is_get()) return key_revision_table().json(answer.revision);
+  const auto& range = std::get<RangeResult>(answer.results.front());
+  if (web.is({"keys"})) return key_list_table().json(range);
+  if (range.keys.empty()) return Error{Errc::not_found, "no key " + web.path[1]};
+  return key_table().json(range.keys.front());
 }
 
 Result<wire::WatchKeys> key_watch_of(const WebCall& web) {
@@ -89,25 +89,32 @@ Result<wire::WatchKeys> key_watch_of(const WebCall& web) {
                          .wait = std::chrono::seconds(std::min(seconds, key_wait_max))};
 }
 
-std::string key_changes_json(const WatchBatch& batch) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("revision", batch.upto.value());
-  out.key("changes");
-  out.open_array();
-  for (const KeyEvent& event : batch.events) {
-    out.open_object();
-    write_key_fields(out, event.now);
-    out.field("is_deleted", event.kind == KeyEvent::Kind::deleted);
-    out.close_object();
-  }
-  out.close_array();
-  out.close_object();
-  return text;
+}  // namespace
+
+const FieldTable<RangeResult>& key_list_table() {
+  using Row = RangeResult;
+  static const FieldTable<Row> table(
+      "KeyList", "Keys in order, up to 1 MiB.",
+      {{"revision", [](const Row& row) { return row.revision.value(); }},
+       {"has_more", &Row::has_more},
+       {"keys", &Row::keys, key_table()}});
+  return table;
 }
 
-}  // namespace
+const FieldTable<Revision>& key_revision_table() {
+  using Row = Revision;
+  static const FieldTable<Row> table("KeyRevision", "The revision of the store after a change.",
+                                     {{"revision", [](const Row& row) { return row.value(); }}});
+  return table;
+}
+
+const FieldTable<WatchBatch>& key_changes_table() {
+  using Row = WatchBatch;
+  static const FieldTable<Row> table("KeyChanges", "All changes up to `revision`, in order.",
+                                     {{"revision", [](const Row& row) { return row.upto.value(); }},
+                                      {"changes", &Row::events, key_change_table()}});
+  return table;
+}
 
 Op<std::string> serve_keys(calls::Call call, WebCall web) {
   auto transaction = transaction_of(web);
@@ -133,7 +140,7 @@ Op<std::string> serve_key_changes(calls::Call call, WebCall web) {
   const auto news = registry::decode_key_news(response->batch.view());
   if (!news) co_return news.error();
   if (news->end && news->batch.events.empty()) co_return news->end->error;
-  co_return key_changes_json(news->batch);
+  co_return key_changes_table().json(news->batch);
 }
 
 }  // namespace cluster::gateway

@@ -11,6 +11,7 @@
 #include "cluster/project_names.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/change_json.hpp"
+#include "node/gateway/web/response_tables.hpp"
 #include "runtime/http/parameters.hpp"
 
 namespace cluster::gateway {
@@ -48,6 +49,12 @@ class BackupResponse final : public SnapshotWriter {
 };
 
 }  // namespace
+
+const FieldTable<std::string>& uploaded_table() {
+  using Row = std::string;
+  static const FieldTable<Row> table("Uploaded", "A stored file.", {{"digest", std::identity()}});
+  return table;
+}
 
 Op<std::string> parse_job_spec(calls::Call call, WebCall web) {
   std::string json;
@@ -88,7 +95,7 @@ Op<std::string> store_upload(calls::Call call, WebCall web) {
     const auto stored = co_await call.ask<void>(request);
     if (!stored) co_return stored.error();
   }
-  co_return R"({"digest":")" + sha256_hex(chunks.back().view()) + "\"}";
+  co_return uploaded_table().json(sha256_hex(chunks.back().view()));
 }
 
 Op<std::string> send_backup(calls::Call call, WebCall web) {

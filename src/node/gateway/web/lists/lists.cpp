@@ -12,8 +12,17 @@
 #include "node/gateway/web/lists/row_json.hpp"
 #include "node/gateway/web/lists/selection.hpp"
 #include "node/gateway/web/lists/task_list.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct PageResponse {
+  std::size_t total;
+  std::size_t matched;
+  std::uint64_t position;
+  RawJson rows{};
+};
+
 namespace {
 
 using Parameters = std::map<std::string, std::string>;
@@ -24,14 +33,19 @@ constexpr std::array<std::string_view, 11> list_names = {
     "agents", "frameworks", "jobs",   "schedules", "tasks",       "services",
     "roles",  "audit",      "grants", "tokens",    "reservations"};
 
-void open_page(JsonWriter& out, std::size_t total, std::size_t matched,
-               const operators::View& view) {
-  out.open_object();
-  out.field("total", total);
-  out.field("matched", matched);
-  out.field("position", view.state.applied.value());
-  out.key("rows");
+// `write_row` writes the fields of the row with this index in the page.
+std::string page_json(std::size_t total, const ChosenRows& chosen, const operators::View& view,
+                      const auto& write_row) {
+  PageResponse page{total, chosen.matched, view.state.applied.value()};
+  JsonWriter out(page.rows.json);
   out.open_array();
+  for (std::size_t i = 0; i < chosen.page.size(); ++i) {
+    out.open_object();
+    write_row(out, i);
+    out.close_object();
+  }
+  out.close_array();
+  return page_table().json(page);
 }
 
 // Reads the cells of a list for its selection.
@@ -82,17 +96,9 @@ Result<std::string> page_of(const Listing& list, const Parameters& parameters,
   if (!wanted) return wanted.error();
   const std::size_t total = list.rows().size();
   const ChosenRows chosen = choose_rows(*wanted, total, columns.size(), Cells(list));
-  std::string text;
-  JsonWriter out(text);
-  open_page(out, total, chosen.matched, view);
-  for (std::uint32_t row : chosen.page) {
-    out.open_object();
-    write_fields(out, list, row, wanted->fields);
-    out.close_object();
-  }
-  out.close_array();
-  out.close_object();
-  return text;
+  return page_json(total, chosen, view, [&](JsonWriter& out, std::size_t i) {
+    write_fields(out, list, chosen.page[i], wanted->fields);
+  });
 }
 
 // Most pages are made without a row for each agent.
@@ -117,18 +123,10 @@ Result<std::string> agents_page(const Parameters& parameters, const operators::V
     if (needs_rows) rows.rows.push_back(agents.row(row));
   }
   const Listing list = operators::list_of(rows, WallTime());
-  std::string text;
-  JsonWriter out(text);
-  open_page(out, agents.size(), chosen.matched, view);
-  for (std::size_t i = 0; i < chosen.page.size(); ++i) {
-    out.open_object();
+  return page_json(agents.size(), chosen, view, [&](JsonWriter& out, std::size_t i) {
     needs_rows ? write_fields(out, list, i, wanted->fields)
                : agents.write(out, chosen.page[i], *wanted);
-    out.close_object();
-  }
-  out.close_array();
-  out.close_object();
-  return text;
+  });
 }
 
 Result<std::string> tasks_page(const Parameters& parameters, const operators::View& view,
@@ -157,20 +155,24 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
   wire::TaskRows rows;
   for (std::uint32_t row : chosen.page) rows.rows.push_back(tasks.row(row));
   const Listing list = operators::list_of(rows, WallTime());
-  std::string text;
-  JsonWriter out(text);
-  open_page(out, tasks.total(), chosen.matched, view);
-  for (std::size_t i = 0; i < chosen.page.size(); ++i) {
-    out.open_object();
+  return page_json(tasks.total(), chosen, view, [&](JsonWriter& out, std::size_t i) {
     write_fields(out, list, i, wanted->fields);
-    out.close_object();
-  }
-  out.close_array();
-  out.close_object();
-  return text;
+  });
 }
 
 }  // namespace
+
+// `Schemas::of_page` names the schema, and gives `rows` its type.
+const FieldTable<PageResponse>& page_table() {
+  using Row = PageResponse;
+  static const FieldTable<Row> table(
+      "", "One page of a list. `matched` counts the rows that pass the filters.",
+      {{"total", &Row::total},
+       {"matched", &Row::matched},
+       {"position", &Row::position},
+       {"rows", &Row::rows}});
+  return table;
+}
 
 bool is_list(std::string_view name) {
   return std::ranges::find(list_names, name) != list_names.end();

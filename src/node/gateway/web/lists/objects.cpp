@@ -5,16 +5,24 @@
 #include <utility>
 
 #include "api/lists/json/object_json.hpp"
-#include "api/lists/text.hpp"
+#include "api/lists/tables.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "base/text/json_text.hpp"
-#include "master/state/revisions.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct DeployedResponse : wire::Deployed {
+  std::string name;
+};
+
+struct UsageResponse : TaskUsage {
+  std::string hostname;
+};
+
 namespace {
 
-using operators::iso_text;
 using operators::json_of;
 using operators::text_of;
 
@@ -22,41 +30,86 @@ double seconds_in(Duration time) { return std::chrono::duration<double>(time).co
 
 }  // namespace
 
-std::string object_json(const wire::AgentRow& agent) {
-  operators::Json json = json_of(agent);
-  json["revision"] = registry::revision_of(agent.record);
-  return text_of(json);
+const FieldTable<std::string>& created_table() {
+  using Row = std::string;
+  static const FieldTable<Row> table("Created", "Names what a change has created.",
+                                     {{"id", std::identity()}});
+  return table;
 }
+
+const FieldTable<SubmittedResponse>& submitted_table() {
+  using Row = SubmittedResponse;
+  static const FieldTable<Row> table(
+      "Submitted", "The id of the job, or the name of the schedule.",
+      {{"id", &Row::id, omit_empty}, {"schedule", &Row::schedule, omit_empty}});
+  return table;
+}
+
+const FieldTable<DeployedResponse>& deployed_table() {
+  using Row = DeployedResponse;
+  static const FieldTable<Row> table(
+      "DeployedVersion", "The version that a service has, or that is being deployed.",
+      {{"name", &Row::name}, {"version", &Row::version}, {"warnings", &Row::warnings, omit_empty}});
+  return table;
+}
+
+const FieldTable<wire::TokenAnswer>& created_token_table() {
+  using Row = wire::TokenAnswer;
+  static const FieldTable<Row> table("CreatedToken", "The token is not shown again.",
+                                     {{"id", &Row::id}, {"token", &Row::token}});
+  return table;
+}
+
+const FieldTable<UsageResponse>& usage_table() {
+  using Row = UsageResponse;
+  const OnlyIf has_network([](const Row& row) { return row.network.has_value(); });
+  const OnlyIf has_pressure([](const Row& row) { return row.pressure.has_value(); });
+  static const FieldTable<Row> table(
+      "UsageSample", "What a task has used so far.",
+      {{"task", &Row::task},
+       {"framework", &Row::framework},
+       {"name", &Row::name},
+       {"job", &Row::job},
+       {"hostname", &Row::hostname},
+       {"at", &Row::at},
+       {"cpus", [](const Row& row) { return row.resources.cpus(); }},
+       {"cpu_seconds", [](const Row& row) { return seconds_in(row.cpu_user + row.cpu_system); }},
+       {"throttled_seconds", [](const Row& row) { return seconds_in(row.cpu_throttled); }},
+       {"memory_bytes", &Row::memory_bytes},
+       {"memory_limit_bytes", &Row::memory_limit_bytes},
+       {"processes", &Row::processes},
+       {"threads", &Row::threads},
+       {"read_bytes", &Row::read_bytes},
+       {"written_bytes", &Row::written_bytes},
+       {"received_bytes", [](const Row& row) { return row.network->received_bytes; }, has_network},
+       {"sent_bytes", [](const Row& row) { return row.network->sent_bytes; }, has_network},
+       {"cpu_pressure", [](const Row& row) { return row.pressure->cpu; }, has_pressure},
+       {"memory_pressure", [](const Row& row) { return row.pressure->memory; }, has_pressure},
+       {"io_pressure", [](const Row& row) { return row.pressure->io; }, has_pressure}});
+  return table;
+}
+
+std::string object_json(const wire::AgentRow& agent) { return text_of(json_of(agent)); }
 std::string object_json(const wire::FrameworkRow& framework) { return text_of(json_of(framework)); }
-std::string object_json(const wire::ServiceRow& service) {
-  operators::Json json = json_of(service);
-  json["revision"] = service.revision;
-  return text_of(json);
-}
+std::string object_json(const wire::ServiceRow& service) { return text_of(json_of(service)); }
 std::string object_json(const wire::TaskAnswer& task) {
-  operators::Json json = json_of(task);
-  const Bytes& result = task.row.status.data;
-  if (task.row.job && !result.empty()) json["result"] = std::string(result.view());
-  return text_of(json);
+  return operators::task_details_table().json(task);
 }
 
 Result<std::string> answer_json(const wire::AdminBody& answer, const std::string& done) {
   if (answer.is<wire::Done>()) return done;
   if (const auto* deployed = answer.get_if<wire::Deployed>()) {
-    auto json = json_from<nlohmann::ordered_json>(done);
-    json["version"] = deployed->version;
-    if (!deployed->warnings.empty()) json["warnings"] = deployed->warnings;
-    return text_of(json);
+    return deployed_table().json({*deployed, text_in(json_from<nlohmann::json>(done), "name")});
   }
   if (const auto* schedules = answer.get_if<wire::ScheduleRows>()) {
     if (schedules->rows.empty() || schedules->rows.front().record.runs.empty()) return done;
-    return text_of({{"id", schedules->rows.front().record.runs.back()}});
+    return created_table().json(schedules->rows.front().record.runs.back());
   }
   if (const auto* job = answer.get_if<wire::JobAnswer>()) {
     return text_of(json_of(job->job, {.tasks = false, .settings = true, .commands = true}));
   }
   if (const auto* token = answer.get_if<wire::TokenAnswer>()) {
-    return text_of({{"id", token->id}, {"token", token->token}});
+    return created_token_table().json(*token);
   }
   if (const auto* plan = answer.get_if<wire::PlanAnswer>()) return operators::to_json(*plan);
   if (const auto* explanation = answer.get_if<wire::Explanation>()) {
@@ -67,35 +120,7 @@ Result<std::string> answer_json(const wire::AdminBody& answer, const std::string
 }
 
 std::string usage_json(const TaskUsage& usage, const std::string& hostname) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("task", usage.task.value());
-  out.field("framework", usage.framework.value());
-  out.field("name", usage.name);
-  out.field("job", usage.job.value());
-  out.field("hostname", hostname);
-  out.field("at", iso_text(usage.at));
-  out.field("cpus", usage.resources.cpus().to_double());
-  out.field("cpu_seconds", seconds_in(usage.cpu_user + usage.cpu_system));
-  out.field("throttled_seconds", seconds_in(usage.cpu_throttled));
-  out.field("memory_bytes", usage.memory_bytes);
-  out.field("memory_limit_bytes", usage.memory_limit_bytes);
-  out.field("processes", usage.processes);
-  out.field("threads", usage.threads);
-  out.field("read_bytes", usage.read_bytes);
-  out.field("written_bytes", usage.written_bytes);
-  if (usage.network) {
-    out.field("received_bytes", usage.network->received_bytes);
-    out.field("sent_bytes", usage.network->sent_bytes);
-  }
-  if (usage.pressure) {
-    out.field("cpu_pressure", usage.pressure->cpu);
-    out.field("memory_pressure", usage.pressure->memory);
-    out.field("io_pressure", usage.pressure->io);
-  }
-  out.close_object();
-  return text;
+  return usage_table().short_json({usage, hostname});
 }
 
 }  // namespace cluster::gateway

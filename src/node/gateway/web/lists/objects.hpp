@@ -1,4 +1,4 @@
-// Answers about one object, in the JSON of operator/json. Pure.
+// Answers about one object, in the JSON of api/lists. Pure.
 #pragma once
 
 #include <string>

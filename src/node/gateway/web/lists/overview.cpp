@@ -11,31 +11,45 @@
 #include "base/certificate_expiry.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
-#include "node/gateway/web/lists/row_json.hpp"
 #include "node/gateway/web/lists/service_health.hpp"
 #include "node/gateway/web/lists/task_list.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct OverviewResponse {
+  using Counts = std::map<std::string_view, std::uint64_t>;
+  struct Problem {
+    std::string_view kind;
+    std::string id;
+    std::string message;
+    bool blocks = false;
+  };
+  struct Amount {
+    std::string_view name;
+    double total = 0;
+    double used = 0;
+  };
+  struct Master : wire::MasterRow {
+    bool leads;
+  };
+
+  std::uint64_t position = 0;
+  Counts services, agents, frameworks, jobs, tasks;
+  std::vector<RawJson> worst_services;
+  std::vector<Amount> resources;
+  std::vector<Master> masters;
+  std::size_t problems_total = 0;
+  std::vector<Problem> problems;
+};
+
 namespace {
 
 constexpr std::size_t problems_shown = 100;
 constexpr std::size_t services_shown = 8;
 
-struct Problem {
-  std::string_view kind;
-  std::string id;
-  std::string message;
-  bool blocks = false;
-};
-
-using Counts = std::map<std::string_view, std::uint64_t>;
-
-void write_counts(JsonWriter& out, std::string_view name, const Counts& counts) {
-  out.key(name);
-  out.open_object();
-  for (const auto& [state, count] : counts) out.field(state, count);
-  out.close_object();
-}
+using Problem = OverviewResponse::Problem;
+using Counts = OverviewResponse::Counts;
 
 using Agents = std::vector<operators::AgentOfView>;
 
@@ -53,11 +67,8 @@ Counts count_agents(const Agents& agents) {
           {"lost", total - connected}};
 }
 
-void write_resources(JsonWriter& out, const Agents& agents) {
-  struct Amount {
-    double total = 0;
-    double used = 0;
-  };
+std::vector<OverviewResponse::Amount> total_resources(const Agents& agents) {
+  using Amount = OverviewResponse::Amount;
   std::map<std::string_view, Amount> amounts;
   for (const operators::AgentOfView& agent : agents) {
     if (!agent.is_connected) continue;
@@ -69,34 +80,13 @@ void write_resources(JsonWriter& out, const Agents& agents) {
       amount.used += agent.held->amount(name).to_double();
     }
   }
-  out.key("resources");
-  out.open_array();
-  for (const auto& [name, amount] : amounts) {
-    out.open_object();
-    out.field("name", name);
-    out.field("total", amount.total);
-    out.field("used", amount.used);
-    out.close_object();
-  }
-  out.close_array();
+  std::vector<Amount> totals;
+  for (const auto& [name, amount] : amounts) totals.push_back({name, amount.total, amount.used});
+  return totals;
 }
 
-void write_masters(JsonWriter& out, const wire::MasterStatus& status) {
-  out.key("masters");
-  out.open_array();
-  for (const wire::MasterRow& master : status.members) {
-    out.open_object();
-    out.field("id", master.id.value());
-    out.field("endpoint", to_string(master.endpoint));
-    out.field("reachable", master.reachable);
-    out.field("leads", master.id == status.leader);
-    out.close_object();
-  }
-  out.close_array();
-}
-
-// Adds the problems of services, and writes their numbers and the worst of them.
-void write_services(JsonWriter& out, wire::ServiceRows services, std::vector<Problem>& problems) {
+// Adds the numbers of services, their problems and the worst of them.
+void summarize_services(wire::ServiceRows services, OverviewResponse& overview) {
   std::vector<std::pair<ServiceHealth, wire::ServiceRow*>> sorted;
   std::map<ServiceHealth, std::uint64_t> counts;
   for (wire::ServiceRow& row : services.rows) {
@@ -104,23 +94,20 @@ void write_services(JsonWriter& out, wire::ServiceRows services, std::vector<Pro
     ++counts[report.health];
     sorted.emplace_back(report.health, &row);
     if (report.problem.empty()) continue;
-    problems.push_back({"service", row.record.name, std::move(report.problem), true});
+    overview.problems.push_back({"service", row.record.name, std::move(report.problem), true});
   }
   std::ranges::stable_sort(sorted, {}, &std::pair<ServiceHealth, wire::ServiceRow*>::first);
   wire::ServiceRows worst;
   for (const auto& [health, row] : sorted) {
     if (worst.rows.size() < services_shown) worst.rows.push_back(std::move(*row));
   }
-  write_counts(out, "services",
-               {{"total", services.rows.size()},
-                {"broken", counts[ServiceHealth::broken]},
-                {"troubled", counts[ServiceHealth::troubled]},
-                {"deploying", counts[ServiceHealth::deploying]}});
-  out.key("worst_services");
-  out.open_array();
+  overview.services = {{"total", services.rows.size()},
+                       {"broken", counts[ServiceHealth::broken]},
+                       {"troubled", counts[ServiceHealth::troubled]},
+                       {"deploying", counts[ServiceHealth::deploying]}};
   const operators::Listing list = operators::list_of(worst, WallTime());
-  for (std::size_t i = 0; i < list.size(); ++i) out.raw(list.json_row(i));
-  out.close_array();
+  for (std::size_t i = 0; i < list.size(); ++i)
+    overview.worst_services.push_back({list.json_row(i)});
 }
 
 void add_certificate_problems(const operators::View& view, const wire::MasterStatus& masters,
@@ -136,37 +123,65 @@ void add_certificate_problems(const operators::View& view, const wire::MasterSta
     check("agent", id.value(), process.certificate);
 }
 
-// The worst come first.
-void write_problems(JsonWriter& out, std::vector<Problem> problems) {
-  std::ranges::stable_sort(problems, std::ranges::greater(), &Problem::blocks);
-  out.field("problems_total", problems.size());
-  problems.resize(std::min(problems.size(), problems_shown));
-  out.key("problems");
-  out.open_array();
-  for (const Problem& problem : problems) {
-    out.open_object();
-    out.field("kind", problem.kind);
-    out.field("id", problem.id);
-    out.field("message", problem.message);
-    out.field("blocks", problem.blocks);
-    out.close_object();
-  }
-  out.close_array();
+const FieldTable<OverviewResponse::Amount>& resource_total_table() {
+  using Row = OverviewResponse::Amount;
+  static const FieldTable<Row> table(
+      "ResourceTotal", "One resource of the connected agents.",
+      {{"name", &Row::name}, {"total", &Row::total}, {"used", &Row::used}});
+  return table;
+}
+
+const FieldTable<OverviewResponse::Master>& master_summary_table() {
+  using Row = OverviewResponse::Master;
+  static const FieldTable<Row> table("MasterSummary", "A master, as the leader sees it.",
+                                     {{"id", [](const Row& row) { return row.id.value(); }},
+                                      {"endpoint", &Row::endpoint},
+                                      {"reachable", &Row::reachable},
+                                      {"leads", &Row::leads}});
+  return table;
+}
+
+const FieldTable<Problem>& overview_problem_table() {
+  using Row = Problem;
+  static const FieldTable<Row> table("OverviewProblem",
+                                     "A problem of a service, master, agent or job.",
+                                     {{"kind", &Row::kind},
+                                      {"id", &Row::id},
+                                      {"message", &Row::message},
+                                      {"blocks", &Row::blocks}});
+  return table;
 }
 
 }  // namespace
+
+const FieldTable<OverviewResponse>& overview_table() {
+  using Row = OverviewResponse;
+  static const FieldTable<Row> table(
+      "Overview", "Counts by state, and what needs attention first.",
+      {{"services", &Row::services},
+       {"worst_services", &Row::worst_services, SchemaType{"[ServiceRow]"}},
+       {"position", &Row::position},
+       {"agents", &Row::agents},
+       {"frameworks", &Row::frameworks},
+       {"jobs", &Row::jobs},
+       {"tasks", &Row::tasks},
+       {"resources", &Row::resources, resource_total_table()},
+       {"masters", &Row::masters, master_summary_table()},
+       {"problems_total", &Row::problems_total},
+       {"problems", &Row::problems, overview_problem_table()}});
+  return table;
+}
 
 std::string overview_json(const operators::View& view, const wire::MasterStatus& masters,
                           const registry::CallerRights& rights) {
   const operators::AgentsOfView all_agents(view);
   const Agents& agents = all_agents.all();
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  std::vector<Problem> problems;
-  write_services(out, operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>(),
-                 problems);
+  OverviewResponse overview;
+  std::vector<Problem>& problems = overview.problems;
+  summarize_services(operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>(),
+                     overview);
   for (const wire::MasterRow& master : masters.members) {
+    overview.masters.push_back({master, master.id == masters.leader});
     if (master.reachable) continue;
     problems.push_back({"master", std::to_string(master.id.value()), "not reachable", true});
   }
@@ -217,16 +232,17 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
     return true;
   });
 
-  out.field("position", view.state.applied.value());
-  write_counts(out, "agents", count_agents(agents));
-  write_counts(out, "frameworks", frameworks);
-  write_counts(out, "jobs", jobs);
-  write_counts(out, "tasks", tasks);
-  write_resources(out, agents);
-  write_masters(out, masters);
-  write_problems(out, std::move(problems));
-  out.close_object();
-  return text;
+  overview.position = view.state.applied.value();
+  overview.agents = count_agents(agents);
+  overview.frameworks = std::move(frameworks);
+  overview.jobs = std::move(jobs);
+  overview.tasks = std::move(tasks);
+  overview.resources = total_resources(agents);
+  // The worst problems come first.
+  std::ranges::stable_sort(problems, std::ranges::greater(), &Problem::blocks);
+  overview.problems_total = problems.size();
+  problems.resize(std::min(problems.size(), problems_shown));
+  return overview_table().short_json(overview);
 }
 
 }  // namespace cluster::gateway

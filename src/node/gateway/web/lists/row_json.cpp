@@ -2,13 +2,9 @@
 
 #include <algorithm>
 
-namespace cluster::gateway {
+#include "api/lists/field_values.hpp"
 
-void write_key(JsonWriter& out, std::string_view name) {
-  std::string quoted;
-  append_json_string(name, quoted);
-  out.key(std::string_view(quoted).substr(1, quoted.size() - 2));
-}
+namespace cluster::gateway {
 
 void write_value(JsonWriter& out, const operators::Cell& cell) {
   if (const auto* text = std::get_if<std::string>(&cell.value)) return out.value(*text);
@@ -22,7 +18,7 @@ void write_value(JsonWriter& out, const operators::Cell& cell) {
   if (labels == nullptr) return out.raw("null");
   out.open_object();
   for (const auto& [name, value] : *labels) {
-    write_key(out, name);
+    operators::write_key(out, name);
     out.value(value);
   }
   out.close_object();

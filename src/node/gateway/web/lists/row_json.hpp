@@ -11,8 +11,6 @@
 
 namespace cluster::gateway {
 
-// Writes a key that may contain any characters.
-void write_key(JsonWriter&, std::string_view name);
 void write_value(JsonWriter&, const operators::Cell&);
 
 // Writes the fields of one row into the open object. If `fields` is not empty, only those.

@@ -5,12 +5,19 @@
 #include <utility>
 
 #include "api/model/group_names.hpp"
-#include "base/text/json_writer.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct AccessResponse {
+  std::string principal;
+  bool is_enforced;
+  std::string why;
+};
+
 namespace {
 
 constexpr std::string_view group_prefix = "group:";
@@ -32,6 +39,17 @@ Caller caller_named(const std::string& principal) {
 }
 
 }  // namespace
+
+const FieldTable<AccessResponse>& access_decision_table() {
+  using Row = AccessResponse;
+  static const FieldTable<Row> table(
+      "AccessDecision", "Whether a principal has a right, and why not.",
+      {{"principal", &Row::principal},
+       {"is_allowed", [](const Row& row) { return row.why.empty(); }},
+       {"is_enforced", &Row::is_enforced},
+       {"why", &Row::why}});
+  return table;
+}
 
 Result<std::string> check_access(const WebCall& call, const ClusterState& state) {
   const registry::AccessControl access(state);
@@ -56,15 +74,7 @@ Result<std::string> check_access(const WebCall& call, const ClusterState& state)
   const bool is_free = *right == Right::host && !registry::enforces_host_privileges(state.tables());
   const std::string why =
       is_free ? "" : access.refusal(who, *right, registry::with_role(state, named));
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field("principal", who.name);
-  out.field("is_allowed", why.empty());
-  out.field("is_enforced", access.is_enforced());
-  out.field("why", why);
-  out.close_object();
-  return text;
+  return access_decision_table().json({who.name, access.is_enforced(), why});
 }
 
 }  // namespace cluster::gateway

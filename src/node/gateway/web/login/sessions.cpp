@@ -8,15 +8,28 @@
 #include "api/model/group_names.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/json_text.hpp"
-#include "base/text/json_writer.hpp"
 #include "base/text/url_encoding.hpp"
 #include "client/login_link.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "node/gateway/authentication.hpp"
+#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
+
+struct SessionResponse {
+  std::string principal;
+  std::vector<std::string> groups{};
+  bool is_enforced;
+  std::vector<std::string_view> logins{"token"};
+  std::vector<std::string_view> rights{};
+  std::string cluster;
+  wire::MasterStatus status;
+  bool sees_all;
+  std::vector<std::string> other_masters;
+};
+
 namespace {
 
 constexpr std::string_view login_cookie = "cluster-login";
@@ -49,6 +62,23 @@ std::vector<std::string> fitting_groups(std::vector<std::string> groups,
 
 }  // namespace
 
+const FieldTable<SessionResponse>& session_table() {
+  using Row = SessionResponse;
+  static const FieldTable<Row> table(
+      "Session", "The caller, and the rights that it has in any scope.",
+      {{"principal", &Row::principal},
+       {"groups", &Row::groups},
+       {"is_enforced", &Row::is_enforced},
+       {"logins", &Row::logins},
+       {"rights", &Row::rights},
+       {"cluster", &Row::cluster},
+       {"version", [](const Row& row) { return row.status.version; }},
+       {"master", [](const Row& row) { return row.status.self.value(); }},
+       {"sees_all", &Row::sees_all},
+       {"other_masters", &Row::other_masters}});
+  return table;
+}
+
 Sessions::Sessions(const MasterParts& parts, const SessionSettings& settings,
                    std::function<std::vector<std::string>()> other_masters)
     : parts_(parts), settings_(settings), other_masters_(std::move(other_masters)) {}
@@ -80,38 +110,22 @@ void Sessions::describe(const WebCall& call) const {
                               status = *own;
                             }
                           });
-  std::string text;
-  JsonWriter out(text);
-  const auto write_texts = [&](std::string_view name, const auto& texts) {
-    out.key(name);
-    out.open_array();
-    for (const auto& one : texts) out.value(one);
-    out.close_array();
-  };
-  out.open_object();
-  out.field("principal", call.caller.name);
-  std::vector<std::string> groups;
+  SessionResponse session{.principal = call.caller.name,
+                          .is_enforced = access.is_enforced(),
+                          .cluster = settings_.cluster_name.empty()
+                                         ? hex_of(state.cluster().value())
+                                         : settings_.cluster_name,
+                          .status = std::move(status),
+                          .sees_all = rights.allows(Right::view, {}),
+                          .other_masters = other_masters_()};
   for (const std::string& group : call.caller.groups)
-    groups.push_back(operators::shown_name(group));
-  write_texts("groups", groups);
-  out.field("is_enforced", access.is_enforced());
-  std::vector<std::string_view> logins = {"token"};
-  if (settings_.oidc) logins.push_back("oidc");
-  write_texts("logins", logins);
-  std::vector<std::string_view> names;
+    session.groups.push_back(operators::shown_name(group));
+  if (settings_.oidc) session.logins.push_back("oidc");
   for (std::size_t i = 0; i < right_count; ++i) {
     const auto right = static_cast<Right>(i);
-    if (rights.allows_some(right)) names.push_back(to_string(right));
+    if (rights.allows_some(right)) session.rights.push_back(to_string(right));
   }
-  write_texts("rights", names);
-  out.field("cluster", settings_.cluster_name.empty() ? hex_of(state.cluster().value())
-                                                      : settings_.cluster_name);
-  out.field("version", status.version);
-  out.field("master", status.self.value());
-  out.field("sees_all", rights.allows(Right::view, {}));
-  write_texts("other_masters", other_masters_());
-  out.close_object();
-  call.respond(std::move(text));
+  call.respond(session_table().json(session));
 }
 
 std::string Sessions::cookie(std::string_view name, std::string_view value, Duration lifetime,

@@ -6,6 +6,7 @@
 #include "base/check.hpp"
 #include "base/text/json_text.hpp"
 #include "cluster/client/json.hpp"
+#include "node/gateway/web/response_tables.hpp"
 #include "node/gateway/web/routes.hpp"
 
 namespace cluster::gateway {
@@ -13,9 +14,12 @@ namespace {
 
 constexpr std::string_view schemas_path = "#/components/schemas/";
 
-const ObjectType* find_object_type(std::string_view name) {
-  const auto found = std::ranges::find(object_types(), name, &ObjectType::name);
-  return found == object_types().end() ? nullptr : &*found;
+bool has_same_fields(const operators::ObjectTable& table, const JsonSchema& schema) {
+  const JsonSchema& properties = schema["properties"];
+  return properties.size() == table.fields().size() &&
+         std::ranges::all_of(table.fields(), [&](const operators::TableField& field) {
+           return properties.contains(std::string(field.key));
+         });
 }
 
 }  // namespace
@@ -69,10 +73,8 @@ JsonSchema Schemas::of_body(const Shape& shape, std::string_view required) {
 
 JsonSchema Schemas::of_page(std::string_view row) {
   const std::string name = std::string(row) + "s";
-  const std::string fields =
-      "total:integer matched:integer position:integer rows:[" + std::string(row) + "]";
-  JsonSchema page = object_of(
-      {name, "One page of a list. `matched` counts the rows that pass the filters.", fields});
+  JsonSchema page = object_of(page_table());
+  page["properties"]["rows"] = of_type("[" + std::string(row) + "]");
   components_[name] = std::move(page);
   components_[std::string(row)].erase("required");
   return reference_to(name);
@@ -81,37 +83,27 @@ JsonSchema Schemas::of_page(std::string_view row) {
 JsonSchema Schemas::reference_to(const std::string& name) {
   if (!components_.contains(name)) {
     const auto& records = api_description().schemas;
-    const ObjectType* type = find_object_type(name);
-    CLUSTER_CHECK((type != nullptr) != records.contains(name), "a name has one schema", name);
-    JsonSchema schema = type != nullptr ? object_of(*type) : of_client(records.at(name));
+    const operators::ObjectTable* table = find_object_table(name);
+    const bool is_own = table != nullptr && !table->description().empty();
+    CLUSTER_CHECK(is_own != records.contains(name), "a name has one schema", name);
+    JsonSchema schema = is_own ? object_of(*table) : of_client(records.at(name));
+    CLUSTER_CHECK(is_own || table == nullptr || has_same_fields(*table, schema),
+                  "a table has the fields of the client's record", name);
     components_[name] = std::move(schema);
   }
   return {{"$ref", std::string(schemas_path) + name}};
 }
 
-JsonSchema Schemas::object_of(const ObjectType& type) {
-  JsonSchema object{
-      {"type", "object"}, {"description", type.description}, {"properties", JsonSchema::object()}};
-  add_fields(type.fields, object);
-  return object;
-}
-
-// The first mention of a field decides its type.
-void Schemas::add_fields(std::string_view fields, JsonSchema& object) {
-  for (const std::string& field : route_words(fields)) {
-    if (field.starts_with("...")) {
-      const ObjectType* other = find_object_type(field.substr(3));
-      CLUSTER_CHECK(other != nullptr, "an included object exists", field);
-      add_fields(other->fields, object);
-      continue;
-    }
-    const std::size_t colon = field.find(':');
-    const std::string name = field.substr(0, field.find_first_of("?:"));
-    if (object["properties"].contains(name)) continue;
-    object["properties"][name] =
-        of_type(colon == std::string::npos ? "string" : field.substr(colon + 1));
-    if (field[name.size()] != '?') object["required"].push_back(name);
+JsonSchema Schemas::object_of(const operators::ObjectTable& table) {
+  JsonSchema object{{"type", "object"},
+                    {"description", table.description()},
+                    {"properties", JsonSchema::object()}};
+  for (const operators::TableField& field : table.fields()) {
+    if (field.in_http == operators::InHttp::never) continue;
+    object["properties"][std::string(field.key)] = of_type(field.type);
+    if (field.in_http == operators::InHttp::always) object["required"].push_back(field.key);
   }
+  return object;
 }
 
 void Schemas::add_references(const JsonSchema& schema) {

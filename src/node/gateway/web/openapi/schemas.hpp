@@ -1,29 +1,23 @@
 // Collects the JSON Schemas of the OpenAPI document. Pure.
 //
-// The records of `Client` describe themselves. The other objects are written field by field, and
-// objects.cpp describes them in this notation:
+// The records of `Client` describe themselves. The other objects have field tables. Routes and
+// tables name types in this notation:
 //
 //   string integer number boolean object binary base64    basic types
 //   Name  [T]  {T}  A|B  =a,b       an object or record; a list; a map; either; an enum
-//   name:T  name  name?:T  ...Name  a field; a string; one that may be missing; all of another
 #pragma once
 
 #include <nlohmann/json.hpp>
-#include <span>
 #include <string>
 #include <string_view>
+#include "api/lists/field_table.hpp"
 #include "base/shape.hpp"
 
 namespace cluster::gateway {
 
 using JsonSchema = nlohmann::ordered_json;
 
-struct ObjectType {
-  std::string_view name;
-  std::string_view description;
-  std::string_view fields;
-};
-std::span<const ObjectType> object_types();
+const operators::ObjectTable* find_object_table(std::string_view name);
 
 // Each function adds the components that its result refers to.
 class Schemas {
@@ -39,8 +33,7 @@ class Schemas {
 
  private:
   JsonSchema reference_to(const std::string& name);
-  JsonSchema object_of(const ObjectType&);
-  void add_fields(std::string_view fields, JsonSchema& object);
+  JsonSchema object_of(const operators::ObjectTable&);
   void add_references(const JsonSchema&);
 
   JsonSchema components_ = JsonSchema::object();
