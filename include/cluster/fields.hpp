@@ -16,6 +16,7 @@
 #include <array>
 #include <cstddef>
 #include <string_view>
+
 #include "cluster/field_lists.hpp"
 
 namespace cluster {

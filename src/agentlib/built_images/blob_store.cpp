@@ -8,10 +8,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <set>
 #include <utility>
 
-#include <functional>
 #include "agentlib/limits/machine_watch.hpp"
 #include "api/images/image_codec.hpp"
 #include "api/model/image_pins.hpp"

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <functional>
 #include <utility>
 
-#include <functional>
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/service_names.hpp"

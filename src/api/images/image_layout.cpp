@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <unistd.h>
+
 #include <cerrno>
 
 #include "api/images/image_codec.hpp"

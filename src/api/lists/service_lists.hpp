@@ -1,9 +1,9 @@
 // Converts services and instances to the records of `Client`, from which their lists are made.
 #pragma once
 
+#include <string>
 #include <vector>
 
-#include <string>
 #include "api/lists/listing.hpp"
 #include "api/wire/service_messages.hpp"
 #include "cluster/client/services.hpp"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+
 #include "api/wire/task_messages.hpp"
 #include "cluster/client/tasks.hpp"
 

@@ -11,9 +11,9 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <stop_token>
 #include <string>
 
-#include <stop_token>
 #include "api/admin/agent_target.hpp"
 #include "api/model/task_key.hpp"
 #include "api/wire/admin_body.hpp"

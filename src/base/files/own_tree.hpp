@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <unistd.h>
+
 #include <string>
 #include <string_view>
 

@@ -3,9 +3,9 @@
 
 #include <sys/stat.h>
 
+#include <functional>
 #include <mutex>
 
-#include <functional>
 #include "agentlib/preparation/task_files.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "api/outputs/stage_copies.hpp"

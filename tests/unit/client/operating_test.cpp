@@ -138,6 +138,19 @@ TEST_CASE("events and status outlive the only master that a client was given",
   CHECK_THAT(value_of(client.diagnose()).at(0).what, Catch::Contains("does not answer"));
 }
 
+TEST_CASE("a backup of the masters names the keys that a restore needs", "[client][operating]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client client = cluster.connect();
+
+  const MasterBackup before = value_of(client.back_up_masters(cluster.folder + "/before"));
+  const SecretInfo secret = value_of(client.set_secret("password", Bytes("x")));
+  const MasterBackup after = value_of(client.back_up_masters(cluster.folder + "/after"));
+
+  CHECK(before.secrets_keys.value().empty());
+  CHECK(after.secrets_keys.value() == std::vector{secret.key});
+  CHECK(after.end > before.end);
+}
+
 TEST_CASE("an interrupted backup or diagnosis does not look complete", "[client][operating]") {
   EmbeddedCluster cluster(1, 0);
   std::stop_source stop;
