@@ -7,7 +7,16 @@
 namespace cluster::operators {
 
 wire::TaskRow task_row(const KnownTask& task, const AgentRecord* agent) {
-  wire::TaskRow row = row_of_task(*task.record, *task.status);
+  const TaskRecord& record = *task.record;
+  wire::TaskRow row{.key = record.key,
+                    .name = record.name,
+                    .agent = record.agent,
+                    .resources = record.resources,
+                    .status = *task.status,
+                    .job = record.job,
+                    .launched_at = record.launched_at,
+                    .address = record.details->address};
+  row.status.state = task.state();
   if (agent != nullptr) {
     row.hostname = agent->hostname;
     row.agent_endpoint = agent->endpoint;

@@ -10,7 +10,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "api/lists/task_row.hpp"
 #include "master/operator/queries/offer_holders.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/state/access_control.hpp"
@@ -37,7 +36,9 @@ struct KnownTask {
   }
   // That of `status`, or `killing` after a request to kill.
   TaskState state() const {
-    return record != nullptr ? shown_state(*record, *status) : status->state;
+    const bool is_killed =
+        record != nullptr && record->kill_requested && !is_terminal(status->state);
+    return is_killed ? TaskState::killing : status->state;
   }
 };
 
