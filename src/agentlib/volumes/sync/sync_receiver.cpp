@@ -42,7 +42,7 @@ Result<void> SyncReceiver::list(SyncWriter& out) {
   return done ? out.finish() : done;
 }
 
-// Directories stay private and writable until the last pass gives them their metadata.
+// The copy stays private, and its directories writable, until the end of the last pass.
 Result<void> SyncReceiver::list_entry(WalkedEntry& found, SyncWriter& out) {
   const struct stat& info = found.info;
   const bool is_directory = S_ISDIR(info.st_mode);

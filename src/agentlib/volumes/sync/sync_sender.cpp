@@ -114,7 +114,12 @@ Result<void> SyncSender::send_directory(const WalkedEntry& found) {
                     .pass = pass_,
                     .metadata = encode_metadata(found.info, portable_attributes(found.file.get())),
                     .accessed = access_time_of(found.info)};
-  return done;
+  if (!done || is_last_ || path.empty()) return done;
+  // An unfinished copy may be all that is left of a volume, so it gets the owners now.
+  struct stat writable = found.info;
+  writable.st_mode |= S_IRWXU;
+  return out_.add(
+      {.kind = SyncKind::metadata, .path = path, .data = encode_metadata(writable, {})});
 }
 
 Result<void> SyncSender::send_special(const WalkedEntry& found) {
