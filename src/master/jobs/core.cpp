@@ -79,6 +79,7 @@ void JobCore::take_update(Time now, const TaskStatus& status) {
 
 void JobCore::settle(Time now, JobEffects& effects) {
   instances_.wake(now);
+  instances_.forget_satisfied();
   if (instances_.take_news() || now >= next_round_) is_round_due_ = true;
   if (is_limited_ && may_launch()) is_round_due_ = true;
   if (is_round_due_) is_limited_ = false;

@@ -115,6 +115,7 @@ class JobCore {
                            const std::set<std::string>& named = {}) const;
 
   Metrics metrics() const;
+  std::uint64_t visited_jobs() const { return counts_.visited; }  // Measures the work of rounds.
   const JobInstances& instances() const { return instances_; }
   const GroupSizer& groups() const { return groups_; }
 
@@ -129,9 +130,15 @@ class JobCore {
   void kill_stopping(Time now, JobEffects&);
   bool may_launch() const { return instances_.launching_count() <= tuning_.launching_max / 2; }
 
+  // serving_order.cpp
+  struct RoleQueue;
+  void serve_all(Time now, Round&);
+  void serve(Time now, std::vector<RoleQueue>&, Round&);
+  bool park(const JobTurns::Class&, Round&);
+  JobsByImportance jobs_in_turn();
+  std::string why_refused(const StageKey&) const;  // In the last round. Empty: it was not.
+
   // placement.cpp
-  JobsByImportance jobs_in_turn() const;
-  void serve(Time now, const std::vector<JobQueueKey>& jobs, Round&);
   bool place_next(Time now, const JobQueueKey&, Round&);
   bool place_gang(Time now, const StageKey&, Round&);
   std::optional<Place> find_next(Time now, const StageKey&, Round&);
@@ -162,8 +169,7 @@ class JobCore {
   const AgentRecord* choose_home(const StageKey&, const AgentId& home);
 
   // preemption.cpp
-  // True if the stage has a class, a priority, or a role that may have a guarantee.
-  static bool may_preempt(const StageSpec&);
+  static bool is_within_guarantee(const StageSpec&, const Allocator&);
   void make_room(Time now, Round&);
 
   // backfill.cpp
@@ -229,6 +235,8 @@ class JobCore {
   std::map<StageKey, std::string> forbidden_;
   // Why the role of a stage got no more in the last round.
   std::map<StageKey, std::string> refused_;
+  // The classes that the last round skipped, and why their role got no more. Empty: no room.
+  std::map<JobClass, std::string> parked_;
   std::map<StageKey, Time> stalled_;      // Since when stages wait of which no task has started.
   std::optional<StageKey> searched_for_;  // The first stage for which `hold_room` looked for room.
   Time searched_at_{};
@@ -242,6 +250,7 @@ class JobCore {
     std::uint64_t placed = 0;
     std::uint64_t refused = 0;
     std::uint64_t kills = 0;
+    std::uint64_t visited = 0;
   } counts_;
 };
 

@@ -108,11 +108,12 @@ void JobInstances::sync(const JobId& id, Time now, WallTime wall) {
     return;
   }
   if (book == jobs_.end()) return load(record->second, now, wall);
+  mark_changed(id, book->second);
   if (std::exchange(book->second.waits, !record->second.waits_for.empty())) news_ = true;
   const bool active = record->second.state == JobState::active;
   if (active == book->second.active) return;
   book->second.active = active;
-  stopping_ += active ? 0 : 1;
+  if (!active) stopping_.insert(book->first);
   kills_due_ = true;
   if (unfold(book->second, record->second, now, wall)) return;
   for (std::uint32_t stage = 0; stage < book->second.stages.size(); ++stage) {
@@ -152,6 +153,7 @@ void JobInstances::sync_stages(const JobId& id, JobProgress& book, const JobReco
     stage.instances.for_each_used([&](std::uint32_t index) {
       place({id, i, index}, book, job, false, now, wall);
     });
+    mark_changed(id, book);
     news_ = true;  // Others may begin.
   }
 }
@@ -170,7 +172,7 @@ void JobInstances::load(const JobRecord& record, Time now, WallTime wall) {
   orders_[id] = order;
   names_.add(order, record.spec);
   book.active = record.state == JobState::active;
-  if (!book.active) ++stopping_;
+  if (!book.active) stopping_.insert(order);
   book.waits = !record.waits_for.empty();
   book.has_outcomes = !record.stages.empty();
   book.stages.resize(record.tasks.size());
@@ -193,6 +195,7 @@ void JobInstances::load(const JobRecord& record, Time now, WallTime wall) {
 }
 
 void JobInstances::find_gangs(JobProgress& book, const JobRecord& record) {
+  mark_changed(record.spec.id, book);
   for (std::uint32_t i = 0; i < book.stages.size(); ++i) {
     book.stages[i].is_gang = restarts_as_gang(registry_, record, i);
     review_gang(record.spec.id, i, book.stages[i]);
@@ -263,7 +266,9 @@ void JobInstances::drop(std::map<JobQueueKey, JobProgress>::iterator at) {
     });
     aborted_.erase({id, stage});
   }
-  if (!book.active) --stopping_;
+  stopping_.erase(at->first);
+  changed_.erase(at->first);
+  waiting_.remove(at->first);
   orders_.erase(id);
   names_.remove(at->first);
   jobs_.erase(at);
@@ -375,6 +380,7 @@ void JobInstances::rest(const InstanceRef& ref, JobProgress& book, Duration paus
 }
 
 void JobInstances::enter(const InstanceRef& ref, JobProgress& book, State state, Time since) {
+  mark_changed(ref.job, book);
   StageProgress& stage = book.stages[ref.stage];
   Instance& instance = stage.instances.at(ref.index);
   instance.state = state;
@@ -402,6 +408,7 @@ void JobInstances::enter(const InstanceRef& ref, JobProgress& book, State state,
 }
 
 void JobInstances::leave(const InstanceRef& ref, JobProgress& book) {
+  mark_changed(ref.job, book);
   StageProgress& stage = book.stages[ref.stage];
   Instance& instance = stage.instances.at(ref.index);
   switch (instance.state) {
@@ -484,35 +491,6 @@ void JobInstances::wake(Time now) {
 
 Time JobInstances::next_wake() const { return rests_.empty() ? time_never : rests_.begin()->first; }
 
-std::optional<std::size_t> JobInstances::blocked_by(const JobProgress& book,
-                                                    const StageProgress& stage) {
-  for (std::size_t before : stage.after) {
-    const StageProgress& other = book.stages[before];
-    // Tasks that are being killed must have ended, too.
-    const bool is_over =
-        book.has_outcomes ? other.has_outcome && other.running == 0 : other.left == 0;
-    if (!is_over) return before;
-  }
-  return std::nullopt;
-}
-
-std::uint32_t JobInstances::launchable(const JobProgress& book, const StageProgress& stage) {
-  const auto ready = static_cast<std::uint32_t>(stage.ready.size());
-  if (ready == 0 || !book.active || book.waits || blocked_by(book, stage)) return 0;
-  if (stage.is_gang && (stage.running > 0 || stage.resting > 0)) return 0;
-  if (stage.running_max == 0) return ready;
-  return std::min(ready, stage.running_max - std::min(stage.running_max, stage.running));
-}
-
-bool JobInstances::has_demand() const {
-  for (const auto& [order, book] : jobs_) {
-    for (const StageProgress& stage : book.stages) {
-      if (launchable(book, stage) > 0) return true;
-    }
-  }
-  return false;
-}
-
 std::vector<TaskId> JobInstances::retired_tasks(Time now, Duration interval) {
   std::vector<TaskId> tasks;
   std::vector<InstanceRef> again;
@@ -544,8 +522,8 @@ std::vector<TaskId> JobInstances::tasks_to_kill() const {
       if (launched != nullptr && !launched->kill_requested) tasks.push_back(task.task);
     });
   };
-  for (const auto& [order, book] : jobs_) {
-    if (!book.active) std::ranges::for_each(record(order).tasks, add);
+  for (const JobQueueKey& order : stopping_) {
+    if (!jobs_.at(order).active) std::ranges::for_each(record(order).tasks, add);
   }
   for (const auto& [id, stage] : aborted_) {
     if (const JobRecord* job = registry_.find(id)) add(job->tasks[stage]);

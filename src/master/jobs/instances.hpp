@@ -14,6 +14,7 @@
 
 #include "api/rules/job_names.hpp"
 #include "master/jobs/instance_list.hpp"
+#include "master/jobs/waiting_jobs.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::jobs {
@@ -54,6 +55,7 @@ struct JobProgress {
   bool is_folded = false;
   bool has_outcomes = false;  // The registry decides when its stages have ended.
   bool waits = false;         // For other jobs.
+  bool is_changed = false;    // Its class has to be computed again.
   std::vector<StageProgress> stages;
 };
 
@@ -92,6 +94,11 @@ class JobInstances {
   // Returns how many instances of the stage may be launched now, given room.
   static std::uint32_t launchable(const JobProgress&, const StageProgress&);
   bool has_demand() const;  // True if some instance could be launched now, given room.
+  // Drops changed jobs that have nothing to launch, so that `has_demand` stays cheap.
+  void forget_satisfied();
+  // Classifies the jobs that have changed. Launches leave the classes as they are.
+  const WaitingJobs& update_waiting();
+  const WaitingJobs& waiting() const { return waiting_; }  // As of the last update.
 
   // True if a instance has become ready, or a stage may start, since the last call.
   bool take_news() { return std::exchange(news_, false); }
@@ -100,7 +107,7 @@ class JobInstances {
   // Returns the launched tasks of stopping jobs and aborted gangs whose kill is not in the registry
   // yet.
   std::vector<TaskId> tasks_to_kill() const;
-  bool has_stopping() const { return stopping_ > 0 || !aborted_.empty(); }
+  bool has_stopping() const { return !stopping_.empty() || !aborted_.empty(); }
   // Returns the launched tasks of instances that are not wanted, once the time is over in which
   // their clients may turn to others. They are returned again after `interval`.
   std::vector<TaskId> retired_tasks(Time now, Duration interval);
@@ -121,6 +128,8 @@ class JobInstances {
              WallTime wall);
   void add_waiting(const JobId&, std::uint32_t stage, JobProgress&, const JobRecord&, Time now,
                    WallTime wall);
+  void mark_changed(const JobId&, JobProgress&);
+  void classify(const JobQueueKey&);
   void find_gangs(JobProgress&, const JobRecord&);
   void review_gang(const JobId&, std::uint32_t number, const StageProgress&);
   AgentId agent_of(const JobTask&) const;  // None if the task has ended.
@@ -138,7 +147,9 @@ class JobInstances {
   std::unordered_map<TaskId, InstanceRef> launching_;
   std::set<std::pair<Time, InstanceRef>> retired_;     // When to kill their tasks.
   std::set<std::pair<JobId, std::uint32_t>> aborted_;  // Gangs of which only some members run.
-  std::size_t stopping_ = 0;
+  std::set<JobQueueKey> stopping_;
+  WaitingJobs waiting_;
+  std::set<JobQueueKey> changed_;  // Their entries in `waiting_` may be outdated.
   bool news_ = false;
   bool kills_due_ = false;
 };

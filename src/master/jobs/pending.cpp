@@ -281,7 +281,7 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
     return waits + ", but " + why;
   }
   if (std::string ending = room_maker_.what_for(key); !ending.empty()) return ending;
-  if (const auto refused = refused_.find(key); refused != refused_.end()) return refused->second;
+  if (std::string refusal = why_refused(key); !refusal.empty()) return refusal;
   return waits + ", and too little is free there" +
          reservations_.explain(job, spec.resources, home);
 }
@@ -411,8 +411,8 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
   away += reservations_.explain(job, spec.resources);
   if (!connected_) return "the job scheduler is connecting to its master";
   if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty()) return ending;
-  if (const auto refused = refused_.find({order, stage}); refused != refused_.end()) {
-    return refused->second;
+  if (std::string refusal = why_refused({order, stage}); !refusal.empty()) {
+    return refusal;
   }
   if (std::string awaited = why_awaited({order, stage}); !awaited.empty()) return awaited;
   if (std::string held = why_held({order, stage}); !held.empty()) return held;

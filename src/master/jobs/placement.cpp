@@ -1,6 +1,5 @@
-// Places waiting instances on agents with free resources. The most important jobs come first. Among
-// others, the role with the smallest share does, and its jobs take turns, oldest first.
-// stage_agents.hpp says which agent is the best for an instance.
+// A round of placement: claims resources for waiting instances, and builds their tasks.
+// serving_order.cpp picks the next job, and agent_choice.cpp its agent.
 #include <algorithm>
 #include <iterator>
 
@@ -16,18 +15,6 @@
 #include "master/state/quota_rules.hpp"
 
 namespace cluster::jobs {
-
-namespace {
-
-// The jobs of one role.
-struct RoleQueue {
-  std::string role;
-  std::vector<JobQueueKey> jobs;
-  std::size_t next = 0;
-  std::vector<JobQueueKey> again{};  // They go on in the next turn.
-};
-
-}  // namespace
 
 bool JobCore::wants_places() const {
   // Also room that was kept, and is not needed any more, becomes free in a round.
@@ -55,7 +42,7 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
                : JobInstances::launchable(book->second, book->second.stages[stage.second]);
   };
   room_maker_.review(now, waiting_of, market, effects.evictions);
-  if (!instances_.has_demand()) return;
+  if (!instances_.has_demand()) return parked_.clear();
   rooms_.begin(now, market);
   addresses_.review();
   Round round{.market = market,
@@ -63,9 +50,9 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
               .were_starved = std::exchange(starved_, {}),
               .group_rooms = GroupRooms(registry_, rooms_, room_maker_, market.allocator,
                                         groups_.incomplete_groups(wall_))};
-  for (auto& [importance, jobs] : jobs_in_turn()) serve(now, jobs, round);
+  serve_all(now, round);
   if (!is_limited_) {
-    if (round.may_preempt) make_room(now, round);
+    make_room(now, round);
     round.next = std::min(round.next, hold_room(now, market));
     std::ranges::copy(holds_.limit_offers(market.allocator), std::back_inserter(effects.withdrawn));
   }
@@ -76,58 +63,6 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
         {homes_.add(service, std::move(its.homes)), std::move(its.launches)});
   }
   next_round_ = std::min({round.next, rooms_.next_trial(), room_maker_.deadline(now)});
-}
-
-// Returns the active jobs with ready instances. Those of equal importance begin after the job that
-// was served last.
-JobCore::JobsByImportance JobCore::jobs_in_turn() const {
-  JobsByImportance jobs;
-  const auto add = [&](const auto& item) {
-    const auto& [order, book] = item;
-    if (!book.active || book.waits) return;
-    std::optional<Importance> highest;
-    for (std::size_t i = 0; i < book.stages.size(); ++i) {
-      if (book.stages[i].ready.empty()) continue;
-      highest = std::max(
-          highest, std::optional(importance_of_waiting(instances_.record(order).spec.stages[i])));
-    }
-    if (highest) jobs[*highest].push_back(order);
-  };
-  const auto& all = instances_.jobs();
-  const auto first = all.upper_bound(served_);
-  std::for_each(first, all.end(), add);
-  std::for_each(all.begin(), first, add);
-  return jobs;
-}
-
-// Places instances of these jobs until no more can be placed.
-void JobCore::serve(Time now, const std::vector<JobQueueKey>& jobs, Round& round) {
-  std::vector<RoleQueue> queues;
-  for (const JobQueueKey& order : jobs) {
-    const std::vector<StageSpec>& stages = instances_.record(order).spec.stages;
-    round.may_preempt |= std::ranges::any_of(stages, may_preempt);
-    const std::string& role = role_of(stages.front());
-    auto queue = std::ranges::find(queues, role, &RoleQueue::role);
-    if (queue == queues.end()) queue = queues.insert(queue, {.role = role, .jobs = {}});
-    queue->jobs.push_back(order);
-  }
-  const auto comes_first = [&](const RoleQueue& a, const RoleQueue& b) {
-    return round.market.allocator.goes_before(a.role, b.role);
-  };
-  while (!queues.empty()) {
-    const bool is_late = round.placed > 0 && !round.market.has_time();
-    if (is_late || instances_.launching_count() >= tuning_.launching_max) {
-      is_limited_ = true;
-      return;
-    }
-    const auto queue = std::ranges::min_element(queues, comes_first);
-    const JobQueueKey& order = queue->jobs[queue->next++];
-    if (place_next(now, order, round)) queue->again.push_back(order);
-    if (queue->next < queue->jobs.size()) continue;
-    queue->jobs = std::exchange(queue->again, {});
-    queue->next = 0;
-    if (queue->jobs.empty()) queues.erase(queue);
-  }
 }
 
 // Places one instance of a job, or the instances of a gang. Returns false if no more of the job can
@@ -272,9 +207,8 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     refused_[stage] = refusal->why;
     return std::nullopt;
   }
-  if (room_maker_.is_limit_kept_for_others(stage, spec)) {
-    refused_[stage] =
-        "a more important task gets what the limit of role " + role_of(spec) + " leaves";
+  if (std::string why = room_maker_.why_limit_is_kept(stage, spec); !why.empty()) {
+    refused_[stage] = std::move(why);
     return std::nullopt;
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);

@@ -7,8 +7,9 @@
 
 namespace cluster::jobs {
 
-bool JobCore::may_preempt(const StageSpec& stage) {
-  return may_evict(stage) || !stage.settings.role.empty();
+bool JobCore::is_within_guarantee(const StageSpec& stage, const Allocator& allocator) {
+  return !stage.settings.role.empty() &&
+         allocator.is_guaranteed(role_of(stage), stage.resources, "*");
 }
 
 // Ends less important tasks for the instances that have found no place.
@@ -21,12 +22,11 @@ void JobCore::make_room(Time now, Round& round) {
         const StageKey stage{order, i};
         const StageSpec& spec = job.stages[i];
         const std::uint32_t waiting = JobInstances::launchable(book, book.stages[i]);
-        if (waiting == 0 || !may_preempt(spec)) continue;
+        if (waiting == 0) continue;
         if (!spec.settings.colocate.empty() && round.groups.contains(spec.settings.project))
           continue;
         if (!may_evict(spec) &&
-            (refused_.contains(stage) ||
-             !round.market.allocator.is_guaranteed(role_of(spec), spec.resources, "*")))
+            (refused_.contains(stage) || !is_within_guarantee(spec, round.market.allocator)))
           continue;
         if (!room_maker_.is_due(now, stage, waiting)) continue;
         if (refused_.contains(stage) &&

@@ -219,6 +219,11 @@ bool RoomMaker::is_limit_kept_for_others(const StageKey& stage, const StageSpec&
          });
 }
 
+std::string RoomMaker::why_limit_is_kept(const StageKey& stage, const StageSpec& spec) const {
+  if (!is_limit_kept_for_others(stage, spec)) return {};
+  return "a more important task gets what the limit of role " + role_of(spec) + " leaves";
+}
+
 bool RoomMaker::may_replace_own(Time now, const StageKey& stage, const JobSpec& job,
                                 const Allocator& allocator) {
   if (EvictionSearch(state_, allocator).may_have_more(job, stage.second)) return true;

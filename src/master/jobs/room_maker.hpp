@@ -45,6 +45,7 @@ class RoomMaker {
   bool is_kept_for_others(const AgentId&, const StageKey&) const;
   // True if the stage's role has to leave what a limit allows to a more important task.
   bool is_limit_kept_for_others(const StageKey&, const StageSpec&) const;
+  std::string why_limit_is_kept(const StageKey&, const StageSpec&) const;  // Empty: it is not.
   // Call it for a stage whose role gets no more. True if that is because of a limit, so that less
   // important tasks of the role can end for it.
   bool may_replace_own(Time now, const StageKey&, const JobSpec&, const Allocator&);

@@ -15,7 +15,6 @@ struct JobCore::Round {
   // A stage stays starved only if this round checks it, because no later round sees these changes.
   std::set<StageKey> were_starved;
   GroupRooms group_rooms;
-  bool may_preempt = false;  // False: no waiting job has a class, a priority or a role.
   // The stages of which more may be placed. The first one comes last. Launches only make them
   // fewer.
   std::map<JobQueueKey, std::vector<std::size_t>> open{};

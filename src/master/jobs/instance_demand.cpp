@@ -1,0 +1,85 @@
+// Tracks which jobs have instances that could be launched, at a cost that depends only on the jobs
+// that have changed.
+#include <algorithm>
+
+#include "master/jobs/instances.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+bool has_launchable(const JobProgress& book) {
+  return std::ranges::any_of(book.stages, [&](const StageProgress& stage) {
+    return JobInstances::launchable(book, stage) > 0;
+  });
+}
+
+}  // namespace
+
+std::optional<std::size_t> JobInstances::blocked_by(const JobProgress& book,
+                                                    const StageProgress& stage) {
+  for (std::size_t before : stage.after) {
+    const StageProgress& other = book.stages[before];
+    // Tasks that are being killed must have ended, too.
+    const bool is_over =
+        book.has_outcomes ? other.has_outcome && other.running == 0 : other.left == 0;
+    if (!is_over) return before;
+  }
+  return std::nullopt;
+}
+
+std::uint32_t JobInstances::launchable(const JobProgress& book, const StageProgress& stage) {
+  const auto ready = static_cast<std::uint32_t>(stage.ready.size());
+  if (ready == 0 || !book.active || book.waits || blocked_by(book, stage)) return 0;
+  if (stage.is_gang && (stage.running > 0 || stage.resting > 0)) return 0;
+  if (stage.running_max == 0) return ready;
+  return std::min(ready, stage.running_max - std::min(stage.running_max, stage.running));
+}
+
+bool JobInstances::has_demand() const {
+  const auto has_some = [this](const JobQueueKey& job) { return has_launchable(jobs_.at(job)); };
+  const auto is_unchanged = [this](const auto& job) { return !changed_.contains(job.first); };
+  return std::ranges::any_of(changed_, has_some) ||
+         std::ranges::any_of(waiting_.jobs(), is_unchanged);
+}
+
+void JobInstances::forget_satisfied() {
+  // One large job is not searched after each of its events.
+  while (changed_.size() > 1 && !has_launchable(jobs_.at(*changed_.begin())))
+    classify(changed_.extract(changed_.begin()).value());
+}
+
+const WaitingJobs& JobInstances::update_waiting() {
+  for (const JobQueueKey& order : std::exchange(changed_, {})) classify(order);
+  return waiting_;
+}
+
+void JobInstances::mark_changed(const JobId& id, JobProgress& book) {
+  if (!std::exchange(book.is_changed, true)) changed_.insert(orders_.at(id));
+}
+
+void JobInstances::classify(const JobQueueKey& order) {
+  JobProgress& book = jobs_.at(order);
+  book.is_changed = false;
+  waiting_.remove(order);
+  if (!has_launchable(book)) return;
+  const JobSpec& job = record(order).spec;
+  std::optional<Importance> highest;
+  std::optional<std::size_t> first;
+  std::string shape;
+  for (std::size_t i = 0; i < book.stages.size(); ++i) {
+    if (book.stages[i].ready.empty()) continue;
+    highest = std::max(highest, std::optional(importance_of_waiting(job.stages[i])));
+    if (launchable(book, book.stages[i]) == 0) continue;
+    if (!first) {
+      first = i;
+      shape = shape_of_stage(job, i);
+    } else if (!shape.empty() && shape != shape_of_stage(job, i)) {
+      shape.clear();
+    }
+  }
+  waiting_.add({order, first.value()}, {.importance = highest.value(),
+                                        .role = role_of(job.stages.front()),
+                                        .shape = std::move(shape)});
+}
+
+}  // namespace cluster::jobs

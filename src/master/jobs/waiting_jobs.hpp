@@ -1,0 +1,72 @@
+// The jobs that have instances to place, in equivalence classes. If a class has no room or quota,
+// a round skips all its jobs, so its cost does not grow with the length of the queue. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "api/model/importance.hpp"
+#include "api/rules/job_names.hpp"
+
+namespace cluster::jobs {
+
+struct JobClass {
+  Importance importance;
+  std::string role;
+  // The resources and the account of each waiting task. Empty: these jobs are tried one by one,
+  // because they may preempt, are tied to agents, or wait with tasks of several sizes.
+  std::string shape{};
+  friend bool operator==(const JobClass&, const JobClass&) = default;
+  // The most important class comes first.
+  friend bool operator<(const JobClass& a, const JobClass& b) {
+    return std::tie(b.importance, a.role, a.shape) < std::tie(a.importance, b.role, b.shape);
+  }
+};
+
+// Returns `JobClass::shape` for the tasks of one stage.
+std::string shape_of_stage(const JobSpec&, std::size_t stage);
+
+class WaitingJobs {
+ public:
+  // Maps each job of a class to one of its waiting stages.
+  using Classes = std::map<JobClass, std::map<JobQueueKey, std::size_t>>;
+
+  void add(const StageKey&, const JobClass&);  // The job must not be in a class.
+  void remove(const JobQueueKey&);
+
+  const Classes& classes() const { return classes_; }
+  const std::map<JobQueueKey, JobClass>& jobs() const { return jobs_; }
+
+ private:
+  Classes classes_;
+  std::map<JobQueueKey, JobClass> jobs_;
+};
+
+// Merges classes into the order of a round: by submission, beginning after the job that was served
+// last. The classes must not change meanwhile.
+class JobTurns {
+ public:
+  using Class = WaitingJobs::Classes::value_type;
+  using Rank = std::pair<bool, JobQueueKey>;
+
+  explicit JobTurns(JobQueueKey served) : served_(std::move(served)) {}
+
+  Rank first_rank_in(const Class& jobs) const { return rank_after(served_, jobs); }
+  void add(const Class& jobs) { heads_.emplace(first_rank_in(jobs), &jobs); }
+
+  bool empty() const { return heads_.empty(); }
+  const JobQueueKey& job() const { return heads_.begin()->first.second; }
+  const Class& job_class() const { return *heads_.begin()->second; }
+  void pop_job();
+  void pop_class() { heads_.erase(heads_.begin()); }
+
+ private:
+  Rank rank_after(const JobQueueKey&, const Class&) const;
+
+  JobQueueKey served_;
+  std::map<Rank, const Class*> heads_;  // The next job of each class.
+};
+
+}  // namespace cluster::jobs
