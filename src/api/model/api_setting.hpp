@@ -26,7 +26,6 @@ Result<KnownApi> find_known_api(std::string_view name);
 // The records of the APIs are in the namespaces of keys that begin with this.
 inline constexpr std::string_view api_namespace_prefix = "cluster.apis/";
 inline constexpr std::uint64_t api_records_bytes_max = 256u << 20;  // The quota of each.
-inline constexpr std::uint32_t format_of_apis = 10;
 
 // The name includes the project's id, so a later project of the same name inherits no records.
 inline std::string records_namespace(const std::string& api, const ProjectRecord& project) {

@@ -57,16 +57,13 @@ constexpr std::uint32_t format_up_to(std::uint32_t reads) {
 }
 
 // Each feature begins with one of these formats.
-inline constexpr std::uint32_t format_of_access = 8;      // Grants and tokens are stored.
-inline constexpr std::uint32_t format_of_attributes = 8;  // Agents have attributes.
-inline constexpr std::uint32_t format_of_documents = 8;   // Controllers keep documents.
-inline constexpr std::uint32_t format_of_info = 8;        // Frameworks have `info`.
-inline constexpr std::uint32_t format_of_refusals = 8;    // The audit trail has refusals.
-inline constexpr std::uint32_t format_of_secrets = 8;
+inline constexpr std::uint32_t format_of_attributes = 8;   // Agents have attributes.
+inline constexpr std::uint32_t format_of_documents = 8;    // Controllers keep documents.
+inline constexpr std::uint32_t format_of_info = 8;         // Frameworks have `info`.
+inline constexpr std::uint32_t format_of_refusals = 8;     // The audit trail has refusals.
 inline constexpr std::uint32_t format_of_status_data = 8;  // A task's end keeps its data.
 inline constexpr std::uint32_t format_of_compressed_entries = 9;
 inline constexpr std::uint32_t format_of_conditions = 9;    // Batches have all that 9 adds.
-inline constexpr std::uint32_t format_of_importance = 9;    // `ImportanceLimit` is stored.
 inline constexpr std::uint32_t format_of_reservations = 9;  // These and volumes can be changed.
 inline constexpr std::uint32_t format_of_volume_identities = 10;
 inline constexpr std::uint32_t format_of_image_pins = 10;
@@ -81,8 +78,6 @@ inline constexpr std::uint32_t format_of_guards = 10;
 inline constexpr std::uint32_t format_of_projects = 10;
 inline constexpr std::uint32_t format_of_task_network = 10;
 inline constexpr std::uint32_t format_of_task_totals = 10;
-inline constexpr std::uint32_t format_of_agent_labels = 10;
-inline constexpr std::uint32_t format_of_every_agent = 10;
 inline constexpr std::uint32_t format_of_routes = 10;
 inline constexpr std::uint32_t format_of_teams = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;
