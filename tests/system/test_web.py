@@ -170,6 +170,7 @@ class WebTest(ClusterTest):
         self.assertIn("X-Cluster-Request", browser.request("POST", "/cluster/v1/jobs", "{}").text)
         self.assertIn("nothing to run", browser.post("jobs", '{"name": "x"}', 400)["error"])
         self.assertIn("no field 'x'", browser.get("tasks?x=1", 400)["error"])
+        self.assertIn("rows", browser.get("tasks?_=1"))
         self.assertIn("no agent", browser.post("agents/nobody/drain", status=404)["error"])
         browser.get("nothing", 404)
 

@@ -1,11 +1,36 @@
 #include "runtime/http/parameters.hpp"
 
 #include <algorithm>
+#include <cctype>
 
 #include "runtime/http/target.hpp"
 
 namespace cluster::http {
 namespace {
+
+// A parameter whose name has one of these words asks for a dry run or states a precondition.
+constexpr std::string_view guard_words[] = {
+    "check",    "dry",         "dryrun", "noop",    "plan",         "pretend",  "preview",
+    "simulate", "validate",    "verify", "whatif",  "cas",          "etag",     "expect",
+    "expected", "idempotency", "if",     "ifmatch", "precondition", "revision", "unless"};
+// These words do so only alone.
+constexpr std::string_view guard_names[] = {"diff", "test", "version", "resourceVersion"};
+
+// Words are separated as in "dry_run", "If-Match" and "validateOnly".
+bool suggests_guard(const std::string& name) {
+  std::string word;
+  bool follows_lower = false;
+  for (const char one : name + ' ') {
+    const auto letter = static_cast<unsigned char>(one);
+    if (std::isalpha(letter) == 0 || (follows_lower && std::isupper(letter) != 0)) {
+      if (std::ranges::count(guard_words, word) > 0) return true;
+      word.clear();
+    }
+    if (std::isalpha(letter) != 0) word += static_cast<char>(std::tolower(letter));
+    follows_lower = std::islower(letter) != 0;
+  }
+  return std::ranges::count(guard_names, name) > 0;
+}
 
 std::string accepted_parameters(const KnownParameters& known) {
   std::string text;
@@ -24,6 +49,7 @@ std::string problem_of_parameter(const HttpRequest& request, const KnownParamete
     return one.ends_with('.') ? name.starts_with(one) : name == one;
   });
   if (!is_flag && !is_string) {
+    if (!suggests_guard(name) && std::ranges::count(known.misplaced, name) == 0) return {};
     return request.method + " " + request.path + " has no parameter '" + name + "'; it takes " +
            accepted_parameters(known);
   }

@@ -19,10 +19,12 @@ bool flag_of(const HttpRequest&, const std::string& name, bool missing = false);
 struct KnownParameters {
   std::vector<std::string_view> flags{};
   std::vector<std::string_view> strings{};  // A name that ends in a dot is a prefix.
+  // These narrow a request elsewhere, such as in its body, so they must not be ignored.
+  std::vector<std::string_view> misplaced{};
 };
 
-// Returns an error message for the first parameter that is unknown, has two different values, or
-// should be a boolean; otherwise "".
+// Returns an error message for the first parameter that has two different values or should be a
+// boolean; otherwise "". An unknown one is ignored, unless it suggests a dry run or a precondition.
 std::string problem_of_parameters(const HttpRequest&, const KnownParameters&);
 
 }  // namespace cluster::http

@@ -75,7 +75,7 @@ TEST_CASE("no route lets a caller name a file of the master", "[gateway][routes]
     CAPTURE(route.id);
     for (const RouteInput& input : inputs_of(route)) CHECK_FALSE(local.contains(input.name));
   }
-  CHECK_THAT(arguments_for("GET", "doctor?directories=data"), Catch::Contains("no parameter"));
+  CHECK(arguments_for("GET", "doctor?directories=data") == "{}");
   CHECK(arguments_for("GET", "doctor", R"({"directories": ["data"]})") == "{}");
 }
 
@@ -104,6 +104,22 @@ TEST_CASE("path, query, body and headers become the arguments of a method", "[ga
   CHECK(arguments_for("POST", "secrets/a%2Fb", R"({"value": "eA=="})",
                       {{"if-match", "\"7\""}, {"idempotency-key", "k"}}) ==
         R"({"expected_revision":7,"idempotency_key":"k","name":"a/b","value":"eA=="})");
+}
+
+TEST_CASE("an unknown parameter is ignored, unless it would have limited a change",
+          "[gateway][routes]") {
+  const auto with = [](const std::string& name) {
+    return arguments_for("POST", ("volumes/a/remove?_=1&" + name + "=2").c_str());
+  };
+  for (const char* name : {"_", "t", "utm_source", "api-version", "iface", "checksum"}) {
+    CAPTURE(name);
+    CHECK(with(name) == R"({"volume":"a"})");
+  }
+  for (const char* name : {"dry-run", "dryRun", "DRYRUN", "validateOnly", "If-Match",
+                           "expected_revision", "idempotency_key", "version", "project", "agent"})
+    CHECK_THAT(with(name), Catch::Contains("has no parameter '" + std::string(name)));
+  CHECK(arguments_for("POST", "services/web/scale?_=1") == "{}");
+  CHECK_THAT(arguments_for("POST", "jobs/a/retry?stage=b"), Catch::Contains("no parameter"));
 }
 
 TEST_CASE("a route rejects what it would ignore", "[gateway][routes]") {

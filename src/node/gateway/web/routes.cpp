@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/field_json.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/routes/route_table.hpp"
 
@@ -40,17 +41,22 @@ std::vector<WebRoute> make_routes() {
 Result<void> check_parameters(const WebRoute& route, const WebCall& call) {
   // Lists check theirs against their columns, and the UI's other queries ignore unknown ones.
   if (call.is_get() && !route.uses_client()) return {};
-  http::KnownParameters known;
+  http::KnownParameters known{.misplaced = {project_parameter.name}};
   for (const RouteParameter& one : route.parameters) {
     (one.type == "boolean" ? known.flags : known.strings).push_back(one.name);
     if (const std::string name(one.name); one.is_required && call.parameter(name).empty()) {
       return Error{Errc::invalid_argument, call.request.path + " needs the parameter " + name};
     }
   }
-  const auto inputs = call.is_get() ? inputs_of(route) : std::vector<RouteInput>();
+  const auto inputs = inputs_of(route);
   for (const RouteInput& one : inputs) {
-    if (!one.segment) (one.is_flag ? known.flags : known.strings).emplace_back(one.name);
+    if (one.segment) continue;
+    auto& accepted = one.is_flag ? known.flags : known.strings;
+    (call.is_get() ? accepted : known.misplaced).emplace_back(one.name);
   }
+  const auto members =
+      route.body != nullptr ? fields::names_of(*route.body) : std::vector<std::string>();
+  known.misplaced.insert(known.misplaced.end(), members.begin(), members.end());
   std::string problem = http::problem_of_parameters(call.request, known);
   if (problem.empty()) return {};
   return Error{Errc::invalid_argument, std::move(problem)};

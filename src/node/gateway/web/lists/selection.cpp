@@ -76,7 +76,7 @@ Result<Selection> read_selection(const std::map<std::string, std::string>& param
       for (const std::string& field : wanted.fields) {
         if (!column_named(columns, field)) return no_column(field, columns);
       }
-    } else {
+    } else if (!name.starts_with('_')) {  // Clients add these to bypass caches.
       const auto column = column_named(columns, name);
       if (!column) return no_column(name, columns);
       wanted.filters.push_back({.column = *column, .values = parts_of(value)});
