@@ -16,6 +16,7 @@ from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
 from shard_mutants import MUTANTS as SHARD_MUTANTS
 from state_mutants import MUTANTS as STATE_MUTANTS
+from step_mutants import MUTANTS as STEP_MUTANTS
 from task_mutants import MUTANTS as TASK_MUTANTS
 
 JOURNAL = ("journal_crash_test", "journal_store_test", "store_test")
@@ -444,3 +445,4 @@ MUTANTS = [
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
 ] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
 MUTANTS += SHARD_MUTANTS
+MUTANTS += STEP_MUTANTS
