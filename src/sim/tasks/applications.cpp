@@ -98,21 +98,20 @@ void ApplicationUsers::act() {
 
 void ApplicationUsers::act_on(const ClusterState& state, const std::string& name, WallTime now) {
   using Action = wire::ServiceAction;
-  const auto& known = stored_[name].find(state, name);
+  const auto known = documents::services.find(state, name);
   if (is_removing_ ? !known : known && (is_stopped_ || !world_.random().chance(1, 15))) return;
   const services::ChangeOrigin origin{"an operator", now};
   const Action action = is_removing_ ? Action::remove : Action::restart;
   auto changed =
       known && (is_removing_ || name != "db")
-          ? services::change(state, known->record, {.name = name, .action = action}, origin)
-          : services::deploy(state, known ? &known->record : nullptr,
-                             application_service(name, proposals_), origin);
+          ? services::change(state, *known, {.name = name, .action = action}, origin)
+          : services::deploy(state, known.get(), application_service(name, proposals_), origin);
   if (!changed && !known) cluster_.checker().violated(changed.error().context);
   if (!changed || changed->is_same) return;
   ++proposals_;
   cluster_.propose(SetDocument{.name = document_of_service(name),
                                .value = Bytes(to_json(changed->record)),
-                               .replaces = known ? known->revision : 0,
+                               .replaces = known.revision(),
                                .jobs = std::move(changed->jobs),
                                .at = now});
 }
@@ -199,11 +198,11 @@ std::string ApplicationUsers::check() {
     }
   }
   for (const std::string name : application_services) {
-    const auto& known = stored_[name].find(state, name);
+    const auto known = documents::services.find(state, name);
     if (!known && is_removing_) continue;
     if (!known) return "there is no service " + name;
-    if (is_removing_ || is_deploying(known->record) || settled[name] != known->record.instances)
-      return "service " + name + " has not settled: " + to_json(known->record);
+    if (is_removing_ || is_deploying(*known) || settled[name] != known->instances)
+      return "service " + name + " has not settled: " + to_json(*known);
   }
   return "";
 }

@@ -52,7 +52,6 @@ class ApplicationUsers final : public ServiceWorkload {
   TaskCluster& cluster_;
   Coverage& coverage_;
   VolumeDisks disks_;
-  std::map<std::string, services::KnownService> stored_;
   std::map<TaskKey, TaskSpec> specs_;
   std::map<std::pair<JobId, std::uint32_t>, Exits> exits_;
   std::map<std::string, AgentId> locations_;

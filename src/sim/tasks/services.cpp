@@ -81,13 +81,13 @@ void ServiceUsers::act() {
 
 void ServiceUsers::act_on(const ClusterState& state, const std::string& name, WallTime now) {
   Random& random = world_.random();
-  const auto& known = find(state, name);
+  const auto known = documents::services.find(state, name);
   if (is_removing_) {
-    if (known && !known->record.is_stopping) change(state, name, Action::remove, 0, now);
+    if (known && !known->is_stopping) change(state, name, Action::remove, 0, now);
     return;
   }
   if (!known) return deploy(state, name, true, now);
-  const ServiceRecord& service = known->record;
+  const ServiceRecord& service = *known;
   if (is_stopped_) {
     if (is_deploying(service)) {
       change(state, name, Action::resume, 0, now);
@@ -174,9 +174,9 @@ void ServiceUsers::deploy(const ClusterState& state, const std::string& name, bo
   }
   // No agent is large enough, so only its deadline ends the deployment.
   if (!is_good && world_.random().chance(1, 4)) stage.resources.set("cpus", too_many_cpus);
-  const auto& known = find(state, name);
+  const auto known = documents::services.find(state, name);
   auto changed = services::deploy(
-      state, known ? &known->record : nullptr,
+      state, known.get(),
       {.job = {.id = {}, .name = name, .kind = JobKind::service, .stages = {stage}},
        .settings = settings()},
       {.by = "an operator", .at = now});
@@ -193,10 +193,10 @@ void ServiceUsers::deploy(const ClusterState& state, const std::string& name, bo
 
 void ServiceUsers::change(const ClusterState& state, const std::string& name, Action action,
                           std::uint32_t number, WallTime now) {
-  const auto& known = find(state, name);
+  const auto known = documents::services.find(state, name);
   if (!known) return;
-  save(state, name,
-       services::change(state, known->record, {name, action, number}, {"an operator", now}), now);
+  save(state, name, services::change(state, *known, {name, action, number}, {"an operator", now}),
+       now);
 }
 
 void ServiceUsers::save(const ClusterState& state, const std::string& name,
@@ -222,13 +222,13 @@ void ServiceUsers::on_entry(Position at, const std::vector<ClusterEvent>& events
       const auto changed = service_of_document(event.document);
       if (!changed) continue;
       const std::string& name = *changed;
-      const auto& known = find(state, name);
+      const auto known = documents::services.find(state, name);
       Service& service = services_[name];
       const std::optional<ServiceRecord> before = std::exchange(service.record, std::nullopt);
       if (!known) continue;
-      service.record = known->record;
-      on_record(state, before ? &*before : nullptr, known->record);
-      const std::uint32_t least = ready_min_of(known->record);
+      service.record = *known;
+      on_record(state, before ? &*before : nullptr, *known);
+      const std::uint32_t least = ready_min_of(*known);
       if (least == service.least) continue;
       service.least_before = std::exchange(service.least, least);
       service.changed = world_.now();
@@ -321,19 +321,19 @@ void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
     if (is_stopped) cluster_.checker().logger().info("instance retired", "task", tasks[i].task);
     before[i] = is_wanted(tasks[i]);
   }
-  const auto& known = find(state, name);
-  if (stopped == 0 || !known || !is_used(known->record, job.spec.version)) return;
+  const auto known = documents::services.find(state, name);
+  if (stopped == 0 || !known || !is_used(*known, job.spec.version)) return;
   coverage_.count("an instance was stopped", stopped);
-  if (has_lone_version(state, known->record)) {
+  if (has_lone_version(state, *known)) {
     return coverage_.count("an instance was stopped before another one replaced it", stopped);
   }
   // An entry that is applied while nobody leads was proposed before the election, however long that
   // took.
   const Time since = (cluster_.leader() == nullptr ? led_at_ : world_.now()) - blindness;
   std::uint32_t left = 0;
-  for (const ServiceVersion& version : known->record.versions) {
+  for (const ServiceVersion& version : known->versions) {
     const JobRecord* one = state.find(JobId(version.job));
-    if (one == nullptr || !is_used(known->record, version.number)) continue;
+    if (one == nullptr || !is_used(*known, version.number)) continue;
     for (const JobTask& task : one->tasks.front()) {
       const auto ended = ended_at_.find({jobs_framework(), task.task});
       // If the leader had known of the end, that would stand before the stop in the log.
@@ -368,10 +368,10 @@ std::string ServiceUsers::check() {
 }
 
 std::string ServiceUsers::check(const ClusterState& state, const std::string& name) {
-  const auto& known = find(state, name);
+  const auto known = documents::services.find(state, name);
   if (is_removing_) return known ? "service " + name + " is still there" : "";
   if (!known) return "there is no service " + name;
-  const ServiceRecord& service = known->record;
+  const ServiceRecord& service = *known;
   if (is_deploying(service)) {
     return "the deployment of service " + name + " has not ended: " + to_json(service);
   }

@@ -42,7 +42,6 @@ class ServiceUsers final : public ServiceWorkload {
 
  private:
   struct Service {
-    services::KnownService stored;
     std::optional<ServiceRecord> record;
     std::uint32_t least = 0;  // The minimum of ready instances.
     std::uint32_t least_before = 0;
@@ -51,9 +50,6 @@ class ServiceUsers final : public ServiceWorkload {
     std::map<JobId, std::vector<bool>> wanted;
   };
 
-  const Result<services::StoredService>& find(const ClusterState& state, const std::string& name) {
-    return services_[name].stored.find(state, name);
-  }
   void act();
   void act_on(const ClusterState&, const std::string& name, WallTime now);
   void deploy(const ClusterState&, const std::string& name, bool is_good, WallTime now);

@@ -87,7 +87,6 @@ void VolumeUsers::on_entry(Position at, const std::vector<ClusterEvent>& events,
 
 void VolumeUsers::on_restore() {
   is_restored_ = true;
-  stored_ = {};
   checker_.on_restore();
 }
 
@@ -107,16 +106,16 @@ void VolumeUsers::act() {
 void VolumeUsers::act_on(const ClusterState& state, WallTime now) {
   using Action = wire::ServiceAction;
   Random& random = world_.random();
-  const auto& known = stored_.find(state, database_name);
+  const auto known = documents::services.find(state, database_name);
   if (is_removing_) {
-    if (known && !known->record.is_stopping) change(state, {.action = Action::remove}, now);
+    if (known && !known->is_stopping) change(state, {.action = Action::remove}, now);
     return;
   }
   if (!known) return deploy(state, now);
   if (is_stopped_) {
     if (is_restored_ && (choose_copy(state, now) || declare_gone_again(state, now))) return;
-    if (known->record.deployment->state == DeploymentState::failed) deploy(state, now);
-    return make_room(state, known->record.instances, now);
+    if (known->deployment->state == DeploymentState::failed) deploy(state, now);
+    return make_room(state, known->instances, now);
   }
   const auto any = [&](std::size_t count) {
     return static_cast<std::uint32_t>(random.below(count));
@@ -195,9 +194,8 @@ void VolumeUsers::make_room(const ClusterState& state, std::uint32_t instances, 
 void VolumeUsers::deploy(const ClusterState& state, WallTime now) {
   wire::DeployRequest request = service_;
   request.job.stages.front().command.argv = {"run", std::to_string(++proposals_)};
-  const auto& known = stored_.find(state, database_name);
-  auto changed =
-      services::deploy(state, known ? &known->record : nullptr, request, {"an operator", now});
+  const auto known = documents::services.find(state, database_name);
+  auto changed = services::deploy(state, known.get(), request, {"an operator", now});
   if (!changed && !known) cluster_.checker().violated(changed.error().context);
   if (!changed) return;
   save(state, document_of_service(database_name), to_json(changed->record),
@@ -212,8 +210,8 @@ void VolumeUsers::change(const ClusterState& state, wire::ChangeServiceRequest r
     if (volumes) save(state, document_of_volumes(database_name), to_json(*volumes), {}, now);
     return;
   }
-  const auto changed = services::change(state, stored_.find(state, database_name)->record, request,
-                                        {"an operator", now});
+  const auto changed = services::change(state, *documents::services.find(state, database_name),
+                                        request, {"an operator", now});
   if (changed) save(state, document_of_service(database_name), to_json(changed->record), {}, now);
 }
 
@@ -234,10 +232,10 @@ std::string VolumeUsers::check() {
   const SimMaster* master = cluster_.leader();
   if (master == nullptr) return "nobody leads";
   const ClusterState& state = master->registry->state();
-  const auto& known = stored_.find(state, database_name);
+  const auto known = documents::services.find(state, database_name);
   if (is_removing_) return known ? "the service is still there" : "";
   if (!known) return "there is no service";
-  if (is_deploying(known->record)) return "the deployment has not ended: " + to_json(known->record);
+  if (is_deploying(*known)) return "the deployment has not ended: " + to_json(*known);
   const ServiceVolumes volumes = jobs::Homes(state).of(database_name).volumes;
   for (const VolumeMove& move : volumes.moves) {
     if (is_under_way(move)) return "a move has not ended: " + to_json(volumes);
@@ -246,8 +244,8 @@ std::string VolumeUsers::check() {
   for (const SimAgent& agent : cluster_.agents()) {
     for (const auto& [key, run] : agent.machine->runs()) running += run.is_running ? 1 : 0;
   }
-  if (running == known->record.instances) return checker_.find_outdated_task();
-  return std::to_string(running) + " of " + std::to_string(known->record.instances) +
+  if (running == known->instances) return checker_.find_outdated_task();
+  return std::to_string(running) + " of " + std::to_string(known->instances) +
          " instances run: " + to_json(volumes);
 }
 

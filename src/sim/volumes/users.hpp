@@ -44,7 +44,6 @@ class VolumeUsers final : public ServiceWorkload {
   const wire::DeployRequest service_;  // Its versions differ only in their commands.
   VolumeDisks disks_;
   VolumeChecker checker_;
-  services::KnownService stored_;
   Position newest_;
   bool is_restored_ = false;
   bool is_stopped_ = false;

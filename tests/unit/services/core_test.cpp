@@ -363,19 +363,18 @@ TEST_CASE("changes that make no sense are refused with an advice") {
 
 TEST_CASE("a service that is remembered is read again after each change") {
   RunningService world(2);
-  KnownService known;
-  CHECK(known.find(world.state, "web")->record == world.service("web"));
+  CHECK(find_service(world.state, "web")->record == world.service("web"));
 
   REQUIRE(world.change("web", Action::scale, 3).empty());
-  CHECK(known.find(world.state, "web")->record.instances == 3);
+  CHECK(find_service(world.state, "web")->record.instances == 3);
 
   world.apply(SetDocument{.name = document_of_service("web"),
                           .value = Bytes(ByteView(R"({"instances":3,"name":"web","orbit":"low"})")),
-                          .replaces = known.find(world.state, "web")->revision,
+                          .replaces = find_service(world.state, "web")->revision,
                           .jobs = {},
                           .at = world.wall});
-  CHECK(known.find(world.state, "web").error().code == Errc::unsupported);
-  CHECK(known.find(world.state, "db").error().code == Errc::not_found);
+  CHECK(find_service(world.state, "web").error().code == Errc::unsupported);
+  CHECK(find_service(world.state, "db").error().code == Errc::not_found);
 }
 
 TEST_CASE("a record of another version keeps what this version does not understand") {

@@ -42,10 +42,7 @@ ScheduleCore::ScheduleCore(const ClusterState& state, master::KeyQueue& keys, Lo
 }
 
 void ScheduleCore::wake_followers(const std::string& schedule) {
-  auto pair = followers_.lower_bound({schedule, ""});
-  for (; pair != followers_.end() && pair->first == schedule; ++pair) {
-    keys_.wake(pair->second);
-  }
+  for (const std::string& follower : followers_of(state_, schedule)) keys_.wake(follower);
 }
 
 void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
@@ -123,7 +120,6 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
   }
 
   ScheduleRecord record = *stored;
-  for (const FollowedSchedule& other : record.followed) followers_.emplace(other.name, name);
   const std::vector<std::string> going_on = runs_going_on(state_, record);
   take_times(record, *times, at.wall, !going_on.empty());
   pause_if_orphaned(state_, record);

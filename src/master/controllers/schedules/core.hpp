@@ -78,8 +78,6 @@ class ScheduleCore {
   const Logger logger_;
   const ScheduleTuning tuning_;
   Schedules schedules_;
-  // Pairs of a schedule and one that follows it, or did so earlier in this term.
-  std::set<std::pair<std::string, std::string>> followers_;
   // In this term.
   std::uint64_t started_ = 0;
   std::uint64_t left_out_ = 0;

@@ -420,15 +420,6 @@ Result<StoredService> find_service(const ClusterState& state, const std::string&
   return StoredService{.record = *record, .revision = record.revision()};
 }
 
-const Result<StoredService>& KnownService::find(const ClusterState& state,
-                                                const std::string& name) {
-  const DocumentRecord* document = state.documents().get(document_of_service(name));
-  const std::uint64_t revision = document == nullptr ? 0 : document->revision;
-  if (!stored_ || revision_ != revision) stored_.emplace(find_service(state, name));
-  revision_ = revision;
-  return *stored_;
-}
-
 Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* known,
                               const wire::DeployRequest& request, const ChangeOrigin& origin) {
   if (std::string problem = problem_of_request(state, request); !problem.empty()) {

@@ -39,17 +39,6 @@ struct StoredService {
 };
 Result<StoredService> find_service(const ClusterState&, const std::string& name);
 
-// Remembers one service for callers that ask often, and reads it again only after a change.
-class KnownService {
- public:
-  // Returns the same as `find_service`, valid until the next call.
-  const Result<StoredService>& find(const ClusterState&, const std::string& name);
-
- private:
-  std::optional<Result<StoredService>> stored_;
-  std::uint64_t revision_ = 0;  // 0: there was no such service.
-};
-
 // Returns the command that makes exactly `instances` instances of a job wanted, which is a service
 // without a record.
 SetInstances scale_job(const JobRecord&, std::uint32_t instances, WallTime at);
