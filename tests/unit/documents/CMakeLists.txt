@@ -1,0 +1,1 @@
+cluster_test(unit_documents SOURCES *.cpp LINK cluster::planner)
