@@ -118,6 +118,7 @@ class JobCore {
   std::uint64_t visited_jobs() const { return counts_.visited; }  // Measures the work of rounds.
   const JobInstances& instances() const { return instances_; }
   const GroupSizer& groups() const { return groups_; }
+  std::string broken_invariant() const { return instances_.broken_invariant(); }
 
  private:
   struct Round;

@@ -30,6 +30,7 @@ class JobScheduler final : public master::Controller {
                            const std::set<std::string>& named = {}) const;
 
   Metrics metrics() const override;
+  std::string broken_invariant() const override { return core_.broken_invariant(); }
 
  private:
   void connect();

@@ -112,6 +112,7 @@ class JobInstances {
   // their clients may turn to others. They are returned again after `interval`.
   std::vector<TaskId> retired_tasks(Time now, Duration interval);
   Time next_retired() const { return retired_.empty() ? time_never : retired_.begin()->first; }
+  std::string broken_invariant() const;  // See `master::Controller`.
 
  private:
   void sync(const JobId&, Time now, WallTime wall);

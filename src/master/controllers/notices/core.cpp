@@ -181,4 +181,11 @@ Metrics NoticeCore::metrics() const {
            .value = static_cast<double>(given_up_)}};
 }
 
+std::string NoticeCore::broken_invariant() const {
+  for (const auto& [id, live] : notices_) {
+    if (!keys_.contains(id)) return "notice " + id + " is neither queued nor being sent";
+  }
+  return {};
+}
+
 }  // namespace cluster::notices

@@ -52,6 +52,7 @@ class NoticeCore {
   void reconcile(const std::string& key, master::Timestamp, NoticeEffects&);
 
   Metrics metrics() const;
+  std::string broken_invariant() const;  // See `master::Controller`.
 
  private:
   struct Live {

@@ -16,6 +16,7 @@ class NoticeManager final : public master::Controller {
   void on_applied(const std::vector<ClusterEvent>&) override;
   void reconcile(const std::string& key, const master::ControllerTurn&) override;
   Metrics metrics() const override { return core_.metrics(); }
+  std::string broken_invariant() const override { return core_.broken_invariant(); }
 
  private:
   master::ControllerContext& context_;

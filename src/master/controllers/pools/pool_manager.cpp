@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <set>
 #include <stop_token>
 #include <utility>
 
@@ -161,6 +162,19 @@ void PoolManager::finish(OpenCall* open, Result<ProviderOutput> result) {
   context_.keys.reschedule(open->key, time_never);
   calls_.erase(calls_.find(open->key));
   context_.keys.wake(master::own_key, rest_until_);
+}
+
+std::string PoolManager::broken_invariant() const {
+  if (has_pool_documents(context_.state) && !context_.keys.contains(master::own_key))
+    return "there are pools, but no next step";
+  std::set<std::string> agents;
+  for (const auto& machine : documents::pool_machines.all(context_.state)) {
+    const PoolMachineInfo& info = machine->info;
+    if (info.state != PoolMachineState::deleted && !info.agent.empty() &&
+        !agents.insert(info.agent).second)
+      return "two machines have the agent " + info.agent;
+  }
+  return {};
 }
 
 }  // namespace cluster::pools

@@ -26,6 +26,7 @@ class PoolManager final : public master::Controller {
   void on_applied(const std::vector<ClusterEvent>&) override;
   void reconcile(const std::string& key, const master::ControllerTurn&) override;
   Metrics metrics() const override { return metrics_; }
+  std::string broken_invariant() const override;
 
  private:
   struct OpenCall {

@@ -250,4 +250,17 @@ Metrics ScheduleCore::metrics() const {
            .value = static_cast<double>(left_out_)}};
 }
 
+std::string ScheduleCore::broken_invariant() const {
+  for (const auto& record : documents::schedules.all(state_)) {
+    const auto live = schedules_.find(record.key());
+    if (live == schedules_.end()) return "schedule " + record.key() + " was missed";
+    if (!live->second.proposed.empty() && !keys_.is_held(record.key()))
+      return "schedule " + record.key() + " is not held during its proposal";
+    if (live->second.is_blocked && !keys_.contains(record.key()) &&
+        runs_going_on(state_, *record).empty())
+      return "schedule " + record.key() + " waits for runs that have ended";
+  }
+  return {};
+}
+
 }  // namespace cluster::schedules

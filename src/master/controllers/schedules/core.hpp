@@ -53,6 +53,7 @@ class ScheduleCore {
   void reconcile(const std::string& name, master::Timestamp, ScheduleEffects&);
 
   Metrics metrics() const;
+  std::string broken_invariant() const;  // See `master::Controller`.
 
  private:
   struct Live {

@@ -137,6 +137,7 @@ class ServiceCore {
   // Returns the number of instances of each version that has some, as of the last examination.
   std::vector<wire::VersionCount> counts(const std::string& service) const;
   Metrics metrics() const;
+  std::string broken_invariant() const;  // See `master::Controller`.
 
  private:
   using Live = LiveService;

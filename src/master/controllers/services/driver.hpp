@@ -23,6 +23,7 @@ class ServiceManager final : public master::Controller {
   std::vector<wire::VersionCount> counts(const std::string& service) const {
     return core_.counts(service);
   }
+  std::string broken_invariant() const override { return core_.broken_invariant(); }
 
  private:
   void ask(const ApprovalRequest&);

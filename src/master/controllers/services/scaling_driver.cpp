@@ -175,4 +175,12 @@ Metrics ScalingManager::metrics() const {
   return values;
 }
 
+std::string ScalingManager::broken_invariant() const {
+  for (const auto& service : documents::services.all(context_.state)) {
+    if (scaling_of(service) != nullptr && !context_.keys.contains(service.key()))
+      return "service " + service.key() + " has rules, but no next measurement";
+  }
+  return {};
+}
+
 }  // namespace cluster::services

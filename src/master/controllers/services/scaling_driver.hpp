@@ -22,6 +22,7 @@ class ScalingManager final : public master::Controller {
 
   void reconcile(const std::string& name, const master::ControllerTurn&) override;
   Metrics metrics() const override;  // The latest values of all rules.
+  std::string broken_invariant() const override;
 
  private:
   struct Scaled {

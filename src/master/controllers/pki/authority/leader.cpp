@@ -228,4 +228,18 @@ void Leader::on_committed(const Result<void>& result, bool is_for_request) {
   context_.keys.release(master::own_key);
 }
 
+std::string Leader::broken_invariant() const {
+  if (!pending_.empty() && !context_.keys.contains(master::own_key))
+    return "a request waits, but nothing is queued";
+  const auto authority = documents::authority.find(context_.state);
+  if (authority &&
+      authority->next_key.data.empty() == (authority->stage == RotationStage::trusting))
+    return "the CA's next key does not fit the stage of its rotation";
+  for (const auto& token : documents::join_tokens.all(context_.state)) {
+    if (token->used_by.size() > token->info.uses)
+      return "join token " + token.key() + " was used too often";
+  }
+  return {};
+}
+
 }  // namespace cluster::pki

@@ -33,6 +33,7 @@ class Leader final : public master::Controller {
 
   void on_applied(const std::vector<ClusterEvent>&) override;
   void reconcile(const std::string& key, const master::ControllerTurn&) override;
+  std::string broken_invariant() const override;
 
  private:
   struct Pending {
