@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "replog/applier.hpp"
+#include "sim/combined/run.hpp"
 #include "sim/disk_faults.hpp"
 #include "sim/fault_times.hpp"
 #include "sim/keys/key_clients.hpp"
@@ -522,6 +523,7 @@ LogRunResult run_log(const LogRunOptions& options) {
     case WorkloadKind::applications:
     case WorkloadKind::services: return run_services(options);
     case WorkloadKind::schedules: return run_schedules(options);
+    case WorkloadKind::combined: return run_combined(options);
   }
   return {};
 }
@@ -536,6 +538,7 @@ std::string_view to_string(WorkloadKind kind) {
     case WorkloadKind::volumes: return "volumes";
     case WorkloadKind::applications: return "applications";
     case WorkloadKind::proposals: return "proposals";
+    case WorkloadKind::combined: return "combined";
   }
   return "";
 }

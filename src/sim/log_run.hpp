@@ -26,6 +26,7 @@ enum class WorkloadKind : std::uint8_t {
   volumes,       // Masters and agents with an ordered service, whose volumes move.
   applications,  // Services with restart policies and image volumes.
   proposals,     // Members and clients that propose commands, with states in memory or on disk.
+  combined,      // Services, batches, evacuations, a pool and the CA in one cluster.
 };
 
 // Histories from this seed on may have more kinds of faults: wall clocks that are wrong and jump,
@@ -65,7 +66,7 @@ LogRunResult run_log(const LogRunOptions&);
 inline constexpr WorkloadKind all_workloads[] = {
     WorkloadKind::log,          WorkloadKind::keys,      WorkloadKind::tasks,
     WorkloadKind::services,     WorkloadKind::schedules, WorkloadKind::volumes,
-    WorkloadKind::applications, WorkloadKind::proposals};
+    WorkloadKind::applications, WorkloadKind::proposals, WorkloadKind::combined};
 
 // Returns "log", "keys", "tasks", "services" and so on, and the workload with such a name.
 std::string_view to_string(WorkloadKind);

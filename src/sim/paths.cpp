@@ -135,6 +135,31 @@ Paths rare_paths(WorkloadKind workload) {
               "a task lacked the volumes of its image",
               "an instance completed",
               "an instance failed for good"};
+    case WorkloadKind::combined:
+      return {"a backup was written",
+              "a certificate was renewed",
+              "a failure was reported",
+              "a gang restarted as a whole",
+              "a gang succeeded",
+              "a group moved with its data",
+              "a join token was refused",
+              "a leading master crashed",
+              "a pool created a machine",
+              "a pool deleted a machine",
+              "a pool's machine joined with its token",
+              "a project was released",
+              "a run began",
+              "a service was scaled by its rules",
+              "a task had an address",
+              "a task joined its co-location group",
+              "a task ran on a pool's machine",
+              "a version replaced another",
+              "an agent got a subnet",
+              "an agent was evacuated",
+              "an agent was revoked",
+              "an evacuation was cancelled",
+              "an ordered instance moved with its data",
+              "the CA was rotated"};
   }
   return {};
 }
@@ -161,6 +186,7 @@ Paths harder_paths(WorkloadKind workload) {
     case WorkloadKind::services:
     case WorkloadKind::applications:
     case WorkloadKind::volumes: return {"a disk failed during a snapshot", "a wall clock jumped"};
+    case WorkloadKind::combined:
     case WorkloadKind::schedules: break;
   }
   return {};

@@ -40,7 +40,7 @@ int main(int argc, char** argv) {
   if (argc < workload || argc > workload + 1 || !wanted) {
     std::fprintf(stderr,
                  "usage: %s FIRST LAST [--first] "
-                 "[log|keys|tasks|services|schedules|volumes|applications|proposals]\n",
+                 "[log|keys|tasks|services|schedules|volumes|applications|proposals|combined]\n",
                  argv[0]);
     return 2;
   }

@@ -66,9 +66,10 @@ Result<SimPlan> plan_of(const SimOptions& options) {
   } else if (auto workload = sim::parse_workload(options.workload)) {
     plan.workloads = {*workload};
   } else {
-    return Error{Errc::invalid_argument, "--workload: '" + options.workload +
-                                             "' is none; there are log, keys, tasks, services, "
-                                             "schedules, volumes, applications, proposals and all"};
+    return Error{Errc::invalid_argument,
+                 "--workload: '" + options.workload +
+                     "' is none; there are log, keys, tasks, services, "
+                     "schedules, volumes, applications, proposals, combined and all"};
   }
   if (options.jobs < 1 || options.jobs > 256) {
     return Error{Errc::invalid_argument, "--jobs: a number from 1 to 256 is needed"};
@@ -165,7 +166,7 @@ void add_sim(CliCommand program) {
               "(masters, agents and frameworks), services (their deployments under faults), "
               "schedules (some days of nightly jobs), volumes (instances that move with their "
               "data), applications (restart policies and image volumes), proposals (commands that "
-              "are applied exactly once), or all of these")
+              "are applied exactly once), combined (all controllers together), or all of these")
       .shows_default();
   command.flag("--verbose", options->verbose, "Print the log lines of every simulated member");
   command.footer(

@@ -102,8 +102,11 @@ std::vector<WallTime> times_between(const ScheduleSettings& settings, WallTime a
   const auto found = std::ranges::find_if(all_patterns(), [&](const Pattern& one) {
     return one.times == settings.times && one.zone == settings.time_zone;
   });
-  CLUSTER_CHECK(found != all_patterns().end(), "the schedule is one of these", settings.times);
-  const Pattern& pattern = *found;
+  static const Pattern frequent{.times = every_minute, .interval = minutes(1)};
+  const bool is_frequent = settings.times == frequent.times;
+  CLUSTER_CHECK(is_frequent || found != all_patterns().end(), "the schedule is one of these",
+                settings.times);
+  const Pattern& pattern = is_frequent ? frequent : *found;
   const Zone& zone = *std::ranges::find(zones, pattern.zone, &Zone::name);
   const auto is_minute = [&](minutes minute) {
     return std::ranges::count(pattern.minutes_of_hour, minute.count() % 60) > 0;

@@ -11,6 +11,9 @@
 
 namespace cluster::sim {
 
+// `times_between` also knows these times, which suit short histories.
+inline constexpr const char* every_minute = "* * * * *";
+
 // Returns settings with one of the schedules that `times_between` knows.
 ScheduleSettings any_times(Random&);
 

@@ -37,12 +37,8 @@ wire::DeployRequest application_service(const std::string& name, std::size_t tag
 
 }  // namespace
 
-ApplicationUsers::ApplicationUsers(World& world, Network& network, TaskCluster& cluster,
-                                   Coverage& coverage)
-    : world_(world),
-      cluster_(cluster),
-      coverage_(coverage),
-      disks_(world, network, cluster, coverage, {}) {
+ApplicationUsers::ApplicationUsers(World& world, TaskCluster& cluster, Coverage& coverage)
+    : world_(world), cluster_(cluster), coverage_(coverage), disks_(world, cluster, coverage, {}) {
   for (SimAgent& agent : cluster.agents()) {
     agent.machine->refusal_of_start = [this, &agent](const TaskKey& key) {
       return mount_volumes(agent, key);

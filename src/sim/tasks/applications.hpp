@@ -22,7 +22,7 @@ namespace cluster::sim {
 
 class ApplicationUsers final : public ServiceWorkload {
  public:
-  ApplicationUsers(World&, Network&, TaskCluster&, Coverage&);
+  ApplicationUsers(World&, TaskCluster&, Coverage&);
 
   static std::vector<AgentFeature> features();  // Agents need these.
 

@@ -7,6 +7,8 @@
 namespace cluster::sim {
 namespace {
 
+constexpr std::uint64_t entries_between_scans = 8;
+
 std::string text_of(const TaskStatus& status) {
   std::string text(to_string(status.state));
   return status.reason.empty() ? text : text + " (" + status.reason + ")";
@@ -23,6 +25,10 @@ void TaskChecker::on_entry(Position at, const std::vector<ClusterEvent>& events,
   const auto [known, is_new] = digests_.emplace(at, state.digest());
   if (!is_new && known->second != state.digest()) {
     violated("two masters have different states after entry " + std::to_string(at.value()));
+  }
+  if (at.value() % entries_between_scans == 0) {
+    if (std::string problem = state.problem_of_indexes(); !problem.empty())
+      violated(std::move(problem));
   }
   if (at <= newest_) return;
   newest_ = at;

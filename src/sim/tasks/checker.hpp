@@ -12,6 +12,7 @@
 //   8. If agents are only cut off all together, they lose no tasks. A single agent does, but those
 //      of jobs are not killed when it returns.
 //   9. The event history counts each failure once, and kills have a cause (history_rules.hpp).
+//  10. The indexes of the state have what a scan of its tables finds.
 //
 // The checker learns of entries as soon as the first master has applied them.
 #pragma once
@@ -63,6 +64,8 @@ class TaskChecker {
     const auto life = lives_.find(key);
     return life != lives_.end() && life->second.is_running;
   }
+  // True between the task's committed launch and its committed end.
+  bool is_open(const TaskKey& key) const { return lives_.contains(key) && lives_.at(key).is_open; }
   const Logger& logger() const { return logger_; }
   BatchRules& batches() { return batches_; }
   std::uint64_t ended() const { return ended_; }      // The number of committed ends.

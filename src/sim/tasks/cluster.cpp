@@ -31,31 +31,40 @@ TaskCluster::TaskCluster(World& world, Network& network, TaskClusterOptions opti
       network_(network),
       options_(std::move(options)),
       checker_(options_.logger ? options_.logger("checker") : Logger()) {
-  std::uint64_t process = options_.first_process;
-  const auto describe = [&](auto& one, const char* kind, std::size_t number) {
-    one.name = kind + std::to_string(number);
-    one.process.id = ProcessId(process++);
-    if (options_.logger) one.process.logger = options_.logger(one.name);
-    one.process.offset = seconds(world_.random().below(1000));
-  };
   for (std::size_t i = 1; i <= options_.masters; ++i) {
     SimMaster& master = masters_.emplace_back();
-    describe(master, "master-", i);
+    master.name = "master-" + std::to_string(i);
+    master.process = next_process(master.name);
     master.peer = {NodeId(i), {master.name, port}};
     master.process.disks = &master.disks;
     master.is_old = options_.old_format != 0;
   }
-  for (std::size_t i = 1; i <= options_.agents; ++i) {
-    SimAgent& agent = agents_.emplace_back();
-    describe(agent, "agent-", i);
-    agent.zone = std::to_string(i % options_.zones);
-    agent.is_old = options_.old_format != 0;
-    agent.disk.identity.agent = id_of(agent);
-    agent.machine = std::make_unique<TaskMachine>(world_, checker_, options_.plan);
-  }
+  while (agents_.size() < options_.agents) add_agent();
 }
 
 TaskCluster::~TaskCluster() { crash_all(); }
+
+ProcessOptions TaskCluster::next_process(const std::string& name) {
+  return {.id = ProcessId(next_process_++),
+          .logger = options_.logger ? options_.logger(name) : Logger(),
+          .offset = seconds(world_.random().below(1000))};
+}
+
+SimAgent& TaskCluster::add_agent() {
+  SimAgent& agent = agents_.emplace_back();
+  agent.name = "agent-" + std::to_string(agents_.size());
+  agent.process = next_process(agent.name);
+  agent.zone = std::to_string(agents_.size() % options_.zones);
+  agent.is_old = options_.old_format != 0;
+  agent.disk.identity.agent = id_of(agent);
+  agent.machine = std::make_unique<TaskMachine>(world_, checker_, options_.plan);
+  return agent;
+}
+
+bool TaskCluster::can_reach(ProcessId from, const SimAgent& agent) const {
+  const ProcessId to = agent.process.id;
+  return agent.is_up && !network_.is_cut(from, to) && !network_.is_cut(to, from);
+}
 
 std::vector<Endpoint> TaskCluster::endpoints() const {
   std::vector<Endpoint> all;
@@ -152,6 +161,7 @@ void TaskCluster::lead(SimMaster& master, bool is_leading) {
   master.core = nullptr;
   if (!is_leading) return;
   ++terms_;
+  master.leads_since = master.host->now();
   master.driver->act([&master, format = wanted_format()](master::Timestamp, master::Core* core,
                                                          master::Effects& effects) {
     master.core = core;
@@ -195,7 +205,9 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
   options.hostname = agent.name;
   options.endpoint = {agent.name, port};
   options.total = options_.resources;
-  options.attributes = {{"zone", agent.zone}};
+  options.attributes = agent.attributes;
+  options.attributes.emplace("zone", agent.zone);
+  options.network = options_.network;
   options.isolation = "simulated";
   if (agent.machine->volume_report) options.volumes = agent.machine->volume_report();
   if (!agent.is_old) options.features = options_.features;
@@ -208,7 +220,7 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
 }
 
 void TaskCluster::start(SimAgent& agent) {
-  if (std::exchange(agent.is_up, true)) return;
+  if (agent.is_deleted || std::exchange(agent.is_up, true)) return;
   agent.has_ended = false;
   Process& host = boot(agent.process);
   agent.host = &host;
@@ -367,6 +379,7 @@ std::string TaskCluster::unsettled() {
     if (one.registry->applied() < checker_.newest()) return one.name + " is behind";
   }
   for (const SimAgent& agent : agents_) {
+    if (agent.is_deleted) continue;
     if (!agent.is_up || agent.has_ended) return agent.name + " is down";
     if (!agent.driver->core().is_registered()) {
       return agent.name + " is not registered: " + agent.driver->core().problem();

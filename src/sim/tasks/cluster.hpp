@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,7 @@ struct TaskClusterOptions {
   std::size_t zones = 1;               // The agents take turns to be in these.
   Resources resources;                 // Each agent has these.
   std::vector<AgentFeature> features;  // Each agent supports these.
+  AgentNetwork network{};              // Each agent asks for this.
   PlanTask plan;
   std::uint64_t first_process = 1;  // The id of the first master's process; the others follow.
   std::function<Logger(const std::string& name)> logger;
@@ -77,6 +79,7 @@ struct SimMaster {
   std::unique_ptr<master::MasterDriver> driver;
   std::unique_ptr<master::ControllerHost> controllers;
   master::Core* core = nullptr;  // While it leads.
+  Time leads_since{};            // By its own clock.
   std::uint64_t checked = 0;     // The changes that were checked last.
   bool is_up = false;
   bool is_old = false;  // It runs the earlier version.
@@ -84,7 +87,8 @@ struct SimMaster {
 
 struct SimAgent {
   std::string name;
-  std::string zone;  // Its attribute "zone".
+  std::string zone;                               // Its attribute "zone".
+  std::map<std::string, std::string> attributes;  // A pool gives it these, which override `zone`.
   ProcessOptions process;
   AgentDisk disk;
   std::unique_ptr<TaskMachine> machine;
@@ -96,8 +100,9 @@ struct SimAgent {
   std::unique_ptr<SimProber> prober;
   std::unique_ptr<agentlib::AgentDriver> driver;
   bool is_up = false;
-  bool has_ended = false;  // Its driver has failed or was stopped, and must be started again.
-  bool is_old = false;     // It runs the earlier version.
+  bool is_deleted = false;  // Its machine never starts again.
+  bool has_ended = false;   // Its driver has failed or was stopped, and must be started again.
+  bool is_old = false;      // It runs the earlier version.
 };
 
 struct MastersBackup {
@@ -116,6 +121,9 @@ class TaskCluster {
   std::deque<SimAgent>& agents() { return agents_; }
   TaskChecker& checker() { return checker_; }
   std::vector<Endpoint> endpoints() const;  // Returns those of the masters.
+
+  SimAgent& add_agent();  // Adds a machine, which is not started yet.
+  bool can_reach(ProcessId from, const SimAgent&) const;  // True if it is up and not cut off.
 
   void start_all();  // Starts whatever is down.
   void start(SimMaster&);
@@ -154,6 +162,7 @@ class TaskCluster {
   std::string unsettled();
 
  private:
+  ProcessOptions next_process(const std::string& name);
   Process& boot(const ProcessOptions&);
   master::Surroundings surroundings_of(SimMaster&) const;
   void lead(SimMaster&, bool is_leading);
@@ -170,6 +179,7 @@ class TaskCluster {
   std::deque<SimAgent> clones_;
   ClusterUid log_id_{7};
   std::uint64_t terms_ = 0;
+  std::uint64_t next_process_ = options_.first_process;
   // Includes dead processes, because events may still refer to them.
   std::vector<std::unique_ptr<Process>> processes_;
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "api/model/evacuation.hpp"
+
 namespace cluster::sim {
 
 using std::chrono::milliseconds;
@@ -352,12 +354,14 @@ void TaskFaults::repair(SimAgent& agent) {
   if (master == nullptr || !agent.is_up) return;
   const AgentRecord* record = master->registry->state().find(agent.disk.identity.agent);
   if (record == nullptr) return;
+  // A pool deletes its own machines.
+  const bool is_of_pool = agent.attributes.contains(pool_machine_attribute);
   // The agent must have heard that it is gone, because it kills its tasks then.
-  if (record->state == AgentRecord::State::gone && agent.machine->is_idle() &&
+  if (record->state == AgentRecord::State::gone && !is_of_pool && agent.machine->is_idle() &&
       agent.driver->core().tasks().open() == 0) {
     return cluster_.replace(agent);
   }
-  if (record->service != AgentRecord::Service::drained) return;
+  if (record->service != AgentRecord::Service::drained || is_evacuated(*record)) return;
   cluster_.propose(SetService{record->id, AgentRecord::Service::active, master->host->wall_now()});
 }
 

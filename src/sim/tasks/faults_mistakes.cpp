@@ -14,7 +14,7 @@ using std::chrono::seconds;
 bool TaskFaults::are_agents_connected() {
   const SimMaster* leader = cluster_.leader();
   return leader != nullptr && std::ranges::all_of(cluster_.agents(), [&](const SimAgent& agent) {
-           return leader->core->is_connected(agent.disk.identity.agent);
+           return agent.is_deleted || leader->core->is_connected(agent.disk.identity.agent);
          });
 }
 
@@ -27,7 +27,7 @@ void TaskFaults::blackout() {
   coverage_.count(only != nullptr ? "the leader lost all agents" : "all agents were cut off");
   cluster_.cut_agents_off(only);
   const Duration time = only != nullptr ? seconds(6) : between(random, seconds(2), seconds(6));
-  world_.after(time, [this, only, terms = cluster_.terms()] {
+  world_.after(time * plan_.pace, [this, only, terms = cluster_.terms()] {
     is_blacked_out_ = false;
     if (!times_.is_on()) return;
     network_.heal();

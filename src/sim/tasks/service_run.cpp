@@ -103,8 +103,8 @@ class ServiceRun {
   bool is_of_applications() const { return options_.workload == WorkloadKind::applications; }
 
   ServiceWorkload& make_users() {
-    if (is_of_volumes()) return volumes_.emplace(world_, network_, cluster_, coverage_);
-    if (is_of_applications()) return applications_.emplace(world_, network_, cluster_, coverage_);
+    if (is_of_volumes()) return volumes_.emplace(world_, cluster_, coverage_);
+    if (is_of_applications()) return applications_.emplace(world_, cluster_, coverage_);
     return services_.emplace(world_, cluster_, coverage_, plan_.has_volumes);
   }
 

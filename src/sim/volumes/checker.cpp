@@ -65,13 +65,31 @@ bool VolumeChecker::uses(const TaskKey& key, const std::string& volume) const {
 }
 
 void VolumeChecker::on_entry(const std::vector<ClusterEvent>& events, const ClusterState& state) {
-  if (is_restored_) return;  // The entries no longer continue those that were seen.
   for (const ClusterEvent& event : events) {
+    if (is_restored_) {  // The entries no longer continue those that were seen.
+      on_restored_event(event, state);
+      continue;
+    }
     if (event.document == document_of_volumes(service_)) on_volumes(state);
     if (event.kind != ClusterEvent::Kind::task_launched) continue;
     Task& task = tasks_[event.task];
     task.instance = state.find(event.task)->job->index;
     task.life = lives_[task.instance];
+  }
+}
+
+void VolumeChecker::on_restored_event(const ClusterEvent& event, const ClusterState& state) {
+  const ServiceVolumes& volumes = documents::volumes.find(state, service_).or_empty();
+  for (const VolumeHome& home : volumes.homes) {
+    if (!witnesses_.know_newer(state, home)) continue;
+    coverage_.count("an agent knew a newer volume than the restored masters");
+    if (event.kind == ClusterEvent::Kind::task_launched)
+      tasks_[event.task].outdated.insert(home.volume);
+    // The moves of the backup itself are cancelled.
+    const VolumeMove* move = move_under_way(volumes, home.instance);
+    if (move != nullptr && move->step == MoveStep::finishing &&
+        documents::volumes.has_name(event.document))
+      outdated_moves_.emplace(move->to, home.volume);
   }
 }
 
@@ -136,8 +154,9 @@ bool VolumeChecker::is_right_contents(const SimAgent& agent, VolumeStamp found, 
                                       const std::string& volume) {
   if (is_restored_) {
     coverage_.count("an instance started after the masters were restored");
-    const bool is_stale =
-        found != 0 && disks_.was_superseded(agent, found) && continued_.contains(found);
+    const bool is_known = disks_.was_superseded(agent, found) || task.outdated.contains(volume) ||
+                          outdated_moves_.contains({agent.disk.identity.agent.value(), volume});
+    const bool is_stale = found != 0 && is_known && continued_.contains(found);
     return !is_stale || chosen_.contains(task.instance);
   }
   if (const auto last = written_.find({volume, task.life}); last != written_.end()) {

@@ -5,8 +5,9 @@
 //     machine. It begins anew only if its agent was declared gone, or `volume_lost` allows it, and
 //     then finds an empty volume, never a stale copy.
 //   - Masters that were restored from a backup cannot know all moves. Still no task starts on
-//     outdated contents that its agent, or the source of its copy, was told are stale, and in the
-//     end each instance has the newest generation.
+//     outdated contents that its agent, or the source of its copy, was told are stale, or of which
+//     the leader or a reachable agent knows a newer generation (witnesses.hpp). In the end each
+//     instance has the newest generation.
 //
 // Each task writes when it starts and at its very end, so a copy from its lifetime is out of date.
 #pragma once
@@ -20,6 +21,7 @@
 
 #include "api/model/service_volumes.hpp"
 #include "sim/volumes/disks.hpp"
+#include "sim/volumes/witnesses.hpp"
 
 namespace cluster::sim {
 
@@ -30,7 +32,10 @@ class VolumeChecker {
   void on_spec(const TaskKey&, const TaskSpec&);  // Before the task's process starts.
   // Call it once for each entry, in their order.
   void on_entry(const std::vector<ClusterEvent>&, const ClusterState&);
-  void on_restore() { is_restored_ = true; }
+  void on_restore() {
+    is_restored_ = true;
+    witnesses_.on_restore();
+  }
   // An operator accepts whatever the chosen copy of this instance contains.
   void on_choice(std::uint32_t instance) { chosen_.insert(instance); }
   // Names a running task whose volume is newer on another agent; empty if there is none.
@@ -43,9 +48,11 @@ class VolumeChecker {
     std::uint32_t life = 0;  // How often its instance had begun anew before its launch.
     std::vector<VolumeMount> volumes;
     VolumeClaims claims;
+    std::set<std::string> outdated;  // At its launch, newer generations of these were known.
     const SimAgent* runs_on = nullptr;
   };
 
+  void on_restored_event(const ClusterEvent&, const ClusterState&);
   void on_volumes(const ClusterState&);
   std::string claim_volumes(SimAgent&, const TaskKey&);
   void on_process(const SimAgent&, const TaskKey&, bool is_running);
@@ -66,6 +73,9 @@ class VolumeChecker {
   VolumeStamp last_stamp_ = 0;
   std::set<VolumeStamp> continued_;  // A task has written on top of these contents.
   std::set<std::uint32_t> chosen_;
+  VolumeWitnesses witnesses_{cluster_, disks_};
+  // Moves have begun their final sync to these agents although newer generations were known.
+  std::set<std::pair<std::string, std::string>> outdated_moves_;
   bool is_restored_ = false;
 };
 

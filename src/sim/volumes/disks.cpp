@@ -116,19 +116,16 @@ class VolumeDisks::Receiver final : public agentlib::ArrivalDisk {
   runtime::Lifeline lifeline_;
 };
 
-VolumeDisks::VolumeDisks(World& world, Network& network, TaskCluster& cluster, Coverage& coverage,
-                         IsUsed is_used)
-    : world_(world),
-      network_(network),
-      cluster_(cluster),
-      coverage_(coverage),
-      is_used_(std::move(is_used)) {
-  for (SimAgent& agent : cluster.agents()) {
-    agent.machine->volume_report = [this, &agent] { return to_json(report_of(agent)); };
-  }
+VolumeDisks::VolumeDisks(World& world, TaskCluster& cluster, Coverage& coverage, IsUsed is_used)
+    : world_(world), cluster_(cluster), coverage_(coverage), is_used_(std::move(is_used)) {
+  for (SimAgent& agent : cluster.agents()) add_machine(agent);
 }
 
 VolumeDisks::~VolumeDisks() = default;
+
+void VolumeDisks::add_machine(SimAgent& agent) {
+  agent.machine->volume_report = [this, &agent] { return to_json(report_of(agent)); };
+}
 
 VolumeStamp& VolumeDisks::volume(const SimAgent& agent, const std::string& name) {
   return directories_[agent.disk.identity.agent].volumes[name];
@@ -165,20 +162,44 @@ void VolumeDisks::send_report(SimAgent& agent) {
   agent.host->post([this, &agent] { agent.driver->set_volumes(to_json(report_of(agent))); });
 }
 
-void VolumeDisks::mark_stale(SimAgent& agent, const wire::ChangeVolume& change) {
+// Serves `supersede` and `identify`.
+Result<wire::VolumeProgress> VolumeDisks::change_identity(SimAgent& agent,
+                                                          const wire::ChangeVolume& change) {
   Directory& own = directories_[agent.disk.identity.agent];
-  if (!own.volumes.contains(change.name) || agent.disk.is_full) return;
+  if (!own.volumes.contains(change.name)) return Error{Errc::not_found, "there is no such volume"};
+  if (agent.disk.is_full) return Error{Errc::disk_full, "the disk is full"};
   VolumeIdentity& identity = own.identities[change.name];
-  supersede(identity, change.move);
+  if (change.action == wire::VolumeAction::supersede) {
+    supersede(identity, change.move);
+  } else if (own.notes[change.name] == ArrivalNote{change.move, ArrivalNote::State::adopting}) {
+    identify(identity, parse_volume_identity(change.other).value());
+  } else {
+    return Error{Errc::not_found, "this move has brought no volume"};
+  }
   if (identity.superseded_by != 0) superseded_.emplace(agent.name, own.volumes.at(change.name));
+  send_report(agent);
+  return wire::VolumeProgress{.is_done = true};
+}
+
+std::set<AgentId> VolumeDisks::holders_of(const std::string& name, VolumeStamp stamp) const {
+  std::set<AgentId> holders;
+  for (const auto& [agent, own] : directories_) {
+    const auto found = own.volumes.find(name);
+    if (found != own.volumes.end() && found->second == stamp) holders.insert(agent);
+  }
+  return holders;
+}
+
+void VolumeDisks::remove(SimAgent& agent, const std::string& name) {
+  Directory& own = directories_[agent.disk.identity.agent];
+  own.volumes.erase(name);
+  own.identities.erase(name);
   send_report(agent);
 }
 
 SimAgent* VolumeDisks::find_reachable(const Endpoint& at, ProcessId from) {
   for (SimAgent& agent : cluster_.agents()) {
-    const ProcessId to = agent.process.id;
-    const bool is_cut = network_.is_cut(from, to) || network_.is_cut(to, from);
-    if (agent.name == at.host && agent.is_up && !is_cut) return &agent;
+    if (agent.name == at.host && cluster_.can_reach(from, agent)) return &agent;
   }
   return nullptr;
 }
@@ -216,7 +237,9 @@ void VolumeDisks::ask(const SimMaster& master, const services::VolumeRequest& re
       if (agent == nullptr)
         return respond({}, Error{Errc::unreachable, "the agent cannot be reached"});
       agent->host->post([this, agent, change = request.change, respond]() mutable {
-        if (change.action == wire::VolumeAction::supersede) return mark_stale(*agent, change);
+        if (change.action == wire::VolumeAction::supersede ||
+            change.action == wire::VolumeAction::identify)
+          return respond(Duration(1), change_identity(*agent, change));
         change.wait = std::chrono::milliseconds(200);
         receiver_of(*agent).arrivals.serve(change, [this, respond](Answer answer) {
           if (!answer && answer.error().code == Errc::cancelled)

@@ -25,9 +25,10 @@ class VolumeDisks {
   // True if a task that is open at this agent uses the volume.
   using IsUsed = std::function<bool(const SimAgent&, const std::string& volume)>;
 
-  VolumeDisks(World&, Network&, TaskCluster&, Coverage&, IsUsed);
+  VolumeDisks(World&, TaskCluster&, Coverage&, IsUsed);
   ~VolumeDisks();
 
+  void add_machine(SimAgent&);  // For agents that were added later.
   // The volume in the agent's present directory, which is created if it is missing.
   VolumeStamp& volume(const SimAgent&, const std::string& name);
   // Does what an agent does before a task gets the volume. Returns why the task must not start.
@@ -39,6 +40,9 @@ class VolumeDisks {
   }
   void ask(const SimMaster&, const services::VolumeRequest&,
            master::Surroundings::Done<wire::VolumeProgress>);
+  // Returns the agents whose volume of this name has these contents.
+  std::set<AgentId> holders_of(const std::string& name, VolumeStamp) const;
+  void remove(SimAgent&, const std::string& name);
   void end_faults() { has_faults_ = false; }
 
  private:
@@ -54,10 +58,9 @@ class VolumeDisks {
   Receiver& receiver_of(SimAgent&);
   Duration delay();
   void send_report(SimAgent&);
-  void mark_stale(SimAgent&, const wire::ChangeVolume&);
+  Result<wire::VolumeProgress> change_identity(SimAgent&, const wire::ChangeVolume&);
 
   World& world_;
-  Network& network_;
   TaskCluster& cluster_;
   Coverage& coverage_;
   const IsUsed is_used_;

@@ -43,11 +43,11 @@ wire::DeployRequest any_database(Random& random) {
 
 }  // namespace
 
-VolumeUsers::VolumeUsers(World& world, Network& network, TaskCluster& cluster, Coverage& coverage)
+VolumeUsers::VolumeUsers(World& world, TaskCluster& cluster, Coverage& coverage)
     : world_(world),
       cluster_(cluster),
       service_(any_database(world.random())),
-      disks_(world, network, cluster, coverage, std::bind_front(&VolumeUsers::is_used, this)),
+      disks_(world, cluster, coverage, std::bind_front(&VolumeUsers::is_used, this)),
       checker_(cluster, disks_, coverage, database_name,
                patience_for_volumes(service_.settings).has_value()) {
   act();
@@ -87,6 +87,7 @@ void VolumeUsers::on_entry(Position at, const std::vector<ClusterEvent>& events,
 
 void VolumeUsers::on_restore() {
   is_restored_ = true;
+  newest_ = cluster_.checker().newest();
   checker_.on_restore();
 }
 

@@ -14,7 +14,7 @@ namespace cluster::sim {
 
 class VolumeUsers final : public ServiceWorkload {
  public:
-  VolumeUsers(World&, Network&, TaskCluster&, Coverage&);
+  VolumeUsers(World&, TaskCluster&, Coverage&);
 
   static std::vector<AgentFeature> features();  // Agents need these.
   VolumeDisks& disks() { return disks_; }

@@ -1,0 +1,22 @@
+// The actors of the combined workload. Each has a file, which says what it does and checks.
+#pragma once
+
+#include <memory>
+
+#include "sim/combined/scene.hpp"
+
+namespace cluster::sim {
+
+class VolumeContents;
+
+std::unique_ptr<Actor> make_authority_actor(Scene&);
+std::unique_ptr<Actor> make_backup_actor(Scene&);
+std::unique_ptr<Actor> make_evacuation_actor(Scene&, VolumeContents&);
+std::unique_ptr<Actor> make_gang_actor(Scene&);
+std::unique_ptr<Actor> make_placement_actor(Scene&);
+std::unique_ptr<Actor> make_pool_actor(Scene&, VolumeContents&);
+std::unique_ptr<Actor> make_project_actor(Scene&);
+std::unique_ptr<Actor> make_schedule_actor(Scene&);
+std::unique_ptr<Actor> make_service_actor(Scene&);
+
+}  // namespace cluster::sim

@@ -1,0 +1,100 @@
+#include "sim/combined/scene.hpp"
+
+#include <utility>
+
+#include "api/wire/admin_messages.hpp"
+#include "master/jobs/driver.hpp"
+#include "master/operator/project_admission.hpp"
+#include "master/operator/requests/requests.hpp"
+
+namespace cluster::sim {
+namespace {
+
+constexpr WallTime scene_begins{std::chrono::sys_days(std::chrono::year(2026) / 5 / 1)};
+
+// Real encryption is random, and would make histories differ.
+class TransparentBox final : public SecretBox {
+  Result<SealedValue> seal(std::string_view, ByteView value) override {
+    return SealedValue{.key = "simulated", .data = Bytes(value)};
+  }
+  Result<Bytes> open(std::string_view, const SealedValue& value) override { return value.data; }
+};
+
+}  // namespace
+
+Scene::Scene(World& its_world, TaskCluster& its_cluster, Coverage& its_coverage)
+    : world(its_world), cluster(its_cluster), coverage(its_coverage) {}
+
+Scene::~Scene() = default;
+
+void Scene::request(wire::AdminBody body) {
+  const SimMaster* leader = cluster.leader();
+  if (leader == nullptr) return;
+  ++requests_;
+  const operators::Reply reply = [logger = cluster.checker().logger()](wire::AdminBody response) {
+    if (const auto* failure = response.get_if<wire::Failure>())
+      logger.info("request failed", "why", failure->error.context);
+  };
+  leader->driver->act([this, &state = leader->registry->state(), reply, body = std::move(body)](
+                          master::Timestamp at, master::Core* core, master::Effects& effects) {
+    if (core == nullptr) return;
+    auto& handler = terms_[core->term()];
+    if (!handler) {
+      handler = std::make_unique<operators::Requests>(state, operators::RequestLimits(),
+                                                      std::make_shared<TransparentBox>(),
+                                                      [this] { return world.random().next(); });
+    }
+    operators::Request sent{.body = body, .who = "an operator"};
+    operators::assign_project_roles(sent, state);
+    handler->on(at, *core, sent, reply, effects);
+  });
+}
+
+void Scene::respond(Process& master, std::function<void()> done) {
+  const Duration most = std::chrono::milliseconds(sometimes(10) ? 5000 : 100);
+  world.after(between(world.random(), Duration(1), most),
+              [&master, done = std::move(done)] { master.post(done); });
+}
+
+std::string Scene::why_waiting(const std::string& jobs) {
+  constexpr std::size_t rows_max = 2;
+  const SimMaster& leader = *cluster.leader();
+  const auto* scheduler = leader.controllers->find<jobs::JobScheduler>();
+  std::string reasons;
+  for (const auto& [id, job] : leader.registry->state().jobs()) {
+    if (scheduler == nullptr || is_terminal(job.state) || !id.value().starts_with(jobs)) continue;
+    for (const auto& row :
+         scheduler
+             ->pending(id, rows_max, leader.driver->held_back_agents(), leader.core->all_features())
+             .rows)
+      reasons += " (" + row.why + ")";
+  }
+  return reasons;
+}
+
+WallTime Scene::right_time() const {
+  return scene_begins + std::chrono::floor<WallTime::duration>(world.now().time_since_epoch());
+}
+
+void Scene::set_clock(ProcessOptions& process, Duration error) const {
+  process.wall_offset = scene_begins.time_since_epoch() - process.offset + error;
+}
+
+JobSpec job_of_user(const std::string& name, JobKind kind, std::uint32_t tasks,
+                    const std::string& cpus) {
+  StageSpec stage{.name = "main", .instances = tasks};
+  stage.command.argv = {"run"};
+  stage.resources = Resources::parse("mem:50;cpus:" + cpus).value();
+  stage.kill_grace = std::chrono::seconds(1);
+  if (kind == JobKind::batch) stage.attempts_max = 100;
+  return {.id = JobId(name), .name = name, .kind = kind, .stages = {stage}};
+}
+
+bool is_released_by_pool(const ClusterState& state, const AgentId& agent) {
+  const auto& attributes = state.find(agent)->attributes;
+  if (!attributes.contains(pool_machine_attribute)) return false;
+  const auto machine = documents::pool_machines.find(state, attributes.at(pool_machine_attribute));
+  return machine && machine->info.state == PoolMachineState::deleting && !machine->is_forced;
+}
+
+}  // namespace cluster::sim

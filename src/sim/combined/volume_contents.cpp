@@ -1,0 +1,95 @@
+#include "sim/combined/volume_contents.hpp"
+
+#include <algorithm>
+
+namespace cluster::sim {
+
+VolumeContents::VolumeContents(Scene& scene)
+    : scene_(scene),
+      disks_(scene.world, scene.cluster, scene.coverage,
+             std::bind_front(&VolumeContents::is_used, this)) {
+  for (SimAgent& agent : scene.cluster.agents()) add_machine(agent);
+}
+
+void VolumeContents::add_machine(SimAgent& agent) {
+  disks_.add_machine(agent);
+  agent.machine->refusal_of_start = [this, &agent](const TaskKey& key) {
+    for (const auto& [volume, claim] : claims_[key].volumes) {
+      if (std::string refusal = disks_.claim(agent, volume, claim); !refusal.empty())
+        return refusal;
+    }
+    return std::string();
+  };
+  agent.machine->on_process = [this, &agent](const TaskKey& key, bool is_running) {
+    for (const auto& [volume, claim] : claims_[key].volumes) write(agent, key, volume, is_running);
+  };
+}
+
+void VolumeContents::on_spec(const TaskKey& key, const TaskSpec& spec) {
+  const auto label = spec.labels.find(volume_claims_label);
+  if (label != spec.labels.end()) claims_[key] = parse_volume_claims(label->second).value();
+}
+
+bool VolumeContents::is_used(const SimAgent& agent, const std::string& volume) {
+  return std::ranges::any_of(agent.driver->core().tasks().open_rows(), [&](const auto* row) {
+    return claims_[row->key].volumes.contains(volume);
+  });
+}
+
+void VolumeContents::write(const SimAgent& agent, const TaskKey& key, const std::string& volume,
+                           bool is_start) {
+  const AgentId& id = agent.disk.identity.agent;
+  // Whoever declares an agent gone says that its machine writes no more.
+  if (gone_.contains(id)) return;
+  VolumeStamp& contents = disks_.volume(agent, volume);
+  if (const auto known = written_.find(volume); is_start && known != written_.end()) {
+    const LastWrite& last = known->second;
+    const std::string task = "task " + key.task.value() + " on " + id.value();
+    if (last.has_writer) scene_.violated(task + " is the second writer of " + volume);
+    if (contents != last.stamp)
+      scene_.violated(task + " lacks the last write to " + volume + ", made on " +
+                      last.agent.value());
+    if (last.agent != id) {
+      scene_.coverage.count(owner_of_volume(volume) ? "an ordered instance moved with its data"
+                                                    : "a group moved with its data");
+    }
+  }
+  contents = ++last_stamp_;
+  written_[volume] = {.stamp = contents, .agent = id, .has_writer = is_start};
+}
+
+void VolumeContents::on_event(const ClusterEvent& event, const ClusterState& state) {
+  if (event.kind != ClusterEvent::Kind::agent_lost) return;
+  if (state.find(event.agent)->state != AgentRecord::State::gone) return;
+  if (!gone_.insert(event.agent).second) return;
+  if (is_released_by_pool(state, event.agent)) {
+    if (const std::string volume = find_last_copy(event.agent); !volume.empty())
+      scene_.violated("the pool deletes " + event.agent.value() + " with the last copy of " +
+                      volume);
+    return;
+  }
+  const std::size_t lost = std::erase_if(written_, [&](const auto& one) {
+    return disks_.holders_of(one.first, one.second.stamp).contains(event.agent);
+  });
+  scene_.coverage.count("a volume was lost with its agent", lost);
+}
+
+std::string VolumeContents::find_last_copy(const AgentId& agent) const {
+  for (const auto& [volume, last] : written_) {
+    std::set<AgentId> holders = disks_.holders_of(volume, last.stamp);
+    if (holders.erase(agent) > 0 && std::ranges::includes(gone_, holders)) return volume;
+  }
+  return {};
+}
+
+void VolumeContents::remove_leftovers(SimAgent& agent) {
+  for (const auto& [volume, copy] : disks_.report_of(agent).copies) {
+    const bool is_last =
+        written_.contains(volume) && written_.at(volume).stamp == disks_.volume(agent, volume);
+    // Ordered instances set stale copies aside themselves.
+    if (copy.identity.superseded_by != 0 && !is_last && !owner_of_volume(volume))
+      disks_.remove(agent, volume);
+  }
+}
+
+}  // namespace cluster::sim
