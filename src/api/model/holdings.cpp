@@ -11,7 +11,7 @@ bool is_directly_within(const Holders& inner, const Holders& outer) {
   return inner.size() == outer.size() + 1 && std::equal(outer.begin(), outer.end(), inner.begin());
 }
 
-Resources disk_of(const Volume& volume) {
+Resources disk_held_by(const Volume& volume) {
   Resources disk;
   disk.set("disk", volume.disk);
   return disk;
@@ -36,7 +36,7 @@ bool take_out(const AgentRecord& agent, const Holders& holders, Resources& left)
     if (is_directly_within(one.holders, holders)) take(one.resources);
   }
   for (const Volume& volume : agent.volumes) {
-    if (volume.holders == holders) take(disk_of(volume));
+    if (volume.holders == holders) take(disk_held_by(volume));
   }
   return holds;
 }

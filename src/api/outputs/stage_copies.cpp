@@ -13,6 +13,7 @@
 #include "api/admin/client.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/wire/exec_messages.hpp"
+#include "api/wire/file_messages.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/file_stream.hpp"
 #include "base/files/own_tree.hpp"
