@@ -52,3 +52,14 @@ TEST_CASE("restart policies hold, and a volume's name leads to one agent, in 30 
   const Coverage paths = run_service_seeds(WorkloadKind::applications, 30);
   CHECK(paths.missing(rare_paths(WorkloadKind::applications)) == Paths());
 }
+
+TEST_CASE("all features keep their promises together, and each is used, in 12 seeds",
+          "[sim][combined]") {
+  const Coverage paths = run_service_seeds(WorkloadKind::combined, 12);
+  CHECK(paths.missing(rare_paths(WorkloadKind::combined)) == Paths());
+}
+
+TEST_CASE("a seed of all features has the same history each time", "[sim][combined]") {
+  const LogRunOptions options{.seed = 1, .workload = WorkloadKind::combined};
+  CHECK(run_log(options).fingerprint == run_log(options).fingerprint);
+}

@@ -10,6 +10,7 @@ dialogues in tests/script, and other names are test files of tests/unit/replog (
 another suite, sim/NAME for tests/sim), one of which must fail.
 """
 
+from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
@@ -444,5 +445,6 @@ MUTANTS = [
     ("a copy does not say that it gave up what it never started", "src/registry/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
 ] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
+MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
 MUTANTS += STEP_MUTANTS

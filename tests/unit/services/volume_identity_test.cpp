@@ -1,8 +1,10 @@
 // The masters' record of a volume, the copies that agents report, and which one an instance gets.
 #include <string>
 
+#include "api/model/format.hpp"
 #include "master/controllers/services/volume_reconciliation.hpp"
 #include "master/parts/volume_claims.hpp"
+#include "master/restored_volumes.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {
@@ -187,6 +189,27 @@ TEST_CASE("an empty volume that was given up before its first report is no rival
   CHECK(home.problem == "");
   CHECK(home.agent == "a1");
   CHECK(home.id == "y");
+}
+
+TEST_CASE("restored masters launch nothing while their record is behind a report", "[identity]") {
+  CopiesWorld world;
+  world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
+  world.apply(BeginTerm{.term = 1, .leader = NodeId(1), .cluster = ClusterUid(1)});
+  world.apply(BeginTerm{.term = 2, .leader = NodeId(1), .cluster = ClusterUid(2)});
+  world.apply(documents::volumes.write("db", world.volumes, 0));
+  const auto why = [&] {
+    return master::why_volumes_are_unconfirmed(world.state, world.reports, world.spec, 0);
+  };
+  world.has("a1", {.id = "x", .generation = 1, .superseded_by = 2});
+  CHECK(why() == "");
+
+  SECTION("an agent has a newer copy") { world.has("a1", {.id = "x", .generation = 3}); }
+  SECTION("an agent was told of one") { world.has("a1", {.id = "x", .superseded_by = 3}); }
+  world.reports.remove(AgentId("a1"));
+  CHECK_THAT(why(), Contains("agent a1 knows a newer generation"));
+
+  world.apply(DeclareGone{.agent = AgentId("a1"), .at = world.wall});
+  CHECK(why() == "");
 }
 
 }  // namespace cluster::services
