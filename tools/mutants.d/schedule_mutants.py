@@ -36,7 +36,7 @@ STAGES = [
      [("src/master/state/apply_batches.cpp",
        "    if (job.stages[before].outcome == Outcome::open) {\n      return \"stage \"",
        "    if (false) {\n      return \"stage \""),
-      ("src/master/jobs/instances.cpp", "    if (!is_over) return before;\n", "")], (), TASKS),
+      ("src/master/jobs/instance_demand.cpp", "    if (!is_over) return before;\n", "")], (), TASKS),
 ]
 
 MUTANTS = [(*mutant, (), SCHEDULES) for mutant in ENGINE] + TESTED + STAGES
