@@ -134,6 +134,15 @@ class Docs(unittest.TestCase):
                 for part in ("**Context.**", "**Decision.**", "**Consequences.**", "**Rejected.**"):
                     self.assertIn(part, read("docs/adr/" + name), name)
 
+    def test_the_diagram_shows_each_folder_above_those_that_it_may_include(self):
+        lines = re.search(r"```text\n(.*?)```", read("docs/architecture.md"), re.S)[1].splitlines()
+        rows = {name: row for row, line in enumerate(lines) for name in re.findall(r"\w+", line)}
+        self.assertEqual(sorted(os.listdir(os.path.join(ROOT, "src"))), sorted(rows))
+        rules = dict(re.findall(r"^layer src/(\w+) +: src/\{?([\w,]+)", read("tools/layers.txt"), re.M))
+        self.assertEqual(set(rows) - {"base"}, set(rules))
+        for folder, allowed in rules.items():
+            self.assertLess(rows[folder], min(rows[name] for name in allowed.split(",")), folder)
+
     def test_files_that_the_architecture_names_are_there(self):
         for name in re.findall(r"`((?:src|include|apps|tests|tools|schema)/[\w./*-]+)`",
                                read("docs/architecture.md")):
