@@ -138,6 +138,20 @@ TEST_CASE_METHOD(PoolFixture, "several machines are merged into a cheaper one", 
   CHECK(types() == Types{"large"});
 }
 
+TEST_CASE_METHOD(PoolFixture, "a writable host path keeps its machine", "[pools]") {
+  const bool read_only = GENERATE(false, true);
+  for (const char* name : {"a", "b", "c", "d"}) {
+    JobSpec job = service(name, 1, "cpus:2");
+    job.stages.front().settings.volumes = {
+        {.source = "/media", .target = "/media", .read_only = read_only}};
+    deploy(job);
+    run(minutes(1));
+  }
+  run(minutes(4));
+  CHECK(cloud.size() == (read_only ? 1u : 4u));
+  if (!read_only) CHECK_THAT(report(), Contains("may write to a host path"));
+}
+
 TEST_CASE_METHOD(PoolFixture, "a cordoned machine returns before another is bought", "[pools]") {
   submit(batch("long", 1, "cpus:1"));
   run(minutes(1));

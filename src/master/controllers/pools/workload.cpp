@@ -38,6 +38,10 @@ bool keeps_apart(const StageSpec& stage) {
                             &PlacementRule::rule) > 0;
 }
 
+bool is_writable_host_path(const VolumeMount& mount) {
+  return mount.kind == VolumeKind::host && !mount.read_only;
+}
+
 WallTime end_of_job(const JobRecord& job) {
   return is_terminal(job.state) ? job.ended_at : WallTime::max();
 }
@@ -196,6 +200,8 @@ void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
   } else if (job->spec.kind == JobKind::batch || task.kill_requested ||
              !is_wanted(job->tasks[task.job->stage][task.job->index])) {
     load.finishing = runs;
+  } else if (std::ranges::any_of(settings.volumes, is_writable_host_path)) {
+    load.pinned = runs + ", which may write to a host path";
   } else if (stops_first) {
     load.pinned = runs + ", which would have to stop before it is replaced";
   } else if (is_deploying(*service)) {
