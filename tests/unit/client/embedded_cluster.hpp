@@ -37,7 +37,8 @@ Error error_of(Op<T> op) {
 
 class EmbeddedCluster {
  public:
-  explicit EmbeddedCluster(std::size_t members = 1, std::size_t agents = 1) {
+  explicit EmbeddedCluster(std::size_t members = 1, std::size_t agents = 1,
+                           ClusterUid uid = ClusterUid(7)) {
     REQUIRE(::mkdtemp(folder.data()) != nullptr);
     std::ofstream(folder + "/key") << std::string(64, 'a') << '\n';
     std::filesystem::permissions(folder + "/key", std::filesystem::perms::owner_read);
@@ -49,7 +50,7 @@ class EmbeddedCluster {
     for (std::size_t i = 0; i < members + agents; ++i) {
       NodeOptions options{.directory = folder + "/" + std::to_string(i), .is_member = i < members};
       if (options.is_member) {
-        options.log = {.cluster = ClusterUid(7), .self = peers[i].id, .members = peers};
+        options.log = {.cluster = uid, .self = peers[i].id, .members = peers};
         options.secrets_key_file = folder + "/key";
       } else {
         options.agent = agent_options(i - members);

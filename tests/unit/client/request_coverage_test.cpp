@@ -1,12 +1,15 @@
-// Fails if an operator request has no public call. It makes the calls and records what they send;
-// other tests check their results. For a new request, add its call here.
+// Fails if an operator request has no public call. It makes the calls and records what they send.
+// For a new request, add its call here.
 #include <set>
 
 #include "api/wire/admin_messages.hpp"
+#include "base/task/task_needs.hpp"
 #include "cluster/key_registry.hpp"
+#include "cluster/migration.hpp"
 #include "cluster/text.hpp"
 #include "master/operator/request_listener.hpp"
 #include "tests/unit/client/intercepted_client.hpp"
+#include "tests/unit/images/archives.hpp"
 
 namespace cluster::test {
 namespace {
@@ -20,11 +23,6 @@ const RequestNames sent_only_by_daemons = {
     "readImageBlob",  // An agent copies a built image.
 };
 
-template <class T>
-void send_only(Op<T> op) {
-  static_cast<void>(op.get());
-}
-
 void call_for_tasks(const Client& client, const std::string& task) {
   value_of(client.task(task));
   value_of(client.usage());
@@ -34,10 +32,10 @@ void call_for_tasks(const Client& client, const std::string& task) {
   value_of(client.files(task, "."));
   value_of(client.read_file(task, "stdout").next());
   const ExecSession session = value_of(client.start_exec(task, {"sh", "-c", "echo up; sleep 600"}));
-  send_only(client.write_exec(session, Bytes("x")));
+  value_of(client.write_exec(session, Bytes("x")));
   value_of(client.exec_output(session).next());
   value_of(client.signal_exec(session, 9));
-  send_only(client.close_exec(session));
+  value_of(client.close_exec(session));
 }
 
 void call_for_services(const Client& client, const std::string& folder) {
@@ -59,8 +57,8 @@ void call_for_services(const Client& client, const std::string& folder) {
   value_of(client.back_up_volumes("web", folder + "/dump", {.command = {"echo", "data"}}));
   value_of(client.volume_backups());
   value_of(client.copy_volume(volume, "copy"));
-  send_only(client.assign_volume("copy", "eng"));
-  send_only(client.remove_volume("copy"));
+  value_of(client.assign_volume("copy", "eng"));
+  value_of(client.remove_volume("copy"));
   value_of(client.kill_task(task, {.idempotency_key = "kill"}));
 }
 
@@ -70,50 +68,51 @@ void call_for_jobs(const Client& client, const std::string& folder) {
       << "name = 'sums'\ncommand = ['sleep', '600']\nuploads = ['input']\n";
   const JobHandle job = value_of(client.submit(value_of(JobSpec::read(folder + "/job.toml"))));
   value_of(client.stop_job("sums"));
-  send_only(client.wait(job));
-  send_only(client.retry_job("sums"));
-  send_only(client.change_job_network(job.id, {}));
-  send_only(client.release_image("cluster://web@sha256:" + std::string(64, '0')));
+  value_of(client.wait(job));
+  value_of(client.retry_job("sums"));
+  CHECK(error_of(client.change_job_network(job.id, {})).code == Errc::invalid_argument);
   value_of(client.jobs());
   value_of(client.schedules());
-  send_only(client.remove_schedule("nightly"));
+  CHECK(error_of(client.remove_schedule("nightly")).code == Errc::not_found);
 }
 
 void call_for_resources(const Client& client) {
   value_of(client.frameworks());
-  send_only(client.remove_framework("spark"));
+  CHECK(error_of(client.remove_framework("spark")).code == Errc::not_found);
   value_of(client.set_weight("eng", 2));
   value_of(client.remove_quota("eng"));
   value_of(client.reservations());
-  send_only(client.remove_reservation("eng"));
-  send_only(client.unreserve_resources(
-      "host-0", {.holders = {{.role = "eng"}}, .resources = value_of(Resources::parse("cpus:1"))}));
+  CHECK(error_of(client.remove_reservation("eng")).code == Errc::not_found);
+  CHECK(error_of(client.unreserve_resources("host-0",
+                                            {.holders = {{.role = "eng"}},
+                                             .resources = value_of(Resources::parse("cpus:1"))}))
+            .code == Errc::invalid_argument);
   value_of(client.deactivate_agent("host-0"));
-  send_only(client.stop_agent("host-0", {.kill_tasks = true}));
+  value_of(client.stop_agent("host-0", {.kill_tasks = true}));
 }
 
 void call_for_access(const Client& client) {
   value_of(client.set_secret("password", Bytes("x")));
   value_of(client.reseal_secrets());
   value_of(client.remove_secret("password"));
-  send_only(client.grant("alice", {"admin"}));
-  send_only(client.revoke("alice", {}));
-  send_only(client.create_token({.principal = "alice"}));
-  send_only(client.remove_token("1f0c9a3b"));
+  CHECK(error_of(client.grant("alice", {"admin"})).code == Errc::unsupported);
+  CHECK(error_of(client.revoke("alice", {})).code == Errc::not_found);
+  CHECK(error_of(client.create_token({.principal = "alice"})).code == Errc::unsupported);
+  CHECK(error_of(client.remove_token("1f0c9a3b")).code == Errc::not_found);
   value_of(client.who_am_i());
   value_of(client.host_privileges());
-  send_only(client.enforce_host_privileges(false));
+  value_of(client.enforce_host_privileges(false));
   value_of(client.audit());
   value_of(client.event_history());
-  send_only(client.diff_versions("web"));
+  CHECK(error_of(client.diff_versions("web")).code == Errc::not_found);
 }
 
 void call_for_identities(const Client& client) {
-  send_only(client.create_join_token());
-  send_only(client.remove_join_token("1f0c9a3b"));
-  send_only(client.revoke_identity("laptop"));
-  send_only(client.rotate_authority());
-  send_only(client.import_authority("certificate", "key"));
+  CHECK(error_of(client.create_join_token()).code == Errc::not_found);
+  CHECK(error_of(client.remove_join_token("1f0c9a3b")).code == Errc::not_found);
+  CHECK(error_of(client.revoke_identity("laptop")).code == Errc::not_found);
+  CHECK(error_of(client.rotate_authority()).code == Errc::not_found);
+  CHECK(error_of(client.import_authority("certificate", "key")).code == Errc::unsupported);
 }
 
 void call_for_masters(const Client& client, EmbeddedCluster& cluster) {
@@ -122,7 +121,7 @@ void call_for_masters(const Client& client, EmbeddedCluster& cluster) {
   value_of(cluster.nodes[0].registry().log().take_snapshot());
   const NewMember added = value_of(client.add_member({.host = "127.0.0.1", .port = free_port()}));
   value_of(client.change_members({.remove = {added.id}}));
-  send_only(client.transfer_leadership(added.id));
+  CHECK(error_of(client.transfer_leadership(added.id)).code == Errc::invalid_argument);
   value_of(client.back_up_masters(cluster.folder + "/backup"));
   value_of(client.set_backup_schedule(cluster.folder + "/backups"));
   value_of(client.backup_schedule());
@@ -134,13 +133,49 @@ void call_for_masters(const Client& client, EmbeddedCluster& cluster) {
   value_of(client.disable_api("docker"));
 }
 
+void call_for_images(const Client& client, const std::string& folder) {
+  const image_test::TestImage image = image_test::make_image({image_test::tar_of({})}, "");
+  image_test::write_layout(image, folder + "/layout");
+  const BuiltImage stored = value_of(client.store_image("web", folder + "/layout", image.digest));
+  CHECK(stored.agents.size() == 1);
+  value_of(client.release_image(stored.image));
+}
+
+void call_for_migrations(const Client& client, const Client& target) {
+  value_of(client.create_project("blog"));
+  auto events = migrate_project(client, target, "blog");
+  while (value_of(events.next())) continue;
+  CHECK(value_of(target.project("blog")).name == "blog");
+  value_of(client.remove_project("blog"));
+}
+
+// Any agent can store images and name its host paths, but clients ask only those that can also run
+// containers. This makes them ask on every machine.
+Op<wire::AdminBody> send_as_if_with_containers(admin::Envelope request, calls::Backend* network) {
+  Op<wire::AdminBody> sent = network->send(request);
+  auto response = co_await sent;
+  if (!response) co_return response;
+  if (auto* agents = response->get_if<wire::AgentRows>()) {
+    for (wire::AgentRow& row : agents->rows) row.features = {{need_of_bind_options, ""}};
+  }
+  if (auto* images = response->get_if<wire::ImageLocations>()) {
+    request.body = wire::GetAgents();
+    Op<wire::AdminBody> listed = network->send(request);
+    const auto agents = co_await listed;
+    if (!agents) co_return agents;
+    const AgentRecord& agent = agents->get<wire::AgentRows>().rows.at(0).record;
+    images->rows.at(0).agents = {{agent.id, agent.endpoint}};
+  }
+  co_return response;
+}
+
 // `Registry` has its own connection, so a proxy records its requests.
 void call_for_keys(EmbeddedCluster& cluster, RequestNames& sent) {
   runtime::Host& host = cluster.runtime.host();
   const Endpoint address{.host = "127.0.0.1", .port = free_port()};
   admin::Client masters(host, cluster.endpoints);
   const auto forward = [&](const operators::Request& request, operators::Reply reply) {
-    sent.insert(wire::AdminBodies::names[request.body.index()]);
+    sent.insert(wire::message_name(request.body));
     masters.ask(request.body, std::chrono::minutes(1))
         .then([done = std::move(reply)](Result<wire::AdminBody> body) {
           if (body) done(*std::move(body));
@@ -158,17 +193,23 @@ void call_for_keys(EmbeddedCluster& cluster, RequestNames& sent) {
 }
 
 TEST_CASE("every operator request is sent by a public call", "[client][coverage]") {
-  RequestNames sent;  // The node thread writes it.
+  RequestNames sent;  // The node threads write these.
+  RequestNames sent_to_target;
   {
+    EmbeddedCluster target(1, 1, ClusterUid(8));
+    const Interceptor record_for_target = [&](admin::Envelope request, calls::Backend& network) {
+      sent_to_target.insert(wire::message_name(request.body));
+      return network.send(std::move(request));
+    };
     EmbeddedCluster cluster;
     const Interceptor record = [&](admin::Envelope request, calls::Backend& network) {
-      sent.insert(wire::AdminBodies::names[request.body.index()]);
+      sent.insert(wire::message_name(request.body));
       // This cluster has no CA, without which the calls for identities would end early.
       if (request.body.is<wire::GetAuthority>()) {
         return Op<wire::AdminBody>::ready(wire::AdminBody(wire::AuthorityAnswer{
             .authority = {.fingerprint = std::string(64, 'a')}, .identities = {{.id = "laptop"}}}));
       }
-      return network.send(std::move(request));
+      return send_as_if_with_containers(std::move(request), &network);
     };
     const Client client =
         intercepted_client(cluster, record).with({.timeout = std::chrono::minutes(1)});
@@ -176,6 +217,8 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
     call_for_identities(client);
     call_for_services(client, cluster.folder);
     call_for_jobs(client, cluster.folder);
+    call_for_images(client, cluster.folder);
+    call_for_migrations(client, intercepted_client(target, record_for_target));
     call_for_masters(client, cluster);
     call_for_resources(client);
     call_for_keys(cluster, sent);
@@ -183,13 +226,9 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
                  .node_status());
   }
 
-  // These need buildah and root, so tests/system/test_mounts.py makes their calls.
-  sent.insert({"locateImages", "putImageBlob", "keepImage", "getHostPaths"});
-  // These need a second cluster, so tests/system/test_migration.py makes their calls.
-  sent.insert({"planMigration", "changeMigration"});
   RequestNames without_call;
   for (const auto name : JoinedTypes<wire::MasterRequests, wire::AgentRequests>::names) {
-    if (!sent.contains(name)) without_call.insert(name);
+    if (!sent.contains(name) && !sent_to_target.contains(name)) without_call.insert(name);
   }
   CHECK(without_call == sent_only_by_daemons);
 }
