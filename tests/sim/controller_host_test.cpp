@@ -88,8 +88,8 @@ struct HostedControllers {
   }
   void schedule_backup(const std::string& place) {
     write(operators::backup_schedule_document,
-          operators::encode_backup_schedule(
-              {.place = place, .next_at = cluster.leader()->host->wall_now() + 1s}));
+          Bytes(operators::encode_backup_schedule(
+              {.place = place, .next_at = cluster.leader()->host->wall_now() + 1s})));
     pass(1s);
   }
   void change_leader() {
@@ -173,7 +173,7 @@ TEST_CASE_METHOD(HostedControllers, "a new schedule or leader cancels a backup",
   backups[2].second(written);
   pass(1s);
 
-  const auto stored = operators::decode_backup_schedule(find(operators::backup_schedule_document));
+  const auto stored = documents::backup_schedule.read(find(operators::backup_schedule_document));
   REQUIRE(stored);
   CHECK(stored->place == "/second");
   CHECK(stored->file == "backup");
