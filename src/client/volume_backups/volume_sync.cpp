@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/wire/sync_words.hpp"
+#include "base/bytes/byte_codec.hpp"
 
 namespace cluster::backups {
 namespace {
