@@ -3,12 +3,12 @@
 
 #include <string>
 
+#include "api/lists/task_lists.hpp"
 #include "api/wire/admin_body.hpp"
 #include "master/core.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
-#include "src/api/lists/task_lists.hpp"
 
 namespace cluster::operators {
 
