@@ -13,11 +13,11 @@ namespace {
 
 const FieldTable<SecretInfo>& secret_row_table() {
   using Row = SecretInfo;
-  static const FieldTable<Row> table{{"name", &Row::name, "SECRET"},
-                                     {"bytes", &Row::size, "BYTES"},
-                                     {"set", age_of(&Row::set_at), "AGE"},
-                                     {"set_by", &Row::set_by, "SET BY"},
-                                     {"key", &Row::key, "KEY"}};
+  static const auto& table = *new FieldTable<Row>{{"name", &Row::name, "SECRET"},
+                                                  {"bytes", &Row::size, "BYTES"},
+                                                  {"set", age_of(&Row::set_at), "AGE"},
+                                                  {"set_by", &Row::set_by, "SET BY"},
+                                                  {"key", &Row::key, "KEY"}};
   return table;
 }
 
@@ -25,7 +25,7 @@ const FieldTable<SecretInfo>& secret_row_table() {
 
 const FieldTable<AuditEntry>& audit_row_table() {
   using Row = AuditEntry;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "AuditRow", "A change, or a request that was refused.",
       {{"at", &Row::at, "WHEN"},
        {"position", &Row::position},
@@ -39,7 +39,7 @@ const FieldTable<AuditEntry>& audit_row_table() {
 
 const FieldTable<GrantRecord>& grant_row_table() {
   using Row = GrantRecord;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "GrantRow", "A grant. Commas separate its `rights` and `users`.",
       {{"principal", [](const Row& row) { return shown_name(row.principal); }, "WHO"},
        {"rights", [](const Row& row) { return joined(row.rights); }, "RIGHTS"},
@@ -54,7 +54,7 @@ const FieldTable<GrantRecord>& grant_row_table() {
 
 const FieldTable<TokenInfo>& token_row_table() {
   using Row = TokenInfo;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "TokenRow", "An access token, without its secret.",
       {{"id", &Row::id, "TOKEN"},
        {"principal", &Row::principal, "WHO"},

@@ -61,46 +61,46 @@ Cell::Labels reserved_by_role(const AgentInfo& agent) {
 
 const FieldTable<Holder>& holder_table() {
   using Row = Holder;
-  static const FieldTable<Row> table("ReservedFor", "The holder of a reservation.",
-                                     {{"role", &Row::role},
-                                      {"static", &Row::is_static},
-                                      {"principal", &Row::principal, omit_empty},
-                                      {"labels", &Row::labels, omit_empty}});
+  static const auto& table = *new FieldTable<Row>("ReservedFor", "The holder of a reservation.",
+                                                  {{"role", &Row::role},
+                                                   {"static", &Row::is_static},
+                                                   {"principal", &Row::principal, omit_empty},
+                                                   {"labels", &Row::labels, omit_empty}});
   return table;
 }
 
 const FieldTable<Volume>& reserved_volume_table() {
   using Row = Volume;
-  static const FieldTable<Row> table("ReservedVolume", "A volume of a framework.",
-                                     {{"id", &Row::id},
-                                      {"state", &Row::state},
-                                      {"for", &Row::holders, holder_table()},
-                                      {"disk", &Row::disk},
-                                      {"shared", &Row::is_shared},
-                                      {"since", &Row::since},
-                                      {"target", &Row::target, omit_empty}});
+  static const auto& table = *new FieldTable<Row>("ReservedVolume", "A volume of a framework.",
+                                                  {{"id", &Row::id},
+                                                   {"state", &Row::state},
+                                                   {"for", &Row::holders, holder_table()},
+                                                   {"disk", &Row::disk},
+                                                   {"shared", &Row::is_shared},
+                                                   {"since", &Row::since},
+                                                   {"target", &Row::target, omit_empty}});
   return table;
 }
 
 const FieldTable<MaintenanceWindow>& period_table() {
   using Row = MaintenanceWindow;
-  static const FieldTable<Row> table("Period", "A maintenance window.",
-                                     {{"begins", &Row::begins}, {"ends", &Row::ends}});
+  static const auto& table = *new FieldTable<Row>("Period", "A maintenance window.",
+                                                  {{"begins", &Row::begins}, {"ends", &Row::ends}});
   return table;
 }
 
 const FieldTable<AgentProblem>& agent_problem_table() {
   using Row = AgentProblem;
-  static const FieldTable<Row> table("AgentProblem", "",
-                                     {{"kind", &Row::kind},
-                                      {"message", &Row::message},
-                                      {"blocks_launches", &Row::blocks_launches}});
+  static const auto& table = *new FieldTable<Row>("AgentProblem", "",
+                                                  {{"kind", &Row::kind},
+                                                   {"message", &Row::message},
+                                                   {"blocks_launches", &Row::blocks_launches}});
   return table;
 }
 
 const FieldTable<AgentFeature>& feature_table() {
   using Row = AgentFeature;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "FeatureSupport", "Whether an agent has a feature, and why not.",
       {{"feature", &Row::name, "FEATURE"},
        {"supported", [](const Row& row) { return row.missing.empty(); }, "SUPPORTED"},
@@ -110,15 +110,15 @@ const FieldTable<AgentFeature>& feature_table() {
 
 const FieldTable<FeatureOfAgent>& feature_row_table() {
   using Row = FeatureOfAgent;
-  static const FieldTable<Row> table{{"agent", &Row::agent, "AGENT"},
-                                     {feature_table(), &Row::feature}};
+  static const auto& table =
+      *new FieldTable<Row>{{"agent", &Row::agent, "AGENT"}, {feature_table(), &Row::feature}};
   return table;
 }
 
 // Leaves out what only the leader knows.
 const FieldTable<ShownAgent>& stored_agent_table() {
   using Row = ShownAgent;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {agent_details_table(),
        std::identity(),
        {"tasks", "cpus_used", "mem_used", "version", "problem", "revision", "total", "used",
@@ -131,7 +131,7 @@ const FieldTable<ShownAgent>& stored_agent_table() {
 
 const FieldTable<Reservation>& reserved_part_table() {
   using Row = Reservation;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ReservedPart", "Reserved resources of an agent.",
       {{"for", &Row::holders, holder_table()}, {"resources", &Row::resources}});
   return table;
@@ -139,7 +139,7 @@ const FieldTable<Reservation>& reserved_part_table() {
 
 const FieldTable<AgentInfo>& agent_row_table() {
   using Row = AgentInfo;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "AgentRow", "An agent. `service` says whether it is active or drained; `mem` is in MiB.",
       {{"id", &Row::id, "AGENT"},
        {"hostname", &Row::hostname, "HOST"},
@@ -174,7 +174,7 @@ const FieldTable<AgentInfo>& agent_row_table() {
 
 const FieldTable<ShownAgent>& agent_details_table() {
   using Row = ShownAgent;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "AgentDetails", "An agent with its problems and features.",
       {{agent_row_table(), &Row::info},
        {"revision", [](const Row& row) { return row.info.revision; }},

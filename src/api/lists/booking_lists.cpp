@@ -47,7 +47,7 @@ WithText<std::size_t> shown_agent_count(const AgentReservation& booking) {
 
 const FieldTable<AgentReservation>& reservation_row_table() {
   using Row = AgentReservation;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ReservationRow", "A reservation of whole agents.",
       {{"name", &Row::name, "RESERVATION"},
        {"role", &Row::role, "ROLE"},

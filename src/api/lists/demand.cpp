@@ -73,7 +73,7 @@ double whole_seconds(Duration time) {
 
 const FieldTable<WaitingTasks>& waiting_table() {
   using Row = WaitingTasks;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "WaitingRow", "Tasks that each wait for these resources.",
       {{"tasks", &Row::count, "WAITING"},
        {"cpus", [](const Row& row) { return row.resources.cpus(); }, "CPUS EACH"},
@@ -85,7 +85,7 @@ const FieldTable<WaitingTasks>& waiting_table() {
 
 const FieldTable<AgentUse>& agent_load_table() {
   using Row = AgentUse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "AgentLoadRow", "How long an agent has been idle.",
       {{"id", &Row::id, "AGENT"},
        {"hostname", &Row::hostname, "HOST"},
@@ -106,7 +106,7 @@ const FieldTable<AgentUse>& agent_load_table() {
 
 const FieldTable<Demand>& demand_table() {
   using Row = Demand;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "DemandReport", "What a program needs to know to add or remove machines.",
       {{"waiting", &Row::waiting, waiting_table()}, {"agents", &Row::agents, agent_load_table()}});
   return table;

@@ -38,7 +38,7 @@ std::string details_of_event(const RecordedEvent& event) {
 
 const FieldTable<RecordedEvent>& event_table() {
   using Row = RecordedEvent;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"id", &Row::id},
       {"at", [](const Row& row) { return with_text(row.at, utc_seconds_text(row.at)); }, "TIME"},
       {"last_at", &Row::last_at},
@@ -68,30 +68,30 @@ const FieldTable<RecordedEvent>& event_table() {
 
 const FieldTable<SpecChange>& spec_change_table() {
   using Row = SpecChange;
-  static const FieldTable<Row> table("SpecChange", "",
-                                     {{"field", &Row::field, "FIELD"},
-                                      {"before", &Row::before, "BEFORE"},
-                                      {"after", &Row::after, "AFTER"},
-                                      {"is_hidden", &Row::is_hidden}});
+  static const auto& table = *new FieldTable<Row>("SpecChange", "",
+                                                  {{"field", &Row::field, "FIELD"},
+                                                   {"before", &Row::before, "BEFORE"},
+                                                   {"after", &Row::after, "AFTER"},
+                                                   {"is_hidden", &Row::is_hidden}});
   return table;
 }
 
 const FieldTable<VersionDiff>& version_diff_table() {
   using Row = VersionDiff;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"from", &Row::from}, {"to", &Row::to}, {"changes", &Row::changes, spec_change_table()}};
   return table;
 }
 
 const FieldTable<PlannedStep>& planned_step_table() {
   using Row = PlannedStep;
-  static const FieldTable<Row> table("PlannedStep", "",
-                                     {{"action", &Row::action},
-                                      {"job", &Row::job},
-                                      {"task", &Row::task},
-                                      {"from", &Row::from},
-                                      {"to", &Row::to},
-                                      {"why", &Row::why}});
+  static const auto& table = *new FieldTable<Row>("PlannedStep", "",
+                                                  {{"action", &Row::action},
+                                                   {"job", &Row::job},
+                                                   {"task", &Row::task},
+                                                   {"from", &Row::from},
+                                                   {"to", &Row::to},
+                                                   {"why", &Row::why}});
   return table;
 }
 
@@ -99,21 +99,22 @@ const FieldTable<PlannedStep>& planned_step_table() {
 
 const FieldTable<ChangePlan>& plan_table() {
   using Row = ChangePlan;
-  static const FieldTable<Row> table("Plan", "What a change would do.",
-                                     {{"summary", &Row::summary},
-                                      {"steps", &Row::steps, planned_step_table()},
-                                      {"changes", &Row::changes, spec_change_table()}});
+  static const auto& table =
+      *new FieldTable<Row>("Plan", "What a change would do.",
+                           {{"summary", &Row::summary},
+                            {"steps", &Row::steps, planned_step_table()},
+                            {"changes", &Row::changes, spec_change_table()}});
   return table;
 }
 
 const FieldTable<Explanation>& reasons_table() {
   using Row = Explanation;
-  static const FieldTable<Row> table("Reasons",
-                                     "Why something waits. Each of the `changes` would help.",
-                                     {{"summary", &Row::summary},
-                                      {"reasons", &Row::reasons},
-                                      {"changes", &Row::changes},
-                                      {"reach", &Row::reach, omit_empty}});
+  static const auto& table =
+      *new FieldTable<Row>("Reasons", "Why something waits. Each of the `changes` would help.",
+                           {{"summary", &Row::summary},
+                            {"reasons", &Row::reasons},
+                            {"changes", &Row::changes},
+                            {"reach", &Row::reach, omit_empty}});
   return table;
 }
 

@@ -1,7 +1,8 @@
 // Describes once how users see a record. Its JSON, the columns of its list and its OpenAPI schema
 // follow from one table. A member that the table does not name is never shown.
+// Tables are never destroyed, because other threads may use them while the program ends.
 //
-//   static const FieldTable<Row> table("JobRow", "A job.", {
+//   static const auto& table = *new FieldTable<Row>("JobRow", "A job.", {
 //       {"id", &Row::id, "JOB"},                                  // With a column heading.
 //       {"tasks", [](const Row& job) { return job.counts.total; }},
 //       {"steps", &Row::steps, step_table(), omit_empty}});      // Nested objects.

@@ -20,7 +20,7 @@ std::string instance_addresses(const InstanceInfo& row) {
 
 const FieldTable<InstanceInfo>& instance_row_table() {
   using Row = InstanceInfo;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"service", &Row::service, "SERVICE"},
       {"version", or_null(&Row::version), "VERSION"},
       {"task", &Row::task, "TASK"},
@@ -32,11 +32,11 @@ const FieldTable<InstanceInfo>& instance_row_table() {
 
 const FieldTable<InstancePortInfo>& instance_port_table() {
   using Row = InstancePortInfo;
-  static const FieldTable<Row> table("InstancePortInfo", "",
-                                     {{"name", &Row::name},
-                                      {"port", &Row::port},
-                                      {"protocol", &Row::protocol},
-                                      {"service_port", &Row::service_port}});
+  static const auto& table = *new FieldTable<Row>("InstancePortInfo", "",
+                                                  {{"name", &Row::name},
+                                                   {"port", &Row::port},
+                                                   {"protocol", &Row::protocol},
+                                                   {"service_port", &Row::service_port}});
   return table;
 }
 
@@ -44,19 +44,19 @@ const FieldTable<InstancePortInfo>& instance_port_table() {
 
 const FieldTable<InstanceInfo>& instance_address_table() {
   using Row = InstanceInfo;
-  static const FieldTable<Row> table("InstanceAddress",
-                                     "An instance. Clients should use only those that are ready.",
-                                     {{"service", &Row::service},
-                                      {"version", &Row::version},
-                                      {"job", &Row::job},
-                                      {"task", &Row::task},
-                                      {"agent", &Row::agent},
-                                      {"hostname", &Row::hostname},
-                                      {"address", &Row::address},
-                                      {"ports", &Row::ports, instance_port_table()},
-                                      {"ready", &Row::is_ready},
-                                      {"index", &Row::index, omit_empty},
-                                      {"allow_from", &Row::allow_from, omit_empty}});
+  static const auto& table = *new FieldTable<Row>(
+      "InstanceAddress", "An instance. Clients should use only those that are ready.",
+      {{"service", &Row::service},
+       {"version", &Row::version},
+       {"job", &Row::job},
+       {"task", &Row::task},
+       {"agent", &Row::agent},
+       {"hostname", &Row::hostname},
+       {"address", &Row::address},
+       {"ports", &Row::ports, instance_port_table()},
+       {"ready", &Row::is_ready},
+       {"index", &Row::index, omit_empty},
+       {"allow_from", &Row::allow_from, omit_empty}});
   return table;
 }
 

@@ -1,5 +1,5 @@
 // The field tables of jobs and their stages.
-#include <map>
+#include <span>
 
 #include "api/lists/job_lists.hpp"
 #include "api/lists/json/object_json.hpp"
@@ -63,7 +63,7 @@ std::vector<std::string> shown_commands(const ShownStage& stage) {
 
 const FieldTable<JobTaskInfo>& job_task_table() {
   using Row = JobTaskInfo;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"state", &Row::state},
       {"attempt", &Row::attempt},
       {"failures", &Row::failures},
@@ -78,7 +78,7 @@ const FieldTable<JobTaskInfo>& job_task_table() {
 
 const FieldTable<ShownStage>& stage_counts_table() {
   using Row = ShownStage;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"waiting", waiting_in_stage},
       {"running", [](const Row& row) { return row.progress.counts.launched; }},
       {"succeeded", [](const Row& row) { return row.progress.counts.succeeded; }},
@@ -88,59 +88,44 @@ const FieldTable<ShownStage>& stage_counts_table() {
 
 const FieldTable<ShownStage>& stage_table() {
   using Row = ShownStage;
-static const FieldTable<Row> table("StageDetails", "A stage of a job. `tasks` counts its tasks by state.", {{"name", [](const Row& row) {
-    return row.spec.name; }},
-{"after", [](const Row& row) {
-    return row.spec.after; }},
-{"instances", [](const Row& row) {
-    return row.spec.instances; }},
-{"resources", [](const Row& row) {
-    return row.spec.resources; }},
-{"attempts", [](const Row& row) {
-    return row.spec.attempts_max; }},
-{"kill_grace", [](const Row& row) {
-    return to_text(row.spec.kill_grace); }},
-{"waiting", waiting_in_stage},
-{"launched", [](const Row& row) {
-    return row.progress.counts.launched; }},
-{"succeeded", [](const Row& row) {
-    return row.progress.counts.succeeded; }},
-{"failed", [](const Row& row) {
-    return row.progress.counts.failed; }},
-{"when", [](const Row& row) {
-    return row.spec.settings.when; }},
-{"outcome", [](const Row& row) {
-    return row.progress.outcome; }},
-{"began_at", [](const Row& row) {
-    return row.progress.began_at; }},
-{"ended_at", [](const Row& row) {
-    return row.progress.ended_at; }},
-{"tasks", std::identity(), stage_counts_table(), SchemaType{"{integer}"}},
-{"result", [](const Row& row) {
-    return row.progress.tasks.size() == 1 ? row.progress.tasks[0].result.view() : ""; }, omit_empty},
-{"pieces", [](const Row& row) -> auto& { return row.progress.tasks;
-}
-, job_task_table(), OnlyIf([](const Row& row) { return row.job.details.tasks; }, InHttp::never)
-}  // namespace
-,
-    {"settings", [](const Row& row) { return RawJson{to_shown_json(row.spec.settings)}; },
-     OnlyIf([](const Row& row) { return row.job.details.settings || row.job.is_for_command; },
-            InHttp::always)},
-    {command_table(),
-     [](const Row& row) { return row.job.details.commands ? &row.spec.command : nullptr; }},
-{
-  "commands", shown_commands, omit_empty
-}
-}  // namespace cluster::operators
-);
-return table;
+  static const auto& table = *new FieldTable<Row>(
+      "StageDetails", "A stage of a job. `tasks` counts its tasks by state.",
+      {{"name", [](const Row& row) { return row.spec.name; }},
+       {"after", [](const Row& row) { return row.spec.after; }},
+       {"instances", [](const Row& row) { return row.spec.instances; }},
+       {"resources", [](const Row& row) { return row.spec.resources; }},
+       {"attempts", [](const Row& row) { return row.spec.attempts_max; }},
+       {"kill_grace", [](const Row& row) { return to_text(row.spec.kill_grace); }},
+       {"waiting", waiting_in_stage},
+       {"launched", [](const Row& row) { return row.progress.counts.launched; }},
+       {"succeeded", [](const Row& row) { return row.progress.counts.succeeded; }},
+       {"failed", [](const Row& row) { return row.progress.counts.failed; }},
+       {"when", [](const Row& row) { return row.spec.settings.when; }},
+       {"outcome", [](const Row& row) { return row.progress.outcome; }},
+       {"began_at", [](const Row& row) { return row.progress.began_at; }},
+       {"ended_at", [](const Row& row) { return row.progress.ended_at; }},
+       {"tasks", std::identity(), stage_counts_table(), SchemaType{"{integer}"}},
+       {"result",
+        [](const Row& row) {
+          return row.progress.tasks.size() == 1 ? row.progress.tasks[0].result.view() : "";
+        },
+        omit_empty},
+       {"pieces", [](const Row& row) { return std::span(row.progress.tasks); }, job_task_table(),
+        OnlyIf([](const Row& row) { return row.job.details.tasks; }, InHttp::never)},
+       {"settings", [](const Row& row) { return RawJson{to_shown_json(row.spec.settings)}; },
+        OnlyIf([](const Row& row) { return row.job.details.settings || row.job.is_for_command; },
+               InHttp::always)},
+       {command_table(),
+        [](const Row& row) { return row.job.details.commands ? &row.spec.command : nullptr; }},
+       {"commands", shown_commands, omit_empty}});
+  return table;
 }
 
 }  // namespace
 
 const FieldTable<JobInfo>& job_row_table() {
   using Row = JobInfo;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "JobRow", "A job, with the numbers of its tasks.",
       {{"id", &Row::id, "JOB"},
        {"name", &Row::name, "NAME"},
@@ -165,7 +150,7 @@ const FieldTable<JobInfo>& job_row_table() {
 
 const FieldTable<JobFailure>& job_failure_table() {
   using Row = JobFailure;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"task", &Row::task, "FAILED TASK"},
       {"attempts", &Row::attempts, "ATTEMPTS"},
       {"exit", [](const Row& row) { return shown_exit(row.exit); }, "EXIT"},
@@ -182,7 +167,7 @@ const FieldTable<ShownJob>& job_details_table() {
   const OnlyIf of_service([](const Row& row) { return !row.info.service.empty(); });
   const OnlyIf of_batch(
       [](const Row& row) { return row.info.spec && row.info.kind == JobKind::batch; });
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "JobDetails", "A job. `settings` has the keys of job files.",
       {{job_row_table(), [](const Row& row) { return &row.info; }},
        {"submitted_at", [](const Row& row) { return row.info.submitted_at; }},

@@ -41,7 +41,7 @@ std::string_view shown_connection(const FrameworkInfo& framework) {
 
 const FieldTable<RoleInfo>& quota_table() {
   using Row = RoleInfo;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"role", &Row::name, "ROLE"},
       {"guarantee", [](const Row& row) { return amounts_text(row.guarantee); }, "GUARANTEE"},
       {"limit", [](const Row& row) { return amounts_text(row.limit); }, "LIMIT"},
@@ -62,7 +62,7 @@ const FieldTable<RoleInfo>& quota_table() {
 
 const FieldTable<RoleInfo>& role_row_table() {
   using Row = RoleInfo;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "RoleRow", "A role. `share` is its dominant share, from 0 to 1.",
       {{"name", &Row::name, "ROLE"},
        {"weight", &Row::weight, "WEIGHT"},
@@ -77,20 +77,20 @@ const FieldTable<RoleInfo>& role_row_table() {
 
 const FieldTable<FrameworkInfo>& framework_row_table() {
   using Row = FrameworkInfo;
-  static const FieldTable<Row> table("FrameworkRow", "A framework.",
-                                     {{"id", &Row::id, "FRAMEWORK"},
-                                      {"name", &Row::name, "NAME"},
-                                      {"role", &Row::role, "ROLE"},
-                                      {"state", shown_connection, "STATE"},
-                                      {"tasks", &Row::tasks, "TASKS"},
-                                      {"resources", &Row::used, "USES"},
-                                      {"since", age_of(&Row::since), "SINCE"}});
+  static const auto& table = *new FieldTable<Row>("FrameworkRow", "A framework.",
+                                                  {{"id", &Row::id, "FRAMEWORK"},
+                                                   {"name", &Row::name, "NAME"},
+                                                   {"role", &Row::role, "ROLE"},
+                                                   {"state", shown_connection, "STATE"},
+                                                   {"tasks", &Row::tasks, "TASKS"},
+                                                   {"resources", &Row::used, "USES"},
+                                                   {"since", age_of(&Row::since), "SINCE"}});
   return table;
 }
 
 const FieldTable<ShownFramework>& framework_details_table() {
   using Row = ShownFramework;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "FrameworkDetails", "A framework with its settings.",
       {{framework_row_table(), &Row::info},
        {"failover_timeout",

@@ -17,7 +17,7 @@ std::string route_status(const IngressRouteInfo& route) {
 
 const FieldTable<IngressRouteInfo>& ingress_route_table() {
   using Row = IngressRouteInfo;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"route", [](const Row& row) { return route_text(row); }, "ROUTE"},
       {"service", &Row::service, "SERVICE"},
       {"owner", &Row::owner, "OWNER"},

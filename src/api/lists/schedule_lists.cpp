@@ -28,7 +28,7 @@ WithText<std::optional<WallTime>> shown_next_run(const ScheduleInfo& schedule, W
 
 const FieldTable<ScheduleInfo>& schedule_row_table() {
   using Row = ScheduleInfo;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ScheduleRow",
       "A schedule. `coming` has its next 50 times, or fewer if there are over 200 schedules.",
       {{"name", &Row::name, "SCHEDULE"},

@@ -88,19 +88,19 @@ std::string pinned_images_text(const ShownVersion& row) {
 
 const FieldTable<VersionCount>& version_count_table() {
   using Row = VersionCount;
-  static const FieldTable<Row> table("VersionCount", "",
-                                     {{"version", &Row::version},
-                                      {"wanted", &Row::wanted},
-                                      {"running", &Row::running},
-                                      {"ready", &Row::ready},
-                                      {"completed", &Row::completed},
-                                      {"failed", &Row::failed}});
+  static const auto& table = *new FieldTable<Row>("VersionCount", "",
+                                                  {{"version", &Row::version},
+                                                   {"wanted", &Row::wanted},
+                                                   {"running", &Row::running},
+                                                   {"ready", &Row::ready},
+                                                   {"completed", &Row::completed},
+                                                   {"failed", &Row::failed}});
   return table;
 }
 
 const FieldTable<ShownVersion>& version_row_table() {
   using Row = ShownVersion;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"version", [](const Row& row) { return row.version.number; }, "VERSION"},
       {"state", shown_version_state, "STATE"},
       {"job", [](const Row& row) { return row.version.job; }, "JOB"},
@@ -114,7 +114,7 @@ const FieldTable<ShownVersion>& version_row_table() {
 
 const FieldTable<ShownVersion>& version_details_table() {
   using Row = ShownVersion;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "VersionDetails", "A version of a service. `settings` has the keys of job files.",
       {{version_row_table()},
        {"deployed",
@@ -133,25 +133,25 @@ const FieldTable<ShownVersion>& version_details_table() {
 
 const FieldTable<ShownDeployment>& deployment_table() {
   using Row = ShownDeployment;
-  static const FieldTable<Row> table(
-      "DeploymentDetails", "The latest deployment of a service.",
-      {{"from", &Row::from},
-       {"to", &Row::to},
-       {"state", &Row::state},
-       {"has_ended", [](const Row& row) { return has_ended(row.state); }},
-       {"waits_for", &Row::waits_for},
-       {"batch", [](const Row& row) { return row.batch + 1; }},
-       {"batches", &Row::batches},
-       {"started", or_null(&Row::started_at)},
-       {"since", or_null(&Row::state_since)},
-       {"ended", or_null(&Row::ended_at)},
-       {"message", &Row::message}});
+  static const auto& table =
+      *new FieldTable<Row>("DeploymentDetails", "The latest deployment of a service.",
+                           {{"from", &Row::from},
+                            {"to", &Row::to},
+                            {"state", &Row::state},
+                            {"has_ended", [](const Row& row) { return has_ended(row.state); }},
+                            {"waits_for", &Row::waits_for},
+                            {"batch", [](const Row& row) { return row.batch + 1; }},
+                            {"batches", &Row::batches},
+                            {"started", or_null(&Row::started_at)},
+                            {"since", or_null(&Row::state_since)},
+                            {"ended", or_null(&Row::ended_at)},
+                            {"message", &Row::message}});
   return table;
 }
 
 const FieldTable<ScalingDecision>& scaling_event_table() {
   using Row = ScalingDecision;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ScalingEvent", "A decision of the autoscaler.",
       {{"at", or_null(&Row::at)}, {"from", &Row::from}, {"to", &Row::to}, {"why", &Row::why}});
   return table;
@@ -160,7 +160,7 @@ const FieldTable<ScalingDecision>& scaling_event_table() {
 // Leaves out what follows from other rows of the state.
 const FieldTable<ShownService>& stored_service_table() {
   using Row = ShownService;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {service_details_table(),
        std::identity(),
        {"running", "ready", "counts", "role", "class", "priority", "revision"}}};
@@ -171,7 +171,7 @@ const FieldTable<ShownService>& stored_service_table() {
 
 const FieldTable<ServiceInfo>& service_row_table() {
   using Row = ServiceInfo;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ServiceRow", "A service. `next` is the version that is being deployed.",
       {{"name", &Row::name, "SERVICE"},
        {standing_table<Row>()},
@@ -196,7 +196,7 @@ const FieldTable<ServiceInfo>& service_row_table() {
 
 const FieldTable<ShownService>& service_details_table() {
   using Row = ShownService;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ServiceDetails", "A service with its history.",
       {{service_row_table(), &Row::info},
        {"deployment", shown_deployment, deployment_table()},

@@ -51,15 +51,15 @@ std::vector<std::string> container_names(const wire::TaskAnswer& task) {
 
 const FieldTable<wire::TaskSpan>& task_span_table() {
   using Row = wire::TaskSpan;
-  static const FieldTable<Row> table(
-      "TaskSpan", "A phase of a task's launch.",
-      {{"name", &Row::name}, {"begins", &Row::begins}, {"ends", &Row::ends}});
+  static const auto& table =
+      *new FieldTable<Row>("TaskSpan", "A phase of a task's launch.",
+                           {{"name", &Row::name}, {"begins", &Row::begins}, {"ends", &Row::ends}});
   return table;
 }
 
 const FieldTable<TaskSpec>& task_spec_table() {
   using Row = TaskSpec;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ShownTaskSpec", "What a task runs. `settings` has the keys of job files.",
       {{command_table(), &Row::command},
        {"labels", &Row::labels},
@@ -83,52 +83,52 @@ std::string command_text(const Command& command) {
 
 const FieldTable<Command>& command_table() {
   using Row = Command;
-  static const FieldTable<Row> table{{"command", command_text},
-                                     {"shell", &Row::shell, omit_empty},
-                                     {"argv", &Row::argv, omit_empty},
-                                     {"environment", &Row::environment}};
+  static const auto& table = *new FieldTable<Row>{{"command", command_text},
+                                                  {"shell", &Row::shell, omit_empty},
+                                                  {"argv", &Row::argv, omit_empty},
+                                                  {"environment", &Row::environment}};
   return table;
 }
 
 const FieldTable<wire::TaskRow>& task_row_table() {
   using Row = wire::TaskRow;
-static const FieldTable<Row> table("TaskRow", "A task, or an instance that waits for its launch.", {{"id", [](const Row& row) -> auto& { return row.key.task;
-}
-, "TASK"
-}  // namespace cluster::operators
-, {"framework", [](const Row& row) -> auto& {return row.key.framework;
-}
-}
-, {"name", &Row::name, "NAME"}, {"state", shown_task_state, "STATE"},
-    {standing_table<wire::TaskStanding>(), &Row::standing},
-    {"exit", [](const Row& row) { return shown_exit(row.status.exit); }, "EXIT"},
-    {"job", of_job(&JobRef::job)}, {"stage", of_job(&JobRef::stage)},
-    {"index", of_job(&JobRef::index)}, {"attempt", of_job(&JobRef::attempt)},
-    {"agent", &Row::agent}, {"hostname", &Row::hostname, "HOST"},
-    {"agent_endpoint",
-     [](const Row& row) {
-       return row.agent_endpoint.port == 0 ? "" : to_string(row.agent_endpoint);
-     }},
-    {"resources", &Row::resources, "RESOURCES"},
-    {"launched",
-     [](const Row& row, WallTime now) {
-       return null_unless(row.launched_at != WallTime(), with_age(row.launched_at, now));
-     },
-     "AGE"},
-    {"updated",
-     [](const Row& row) { return null_unless(row.status.at != WallTime(), row.status.at); }},
-    {"reason", [](const Row& row) { return row.status.reason; }}, {"why", why_of_task, "WHY"},
-    {"healthy", [](const Row& row) { return row.status.healthy; }}, {
-  "ready", [](const Row& row) { return row.status.ready; }
-}
-});
-return table;
+  static const auto& table = *new FieldTable<Row>(
+      "TaskRow", "A task, or an instance that waits for its launch.",
+      {{"id", [](const Row& row) { return row.key.task; }, "TASK"},
+       {"framework", [](const Row& row) { return row.key.framework; }},
+       {"name", &Row::name, "NAME"},
+       {"state", shown_task_state, "STATE"},
+       {standing_table<wire::TaskStanding>(), &Row::standing},
+       {"exit", [](const Row& row) { return shown_exit(row.status.exit); }, "EXIT"},
+       {"job", of_job(&JobRef::job)},
+       {"stage", of_job(&JobRef::stage)},
+       {"index", of_job(&JobRef::index)},
+       {"attempt", of_job(&JobRef::attempt)},
+       {"agent", &Row::agent},
+       {"hostname", &Row::hostname, "HOST"},
+       {"agent_endpoint",
+        [](const Row& row) {
+          return row.agent_endpoint.port == 0 ? "" : to_string(row.agent_endpoint);
+        }},
+       {"resources", &Row::resources, "RESOURCES"},
+       {"launched",
+        [](const Row& row, WallTime now) {
+          return null_unless(row.launched_at != WallTime(), with_age(row.launched_at, now));
+        },
+        "AGE"},
+       {"updated",
+        [](const Row& row) { return null_unless(row.status.at != WallTime(), row.status.at); }},
+       {"reason", [](const Row& row) { return row.status.reason; }},
+       {"why", why_of_task, "WHY"},
+       {"healthy", [](const Row& row) { return row.status.healthy; }},
+       {"ready", [](const Row& row) { return row.status.ready; }}});
+  return table;
 }
 
 const FieldTable<wire::TaskRow>& task_report_table() {
   using Row = wire::TaskRow;
   const OnlyIf measured([](const Row& row) { return row.status.totals.has_value(); });
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {task_row_table()},
       {"signal", [](const Row& row) { return shown_signal(row.status.exit); }, omit_empty},
       {"memory_peak_bytes", [](const Row& row) { return row.status.totals->memory_peak_bytes; },
@@ -147,7 +147,7 @@ const FieldTable<wire::TaskRow>& task_report_table() {
 
 const FieldTable<TaskDetails::Step>& task_step_table() {
   using Row = TaskDetails::Step;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "TaskStep", "When a task entered a state.",
       {{"state", [](const Row& row) { return to_string(row.state); }}, {"at", &Row::at}});
   return table;
@@ -155,7 +155,7 @@ const FieldTable<TaskDetails::Step>& task_step_table() {
 
 const FieldTable<wire::TaskAnswer>& task_details_table() {
   using Row = wire::TaskAnswer;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "TaskDetails", "A task with its history.",
       {{task_report_table(), &Row::row},
        {"role", &Row::role},
@@ -174,8 +174,8 @@ Listing list_of(const wire::TaskRows& tasks, WallTime now) {
 
 Json json_of(const wire::TaskAnswer& task) {
   // Only the HTTP API shows the result.
-  static const FieldTable<wire::TaskAnswer> table{
-      {task_details_table(), std::identity(), {"result"}}};
+  static const auto& table =
+      *new FieldTable<wire::TaskAnswer>{{task_details_table(), std::identity(), {"result"}}};
   return json_from<Json>(table.json(task));
 }
 

@@ -31,7 +31,7 @@ WithText<WallTime> shown_last_use(const VolumeInfo& volume, WallTime now) {
 const FieldTable<VolumeInfo>& volume_table() {
   using Row = VolumeInfo;
   const OnlyIf reported([](const Row& row) { return row.state != VolumeState::no_answer; });
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"name", &Row::name, "VOLUME"},
       {"service", or_null(&Row::service), "SERVICE"},
       {"instance", &Row::instance, "INSTANCE"},
@@ -55,20 +55,20 @@ const FieldTable<VolumeInfo>& volume_table() {
 
 const FieldTable<VolumeBackupInfo>& volume_backup_table() {
   using Row = VolumeBackupInfo;
-  static const FieldTable<Row> table{{"name", &Row::name, "NAME"},
-                                     {"service", &Row::service},
-                                     {"created_at", age_of(&Row::created_at), "AGE"},
-                                     {"size",
-                                      [](const Row& row) {
-                                        return with_text(row.size,
-                                                         bytes_text(static_cast<double>(row.size)));
-                                      },
-                                      "SIZE"},
-                                     {"machine", &Row::machine, "MACHINE"},
-                                     {"place", &Row::place, "LOCATION"},
-                                     {"is_dump", &Row::is_dump},
-                                     {"created_by", &Row::created_by},
-                                     {"role", &Row::role}};
+  static const auto& table =
+      *new FieldTable<Row>{{"name", &Row::name, "NAME"},
+                           {"service", &Row::service},
+                           {"created_at", age_of(&Row::created_at), "AGE"},
+                           {"size",
+                            [](const Row& row) {
+                              return with_text(row.size, bytes_text(static_cast<double>(row.size)));
+                            },
+                            "SIZE"},
+                           {"machine", &Row::machine, "MACHINE"},
+                           {"place", &Row::place, "LOCATION"},
+                           {"is_dump", &Row::is_dump},
+                           {"created_by", &Row::created_by},
+                           {"role", &Row::role}};
   return table;
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 const FieldTable<ProjectInfo>& project_table() {
   using Row = ProjectInfo;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"name", &Row::name, "PROJECT"},
       {"role", &Row::role, "ROLE"},
       {"state", &Row::state, "STATE"},

@@ -60,7 +60,7 @@ std::optional<RawJson> shown_document_service(const DocumentRecord& document) {
 
 const FieldTable<FrameworkRecord>& stored_framework_table() {
   using Row = FrameworkRecord;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"id", &Row::id},
       {"state", &Row::state},
       {"name", &Row::name},
@@ -74,7 +74,7 @@ const FieldTable<FrameworkRecord>& stored_framework_table() {
 
 const FieldTable<StoredTask>& stored_task_table() {
   using Row = StoredTask;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {task_report_table(),
        &Row::summary,
        {"hostname", "agent_endpoint", "role", "class", "priority"}},
@@ -96,7 +96,7 @@ const FieldTable<StoredTask>& stored_task_table() {
 
 const FieldTable<RoleRecord>& stored_role_table() {
   using Row = RoleRecord;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"name", &Row::name},
       {"weight", &Row::weight},
       {"guarantee", &Row::guarantee},
@@ -114,7 +114,7 @@ const FieldTable<RoleRecord>& stored_role_table() {
 
 const FieldTable<OperationRecord>& stored_operation_table() {
   using Row = OperationRecord;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"id", [](const Row& row) { return row.id.value(); }},
       {"state", &Row::state},
       {"kind", &Row::kind},
@@ -130,7 +130,7 @@ const FieldTable<OperationRecord>& stored_operation_table() {
 
 const FieldTable<SecretRecord>& stored_secret_table() {
   using Row = SecretRecord;
-  static const FieldTable<Row> table{
+  static const auto& table = *new FieldTable<Row>{
       {"name", &Row::name},         {"bytes", &Row::size},
       {"set_at", &Row::set_at},     {"set_by", &Row::set_by},
       {"revision", &Row::revision}, {"key", [](const Row& row) { return row.value.key; }}};
@@ -139,63 +139,65 @@ const FieldTable<SecretRecord>& stored_secret_table() {
 
 const FieldTable<DocumentRecord>& stored_document_table() {
   using Row = DocumentRecord;
-  static const FieldTable<Row> table{{"name", &Row::name},
-                                     {"revision", &Row::revision},
-                                     {"value", shown_document_value},
-                                     {"service", shown_document_service, omit_empty}};
+  static const auto& table = *new FieldTable<Row>{{"name", &Row::name},
+                                                  {"revision", &Row::revision},
+                                                  {"value", shown_document_value},
+                                                  {"service", shown_document_service, omit_empty}};
   return table;
 }
 
 const FieldTable<AuditRecord>& stored_audit_table() {
   using Row = AuditRecord;
-  static const FieldTable<Row> table{{"position", &Row::position},
-                                     {"at", &Row::at},
-                                     {"who", &Row::who},
-                                     {"what", &Row::what},
-                                     {"from", &Row::from, omit_empty},
-                                     {"refused", &Row::refused, omit_empty}};
+  static const auto& table = *new FieldTable<Row>{{"position", &Row::position},
+                                                  {"at", &Row::at},
+                                                  {"who", &Row::who},
+                                                  {"what", &Row::what},
+                                                  {"from", &Row::from, omit_empty},
+                                                  {"refused", &Row::refused, omit_empty}};
   return table;
 }
 
 const FieldTable<ReceiptRecord>& stored_receipt_table() {
   using Row = ReceiptRecord;
-  static const FieldTable<Row> table{
-      {"key", [](const Row& row) { return std::to_string(row.change.key); }},
-      {"position", &Row::position},
-      {"expires_at", [](const Row& row) { return row.terms.expires_at; }}};
+  static const auto& table =
+      *new FieldTable<Row>{{"key", [](const Row& row) { return std::to_string(row.change.key); }},
+                           {"position", &Row::position},
+                           {"expires_at", [](const Row& row) { return row.terms.expires_at; }}};
   return table;
 }
 
 const FieldTable<EventRecord>& stored_event_table() {
   using Row = EventRecord;
-  static const FieldTable<Row> table{{"at", [](const Row& row) { return row.first.at; }},
-                                     {"last_at", &Row::last_at},
-                                     {"count", &Row::count},
-                                     {"kind", [](const Row& row) { return row.first.kind; }},
-                                     {"reason", [](const Row& row) { return row.first.reason; }},
-                                     {"message", [](const Row& row) { return row.first.message; }},
-                                     {"actor", [](const Row& row) { return row.first.actor; }},
-                                     {"job", [](const Row& row) { return row.first.job; }},
-                                     {"task", [](const Row& row) { return row.first.task; }},
-                                     {"agent", [](const Row& row) { return row.first.agent; }}};
+  static const auto& table =
+      *new FieldTable<Row>{{"at", [](const Row& row) { return row.first.at; }},
+                           {"last_at", &Row::last_at},
+                           {"count", &Row::count},
+                           {"kind", [](const Row& row) { return row.first.kind; }},
+                           {"reason", [](const Row& row) { return row.first.reason; }},
+                           {"message", [](const Row& row) { return row.first.message; }},
+                           {"actor", [](const Row& row) { return row.first.actor; }},
+                           {"job", [](const Row& row) { return row.first.job; }},
+                           {"task", [](const Row& row) { return row.first.task; }},
+                           {"agent", [](const Row& row) { return row.first.agent; }}};
   return table;
 }
 
 const FieldTable<GrantRecord>& stored_grant_table() {
   using Row = GrantRecord;
-  static const FieldTable<Row> table{{"id", &Row::id},         {"principal", &Row::principal},
-                                     {"role", &Row::role},     {"job", &Row::job},
-                                     {"rights", &Row::rights}, {"users", &Row::users, omit_empty},
-                                     {"set_at", &Row::set_at}, {"set_by", &Row::set_by}};
+  static const auto& table = *new FieldTable<Row>{
+      {"id", &Row::id},         {"principal", &Row::principal}, {"role", &Row::role},
+      {"job", &Row::job},       {"rights", &Row::rights},       {"users", &Row::users, omit_empty},
+      {"set_at", &Row::set_at}, {"set_by", &Row::set_by}};
   return table;
 }
 
 const FieldTable<TokenRecord>& stored_token_table() {
   using Row = TokenRecord;
-  static const FieldTable<Row> table{{"id", &Row::id},           {"principal", &Row::principal},
-                                     {"groups", &Row::groups},   {"description", &Row::description},
-                                     {"made_at", &Row::made_at}, {"expires_at", &Row::expires_at},
-                                     {"made_by", &Row::made_by}};
+  static const auto& table =
+      *new FieldTable<Row>{{"id", &Row::id},           {"principal", &Row::principal},
+                           {"groups", &Row::groups},   {"description", &Row::description},
+                           {"made_at", &Row::made_at}, {"expires_at", &Row::expires_at},
+                           {"made_by", &Row::made_by}};
   return table;
 }
 

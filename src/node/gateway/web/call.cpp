@@ -51,7 +51,7 @@ std::string_view without_quotes(std::string_view text) {
 
 const FieldTable<Error>& failure_table() {
   using Row = Error;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "Failure",
       "An error. `code` is a word such as not_found, and `right` names a missing permission.",
       {{"error",

@@ -18,7 +18,7 @@ constexpr std::size_t events_waiting_max = 4u
 
 const FieldTable<wire::ChangedRow>& changed_row_table() {
   using Row = wire::ChangedRow;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "ChangedRow", "The new row of a list; null if it was removed.",
       {{"table", &Row::table},
        {"key", &Row::key},
@@ -31,7 +31,7 @@ const FieldTable<wire::ChangedRow>& changed_row_table() {
 
 const FieldTable<wire::ChangesAnswer>& changes_table() {
   using Row = wire::ChangesAnswer;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "Changes",
       "With `is_reset`, forget all rows first. With `is_partial`, more rows follow at once.",
       {{"cursor", &Row::cursor},

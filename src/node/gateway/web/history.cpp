@@ -40,7 +40,7 @@ std::set<std::string, std::less<>> names_in(std::string_view text) {
 
 const FieldTable<HistoryResponse::Series>& metric_series_table() {
   using Row = HistoryResponse::Series;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "MetricSeries", "The samples of one metric.",
       {{"name", &Row::name},
        {"help", &Row::help},
@@ -53,7 +53,7 @@ const FieldTable<HistoryResponse::Series>& metric_series_table() {
 
 const FieldTable<HistoryResponse>& metrics_history_table() {
   using Row = HistoryResponse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "MetricsHistory", "Samples from `begins` on, every `interval` seconds.",
       {{"begins", &Row::begins},
        {"interval", [](const Row&) { return interval / std::chrono::seconds(1); }},

@@ -34,11 +34,12 @@ constexpr Duration traffic_age_max = std::chrono::seconds(5);
 
 const FieldTable<TrafficResponse::Service>& service_traffic_table() {
   using Row = TrafficResponse::Service;
-  static const FieldTable<Row> table("ServiceTraffic", "The connections to one service.",
-                                     {{"name", &Row::name},
-                                      {"connections", &Row::connections},
-                                      {"errors", &Row::errors},
-                                      {"allow_from", &Row::allow_from}});
+  static const auto& table =
+      *new FieldTable<Row>("ServiceTraffic", "The connections to one service.",
+                           {{"name", &Row::name},
+                            {"connections", &Row::connections},
+                            {"errors", &Row::errors},
+                            {"allow_from", &Row::allow_from}});
   return table;
 }
 
@@ -46,7 +47,7 @@ const FieldTable<TrafficResponse::Service>& service_traffic_table() {
 
 const FieldTable<TrafficResponse>& traffic_table() {
   using Row = TrafficResponse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "Traffic",
       "The connections that the agents have counted, of which `answered` have responded.",
       {{"agents", &Row::agents},

@@ -79,12 +79,13 @@ const char* kind_of(const wire::FileRow& file) {
 
 const FieldTable<wire::FileRow>& directory_entry_table() {
   using Row = wire::FileRow;
-  static const FieldTable<Row> table("DirectoryEntry", "A file of a sandbox.",
-                                     {{"name", &Row::name},
-                                      {"type", [](const Row& row) { return kind_of(row); },
-                                       SchemaType{"=file,directory,link,other"}},
-                                      {"size", &Row::size},
-                                      {"modified", &Row::modified}});
+  static const auto& table =
+      *new FieldTable<Row>("DirectoryEntry", "A file of a sandbox.",
+                           {{"name", &Row::name},
+                            {"type", [](const Row& row) { return kind_of(row); },
+                             SchemaType{"=file,directory,link,other"}},
+                            {"size", &Row::size},
+                            {"modified", &Row::modified}});
   return table;
 }
 
@@ -92,7 +93,7 @@ const FieldTable<wire::FileRow>& directory_entry_table() {
 
 const FieldTable<DirectoryResponse>& directory_table() {
   using Row = DirectoryResponse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "Directory", "A directory of a sandbox.",
       {{"path", &Row::path}, {"entries", &Row::entries, directory_entry_table()}});
   return table;
@@ -100,12 +101,12 @@ const FieldTable<DirectoryResponse>& directory_table() {
 
 const FieldTable<OutputResponse>& output_table() {
   using Row = OutputResponse;
-  static const FieldTable<Row> table(
-      "OutputPart", "Output as text. The next part has the offset `end`.",
-      {{"data", &Row::data},
-       {"offset", &Row::offset},
-       {"end", [](const Row& row) { return row.offset + row.data.size(); }},
-       {"ended", &Row::ended}});
+  static const auto& table =
+      *new FieldTable<Row>("OutputPart", "Output as text. The next part has the offset `end`.",
+                           {{"data", &Row::data},
+                            {"offset", &Row::offset},
+                            {"end", [](const Row& row) { return row.offset + row.data.size(); }},
+                            {"ended", &Row::ended}});
   return table;
 }
 

@@ -45,7 +45,7 @@ std::string value_in_base64(const KeyValue& key) {
 
 const FieldTable<KeyValue>& key_table() {
   using Row = KeyValue;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "Key", "A key. `revision` is that of its last change, and `version` counts its changes.",
       {{"key", &Row::key},
        {"value", value_in_base64, SchemaType{"base64"}},
@@ -56,7 +56,7 @@ const FieldTable<KeyValue>& key_table() {
 
 const FieldTable<KeyEvent>& key_change_table() {
   using Row = KeyEvent;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "KeyChange", "A key that was set or deleted.",
       {{key_table(), &Row::now},
        {"is_deleted", [](const Row& row) { return row.kind == KeyEvent::Kind::deleted; }}});
@@ -93,26 +93,28 @@ Result<wire::WatchKeys> key_watch_of(const WebCall& web) {
 
 const FieldTable<RangeResult>& key_list_table() {
   using Row = RangeResult;
-  static const FieldTable<Row> table(
-      "KeyList", "Keys in order, up to 1 MiB.",
-      {{"revision", [](const Row& row) { return row.revision.value(); }},
-       {"has_more", &Row::has_more},
-       {"keys", &Row::keys, key_table()}});
+  static const auto& table =
+      *new FieldTable<Row>("KeyList", "Keys in order, up to 1 MiB.",
+                           {{"revision", [](const Row& row) { return row.revision.value(); }},
+                            {"has_more", &Row::has_more},
+                            {"keys", &Row::keys, key_table()}});
   return table;
 }
 
 const FieldTable<Revision>& key_revision_table() {
   using Row = Revision;
-  static const FieldTable<Row> table("KeyRevision", "The revision of the store after a change.",
-                                     {{"revision", [](const Row& row) { return row.value(); }}});
+  static const auto& table =
+      *new FieldTable<Row>("KeyRevision", "The revision of the store after a change.",
+                           {{"revision", [](const Row& row) { return row.value(); }}});
   return table;
 }
 
 const FieldTable<WatchBatch>& key_changes_table() {
   using Row = WatchBatch;
-  static const FieldTable<Row> table("KeyChanges", "All changes up to `revision`, in order.",
-                                     {{"revision", [](const Row& row) { return row.upto.value(); }},
-                                      {"changes", &Row::events, key_change_table()}});
+  static const auto& table =
+      *new FieldTable<Row>("KeyChanges", "All changes up to `revision`, in order.",
+                           {{"revision", [](const Row& row) { return row.upto.value(); }},
+                            {"changes", &Row::events, key_change_table()}});
   return table;
 }
 

@@ -52,7 +52,8 @@ class BackupResponse final : public SnapshotWriter {
 
 const FieldTable<std::string>& uploaded_table() {
   using Row = std::string;
-  static const FieldTable<Row> table("Uploaded", "A stored file.", {{"digest", std::identity()}});
+  static const auto& table =
+      *new FieldTable<Row>("Uploaded", "A stored file.", {{"digest", std::identity()}});
   return table;
 }
 

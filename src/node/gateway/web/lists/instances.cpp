@@ -12,7 +12,7 @@ namespace cluster::gateway {
 
 const FieldTable<wire::InstanceRows>& instance_list_table() {
   using Row = wire::InstanceRows;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "InstanceList", "The running instances of a service.",
       {{"cursor", &Row::cursor},
        {"instances", operators::instances_in, operators::instance_address_table()}});

@@ -165,7 +165,7 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
 // `Schemas::of_page` names the schema, and gives `rows` its type.
 const FieldTable<PageResponse>& page_table() {
   using Row = PageResponse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "", "One page of a list. `matched` counts the rows that pass the filters.",
       {{"total", &Row::total},
        {"matched", &Row::matched},

@@ -32,14 +32,14 @@ double seconds_in(Duration time) { return std::chrono::duration<double>(time).co
 
 const FieldTable<std::string>& created_table() {
   using Row = std::string;
-  static const FieldTable<Row> table("Created", "Names what a change has created.",
-                                     {{"id", std::identity()}});
+  static const auto& table = *new FieldTable<Row>("Created", "Names what a change has created.",
+                                                  {{"id", std::identity()}});
   return table;
 }
 
 const FieldTable<SubmittedResponse>& submitted_table() {
   using Row = SubmittedResponse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "Submitted", "The id of the job, or the name of the schedule.",
       {{"id", &Row::id, omit_empty}, {"schedule", &Row::schedule, omit_empty}});
   return table;
@@ -47,7 +47,7 @@ const FieldTable<SubmittedResponse>& submitted_table() {
 
 const FieldTable<DeployedResponse>& deployed_table() {
   using Row = DeployedResponse;
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "DeployedVersion", "The version that a service has, or that is being deployed.",
       {{"name", &Row::name}, {"version", &Row::version}, {"warnings", &Row::warnings, omit_empty}});
   return table;
@@ -55,8 +55,8 @@ const FieldTable<DeployedResponse>& deployed_table() {
 
 const FieldTable<wire::TokenAnswer>& created_token_table() {
   using Row = wire::TokenAnswer;
-  static const FieldTable<Row> table("CreatedToken", "The token is not shown again.",
-                                     {{"id", &Row::id}, {"token", &Row::token}});
+  static const auto& table = *new FieldTable<Row>("CreatedToken", "The token is not shown again.",
+                                                  {{"id", &Row::id}, {"token", &Row::token}});
   return table;
 }
 
@@ -64,7 +64,7 @@ const FieldTable<UsageResponse>& usage_table() {
   using Row = UsageResponse;
   const OnlyIf has_network([](const Row& row) { return row.network.has_value(); });
   const OnlyIf has_pressure([](const Row& row) { return row.pressure.has_value(); });
-  static const FieldTable<Row> table(
+  static const auto& table = *new FieldTable<Row>(
       "UsageSample", "What a task has used so far.",
       {{"task", &Row::task},
        {"framework", &Row::framework},

@@ -125,30 +125,31 @@ void add_certificate_problems(const operators::View& view, const wire::MasterSta
 
 const FieldTable<OverviewResponse::Amount>& resource_total_table() {
   using Row = OverviewResponse::Amount;
-  static const FieldTable<Row> table(
-      "ResourceTotal", "One resource of the connected agents.",
-      {{"name", &Row::name}, {"total", &Row::total}, {"used", &Row::used}});
+  static const auto& table =
+      *new FieldTable<Row>("ResourceTotal", "One resource of the connected agents.",
+                           {{"name", &Row::name}, {"total", &Row::total}, {"used", &Row::used}});
   return table;
 }
 
 const FieldTable<OverviewResponse::Master>& master_summary_table() {
   using Row = OverviewResponse::Master;
-  static const FieldTable<Row> table("MasterSummary", "A master, as the leader sees it.",
-                                     {{"id", [](const Row& row) { return row.id.value(); }},
-                                      {"endpoint", &Row::endpoint},
-                                      {"reachable", &Row::reachable},
-                                      {"leads", &Row::leads}});
+  static const auto& table =
+      *new FieldTable<Row>("MasterSummary", "A master, as the leader sees it.",
+                           {{"id", [](const Row& row) { return row.id.value(); }},
+                            {"endpoint", &Row::endpoint},
+                            {"reachable", &Row::reachable},
+                            {"leads", &Row::leads}});
   return table;
 }
 
 const FieldTable<Problem>& overview_problem_table() {
   using Row = Problem;
-  static const FieldTable<Row> table("OverviewProblem",
-                                     "A problem of a service, master, agent or job.",
-                                     {{"kind", &Row::kind},
-                                      {"id", &Row::id},
-                                      {"message", &Row::message},
-                                      {"blocks", &Row::blocks}});
+  static const auto& table =
+      *new FieldTable<Row>("OverviewProblem", "A problem of a service, master, agent or job.",
+                           {{"kind", &Row::kind},
+                            {"id", &Row::id},
+                            {"message", &Row::message},
+                            {"blocks", &Row::blocks}});
   return table;
 }
 
@@ -156,19 +157,19 @@ const FieldTable<Problem>& overview_problem_table() {
 
 const FieldTable<OverviewResponse>& overview_table() {
   using Row = OverviewResponse;
-  static const FieldTable<Row> table(
-      "Overview", "Counts by state, and what needs attention first.",
-      {{"services", &Row::services},
-       {"worst_services", &Row::worst_services, SchemaType{"[ServiceRow]"}},
-       {"position", &Row::position},
-       {"agents", &Row::agents},
-       {"frameworks", &Row::frameworks},
-       {"jobs", &Row::jobs},
-       {"tasks", &Row::tasks},
-       {"resources", &Row::resources, resource_total_table()},
-       {"masters", &Row::masters, master_summary_table()},
-       {"problems_total", &Row::problems_total},
-       {"problems", &Row::problems, overview_problem_table()}});
+  static const auto& table =
+      *new FieldTable<Row>("Overview", "Counts by state, and what needs attention first.",
+                           {{"services", &Row::services},
+                            {"worst_services", &Row::worst_services, SchemaType{"[ServiceRow]"}},
+                            {"position", &Row::position},
+                            {"agents", &Row::agents},
+                            {"frameworks", &Row::frameworks},
+                            {"jobs", &Row::jobs},
+                            {"tasks", &Row::tasks},
+                            {"resources", &Row::resources, resource_total_table()},
+                            {"masters", &Row::masters, master_summary_table()},
+                            {"problems_total", &Row::problems_total},
+                            {"problems", &Row::problems, overview_problem_table()}});
   return table;
 }
 

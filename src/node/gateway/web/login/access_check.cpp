@@ -42,12 +42,12 @@ Caller caller_named(const std::string& principal) {
 
 const FieldTable<AccessResponse>& access_decision_table() {
   using Row = AccessResponse;
-  static const FieldTable<Row> table(
-      "AccessDecision", "Whether a principal has a right, and why not.",
-      {{"principal", &Row::principal},
-       {"is_allowed", [](const Row& row) { return row.why.empty(); }},
-       {"is_enforced", &Row::is_enforced},
-       {"why", &Row::why}});
+  static const auto& table =
+      *new FieldTable<Row>("AccessDecision", "Whether a principal has a right, and why not.",
+                           {{"principal", &Row::principal},
+                            {"is_allowed", [](const Row& row) { return row.why.empty(); }},
+                            {"is_enforced", &Row::is_enforced},
+                            {"why", &Row::why}});
   return table;
 }
 

@@ -64,18 +64,18 @@ std::vector<std::string> fitting_groups(std::vector<std::string> groups,
 
 const FieldTable<SessionResponse>& session_table() {
   using Row = SessionResponse;
-  static const FieldTable<Row> table(
-      "Session", "The caller, and the rights that it has in any scope.",
-      {{"principal", &Row::principal},
-       {"groups", &Row::groups},
-       {"is_enforced", &Row::is_enforced},
-       {"logins", &Row::logins},
-       {"rights", &Row::rights},
-       {"cluster", &Row::cluster},
-       {"version", [](const Row& row) { return row.status.version; }},
-       {"master", [](const Row& row) { return row.status.self.value(); }},
-       {"sees_all", &Row::sees_all},
-       {"other_masters", &Row::other_masters}});
+  static const auto& table =
+      *new FieldTable<Row>("Session", "The caller, and the rights that it has in any scope.",
+                           {{"principal", &Row::principal},
+                            {"groups", &Row::groups},
+                            {"is_enforced", &Row::is_enforced},
+                            {"logins", &Row::logins},
+                            {"rights", &Row::rights},
+                            {"cluster", &Row::cluster},
+                            {"version", [](const Row& row) { return row.status.version; }},
+                            {"master", [](const Row& row) { return row.status.self.value(); }},
+                            {"sees_all", &Row::sees_all},
+                            {"other_masters", &Row::other_masters}});
   return table;
 }
 

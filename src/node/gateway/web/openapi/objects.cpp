@@ -15,7 +15,7 @@ using TablesByName = std::map<std::string_view, const ObjectTable*>;
 // The masters write no fields of these objects.
 const std::vector<ObjectTable>& unwritten_tables() {
   constexpr auto optional = operators::InHttp::sometimes;
-  static const std::vector<ObjectTable> tables{
+  static const auto& tables = *new std::vector<ObjectTable>{
       {"Empty", "The change has been made."},
       {"Login", "An access token.", {{"token", "string"}}},
       {"JobFile",
@@ -90,7 +90,7 @@ TablesByName all_object_tables() {
 }  // namespace
 
 const ObjectTable* find_object_table(std::string_view name) {
-  static const TablesByName tables = all_object_tables();
+  static const auto& tables = *new TablesByName(all_object_tables());
   const auto found = tables.find(name);
   return found == tables.end() ? nullptr : found->second;
 }
