@@ -44,7 +44,7 @@ std::string JobInstances::broken_invariant() const {
       if (!problem.empty()) return "job " + order.job.value() + " " + problem;
     }
   }
-  return stopping == stopping_ ? "" : "the stopping jobs are miscounted";
+  return stopping == stopping_.size() ? "" : "the stopping jobs are miscounted";
 }
 
 }  // namespace cluster::jobs
