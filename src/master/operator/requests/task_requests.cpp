@@ -109,15 +109,15 @@ void remove_framework(const Call& call, const wire::RemoveFrameworkRequest& remo
                refusal_is_done);
 }
 
-wire::AdminBody task_row(const View& view, const wire::GetTask& request,
-                         const registry::CallerRights& rights) {
+wire::AdminBody answer_task_query(const View& view, const wire::GetTask& request,
+                                  const registry::CallerRights& rights) {
   return answer(request, view, rights);
 }
 
 }  // namespace
 
 RequestKind handle_with(Handler<wire::GetTask> handler) {
-  return handler.needs<needs_for>().performs<get_task>().answers<task_row>();
+  return handler.needs<needs_for>().performs<get_task>().answers<answer_task_query>();
 }
 RequestKind handle_with(Handler<wire::KillTaskRequest> handler) {
   return handler.needs<needs_for>().performs<kill_task>();
