@@ -39,6 +39,11 @@ std::string JobInstances::broken_invariant() const {
     if (job == nullptr || progress.active != (job->state == JobState::active))
       return "the stop of job " + order.job.value() + " was missed";
     if (!progress.active) ++stopping;
+    bool is_waiting = false;
+    for (const StageProgress& stage : progress.stages)
+      is_waiting |= launchable(progress, stage) > 0;
+    if (!changed_.contains(order) && is_waiting != waiting_.jobs().contains(order))
+      return "the class of job " + order.job.value() + " is outdated";
     for (std::size_t i = 0; i < progress.stages.size() && !progress.is_folded; ++i) {
       const std::string problem = problem_of_progress(progress.stages[i], job->tasks[i]);
       if (!problem.empty()) return "job " + order.job.value() + " " + problem;
