@@ -81,8 +81,19 @@ Result<std::string> rewrite_document(const std::string& name, ByteView value) {
   return result;
 }
 
+// Returns what the receipt of a change hashes. Other messages stay as they are.
+Result<std::string> rewrite_for_receipt(ByteView bytes) {
+  const auto message = wire::decode_admin_message(bytes);
+  if (!message) return message.error();
+  const bool is_for_masters =
+      message->body.visit([]<class Body>(const Body&) { return In<Body, wire::MasterRequests>; });
+  if (!is_for_masters || wire::is_read_only(message->body)) return std::string(bytes);
+  return std::string(wire::encode_for_receipt(message->body).view());
+}
+
 Result<std::string> rewrite(const std::string& kind, const std::string& name, ByteView bytes) {
   if (kind == "admin") return encoded_again(wire::decode_admin_message(bytes));
+  if (kind == "receipt") return rewrite_for_receipt(bytes);
   if (kind == "agent") return encoded_again(wire::decode_agent_message(bytes));
   if (kind == "scheduler") return encoded_again(wire::decode_scheduler_message(bytes));
   if (kind == "executor") return encoded_again(wire::decode_executor_message(bytes));

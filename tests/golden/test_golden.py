@@ -35,6 +35,14 @@ class Samples(GoldenTest):
         rewritten = samples.run(os.environ["GOLDEN_REWRITE"], samples.unpacked(encodings))
         self.compare({key: values[key] for key in encodings}, samples.values_of(rewritten, ROOT))
 
+    def test_a_receipt_of_the_release_recognizes_its_request(self) -> None:
+        normalized = {"changeAgent/2", "changeBooking", "changeProject", "changeService", "deploy", "putUploadChunk",
+                      "setSecret", "submitJob"}  # These samples have fields that no receipt covers.
+        requests = [("receipt", name, data) for kind, name, data in samples.unpacked(load("encodings"))
+                    if kind == "admin" and name not in normalized]
+        hashed = samples.run(os.environ["GOLDEN_REWRITE"], requests)
+        self.assertEqual([name for _, name, _ in set(requests) - set(hashed)], [], "see encode_for_receipt")
+
     def test_each_released_message_has_a_sample(self) -> None:
         layouts = load("capnp_layouts")
         kinds = {f"{kind} {name}" for kind, root in samples.ROOTS.items() if kind != "task"

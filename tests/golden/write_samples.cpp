@@ -72,6 +72,12 @@ void print_messages() {
     message.body = body;
     return wire::encode(message);
   });
+  // This one has only the fields that its receipt covers.
+  auto deploy = SampleValues().make<wire::DeployRequest>();
+  deploy.job.id = {};
+  deploy.images.clear();
+  deploy.image_problem.clear();
+  print_sample("admin", "deploy/receipt", wire::encode(wire::AdminMessage{.body = deploy}).view());
   print_named<ClusterCommand>("command", [](ClusterCommand command) {
     if (auto* raise = std::get_if<RaiseFormat>(&command)) raise->format = 8;
     return encode(command);

@@ -1,11 +1,47 @@
 #include "api/wire/request_descriptor.hpp"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "api/wire/admin_messages.hpp"
+#include "base/check.hpp"
 
 namespace cluster::wire {
+namespace {
+
+// Returns the message as it was encoded when the struct of its body had only `kept` pointers,
+// unless a later one is set. It has one segment, and its root has no other content.
+Bytes without_added_pointers(const Bytes& message, std::uint64_t kept) {
+  std::vector<std::uint64_t> words(message.size() / 8);
+  for (std::size_t i = 0; i < message.size(); ++i)
+    words[i / 8] |= std::uint64_t{static_cast<unsigned char>(message.view()[i])} << i % 8 * 8;
+  // A struct pointer has its offset from bit 2, its data size from 32, and its pointers from 48.
+  const auto pointers_of = [](std::uint64_t* pointer) {
+    return std::span(pointer + 1 + (*pointer >> 2 & 0x3fffffff) + (*pointer >> 32 & 0xffff),
+                     *pointer >> 48);
+  };
+  const auto is_set = [](std::uint64_t pointer) { return pointer != 0; };
+  const auto root = pointers_of(&words[1]);
+  CLUSTER_CHECK(std::ranges::count_if(root, is_set) == 1, "the message has only a body");
+  std::uint64_t& body = *std::ranges::find_if(root, is_set);
+  const auto added = pointers_of(&body).subspan(kept);
+  if (std::ranges::any_of(added, is_set)) return message;
+
+  const std::uint64_t count = added.size();
+  words[0] -= count << 32;  // The size of the segment.
+  body -= count << 48;
+  for (std::uint64_t& pointer : pointers_of(&body)) pointer -= is_set(pointer) ? count << 2 : 0;
+  const auto first = words.begin() + (added.data() - words.data());
+  words.erase(first, first + std::ssize(added));
+  std::string bytes(words.size() * 8, '\0');
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    bytes[i] = static_cast<char>(words[i / 8] >> i % 8 * 8);
+  return Bytes(std::move(bytes));
+}
+
+}  // namespace
 
 RequestDescriptor describe_request(const AdminBody& body) {
   return body.visit([]<class Body>([[maybe_unused]] const Body& request) -> RequestDescriptor {
@@ -29,7 +65,11 @@ std::vector<AdminBody> all_requests() {
 
 Bytes encode_for_receipt(AdminBody body) {
   body.visit([&body]<class Body>(const Body&) { normalize_for_receipt(body.get<Body>()); });
-  return encode(AdminMessage{.body = std::move(body)});
+  const AdminMessage message{.body = std::move(body)};
+  // Stored receipts have hashes of these requests from before their structs grew.
+  if (message.body.is<DeployRequest>()) return without_added_pointers(encode(message), 5);
+  if (message.body.is<AddJoinTokenRequest>()) return without_added_pointers(encode(message), 3);
+  return encode(message);
 }
 
 }  // namespace cluster::wire
