@@ -82,6 +82,14 @@ ScalingManager::ScalingManager(master::ControllerContext& context)
   context.follow(documents::services.prefix);
 }
 
+// A service may be removed and deployed again while its key is held. It must inherit nothing.
+void ScalingManager::on_applied(const std::vector<ClusterEvent>& events) {
+  for (const ClusterEvent& event : events) {
+    const auto name = documents::services.key_of(event.document);
+    if (name && !context_.state.documents().contains(event.document)) services_.erase(*name);
+  }
+}
+
 void ScalingManager::reconcile(const std::string& name, const master::ControllerTurn& turn) {
   const auto stored = documents::services.find(context_.state, name);
   const ScalingSettings* settings = scaling_of(stored);
@@ -108,7 +116,9 @@ void ScalingManager::reconcile(const std::string& name, const master::Controller
 }
 
 void ScalingManager::decide(const std::string& name, std::vector<ScalingSample> samples) {
-  Scaled& service = services_.at(name);
+  const auto found = services_.find(name);
+  if (found == services_.end()) return;
+  Scaled& service = found->second;
   const auto stored = documents::services.find(context_.state, name);
   const ScalingSettings* settings = scaling_of(stored);
   if (settings == nullptr || settings->rules.size() != samples.size()) return;

@@ -20,6 +20,7 @@ class ScalingManager final : public master::Controller {
  public:
   explicit ScalingManager(master::ControllerContext&);
 
+  void on_applied(const std::vector<ClusterEvent>&) override;
   void reconcile(const std::string& name, const master::ControllerTurn&) override;
   Metrics metrics() const override;  // The latest values of all rules.
   std::string broken_invariant() const override;
