@@ -151,7 +151,8 @@ std::string BatchRules::problem_of_launch(const JobRecord& job, const JobRef& re
   }
   Batch& batch = batches_[job.spec.id];
   const bool is_repeated = batch.succeeded.erase({ref.stage, ref.index}) > 0;
-  if (!is_repeated || batch.repeated.contains(ref.stage)) return {};
+  // A gang restarts with all its members.
+  if (!is_repeated || stage.settings.gang || batch.repeated.contains(ref.stage)) return {};
   return begins + "although it has succeeded before";
 }
 

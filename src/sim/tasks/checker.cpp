@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/model/holdings.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::sim {
@@ -12,6 +13,21 @@ constexpr std::uint64_t entries_between_scans = 8;
 std::string text_of(const TaskStatus& status) {
   std::string text(to_string(status.state));
   return status.reason.empty() ? text : text + " (" + status.reason + ")";
+}
+
+void log_change(const Logger& logger, const ClusterEvent& event, const ClusterState& state) {
+  using Kind = ClusterEvent::Kind;
+  if (event.kind == Kind::document_changed) {
+    const DocumentRecord* document = state.documents().get(event.document);
+    logger.debug("document changed", "name", event.document, "value",
+                 document == nullptr ? ByteView() : document->value.view());
+  } else if (event.kind == Kind::task_launched) {
+    logger.debug("task placed", "task", event.task.task, "agent", event.agent);
+  } else if (const AgentRecord* agent = state.find(event.agent);
+             agent != nullptr && !event.task.task) {
+    logger.debug("agent changed", "agent", agent->id, "state", registry::to_string(agent->state),
+                 "service", registry::to_string(agent->service), "labels", agent->labels.size());
+  }
 }
 
 }  // namespace
@@ -33,6 +49,7 @@ void TaskChecker::on_entry(Position at, const std::vector<ClusterEvent>& events,
   if (at <= newest_) return;
   newest_ = at;
   for (const ClusterEvent& event : events) {
+    if (logger_.is_on(LogLevel::debug)) log_change(logger_, event, state);
     if (event.kind == ClusterEvent::Kind::job_submitted) jobs_.insert(event.job);
     if (event.kind == ClusterEvent::Kind::agent_lost && expects_survival_ &&
         state.agents().size() > 1) {

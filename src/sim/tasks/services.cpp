@@ -249,8 +249,6 @@ void ServiceUsers::on_entry(Position at, const std::vector<ClusterEvent>& events
 
 void ServiceUsers::on_record(const ClusterState& state, const ServiceRecord* before,
                              const ServiceRecord& service) {
-  const Logger& logger = cluster_.checker().logger();
-  if (logger.is_on(LogLevel::debug)) logger.debug("service changed", "record", to_json(service));
   if (const auto& deployment = service.deployment) {
     coverage_.count("a deployment was " + std::string(to_string(deployment->state)));
   }

@@ -11,6 +11,7 @@
 #include "base/metrics/metrics.hpp"
 #include "base/text/hex.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
+#include "master/controllers/pki/authority/signer.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/copy.hpp"
 #include "replog/open.hpp"
@@ -112,7 +113,9 @@ void PoolManager::prepare(OpenCall* open) {
   if (!authority) return start(open);
   const auto random = context_.surroundings.random_bytes(pki::token_secret_size);
   if (!random) return finish(open, Error{Errc::invalid_argument, random.error().context});
-  token.fingerprint = net::fingerprint_of(authority->oldest().certificate);
+  const std::string& root = authority->oldest().certificate;
+  const auto& signer = context_.surroundings.signer;
+  token.fingerprint = signer ? signer->fingerprint(root) : net::fingerprint_of(root);
   token.secret = hex_of(*random);
   request.join_token = pki::encode_token(token);
   const std::string hash = net::digest_of(token.secret);
