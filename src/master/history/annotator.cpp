@@ -30,6 +30,13 @@ bool is_on_draining_agent(const ClusterState& state, const TaskRecord& task) {
   return agent != nullptr && agent->service == AgentRecord::Service::draining;
 }
 
+// For a task whose kill has no stored cause. Among tasks of jobs, only a drain requests such a
+// kill.
+bool is_killed_by_cancelled_drain(const ClusterState& state, const TaskRecord& task) {
+  return task.job && task.kill_requested && state.find(task.job->job)->spec.service.empty() &&
+         state.format() >= registry::format_of_events;
+}
+
 StopCause cause_in_batch(const JobRecord& job, std::uint32_t stage) {
   const StageRecord record = stage < job.stages.size() ? job.stages[stage] : StageRecord();
   if (record.abort != StageRecord::Abort::none) {
@@ -150,7 +157,8 @@ const StopCause& Annotator::cause_of_retirement(const ClusterState& state, const
 void explain_kill(const ClusterState& state, const TaskRecord& task, TaskStatus& end) {
   if (end.state != TaskState::killed || !end.reason.empty()) return;
   StopCause cause = *task.details->stop;
-  if (cause.reason.empty() && is_on_draining_agent(state, task)) {
+  if (cause.reason.empty() &&
+      (is_on_draining_agent(state, task) || is_killed_by_cancelled_drain(state, task))) {
     cause = drain_cause();
     if (!task.job) cause.message.clear();  // Frameworks may parse the agent's message.
   }

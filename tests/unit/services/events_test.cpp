@@ -63,6 +63,21 @@ TEST_CASE("each step of a deployment is one event, also with a new leader", "[se
         "service_removed web.1\n");
 }
 
+TEST_CASE("a drain stays the cause of a kill after it is cancelled", "[services][events]") {
+  AnnotatedWorld world;
+  JobSpec plain = world.job("plain", "one", 1);
+  plain.id = JobId("plain");
+  world.apply(SubmitJob{.job = plain, .at = world.wall});
+  TaskRecord task{.agent = AgentId("a0")};
+  task.job = JobRef{.job = plain.id};
+  task.kill_requested = true;
+  TaskStatus end{.state = TaskState::killed};
+
+  master::explain_kill(world.state, task, end);
+
+  CHECK(end.reason == "agent_draining");
+}
+
 TEST_CASE("a stopped instance says why it was stopped", "[services][events]") {
   AnnotatedWorld world;
   world.deploy(world.job("web", "two", 4));
