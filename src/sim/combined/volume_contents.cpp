@@ -3,6 +3,11 @@
 #include <algorithm>
 
 namespace cluster::sim {
+namespace {
+
+constexpr const char* lost_volume = "a volume was lost with its agent";
+
+}  // namespace
 
 VolumeContents::VolumeContents(Scene& scene)
     : scene_(scene),
@@ -71,7 +76,7 @@ void VolumeContents::on_event(const ClusterEvent& event, const ClusterState& sta
   const std::size_t lost = std::erase_if(written_, [&](const auto& one) {
     return disks_.holders_of(one.first, one.second.stamp).contains(event.agent);
   });
-  scene_.coverage.count("a volume was lost with its agent", lost);
+  scene_.coverage.count(lost_volume, lost);
 }
 
 std::string VolumeContents::find_last_copy(const AgentId& agent) const {
@@ -86,8 +91,9 @@ void VolumeContents::remove_leftovers(SimAgent& agent) {
   for (const auto& [volume, copy] : disks_.report_of(agent).copies) {
     const bool is_last =
         written_.contains(volume) && written_.at(volume).stamp == disks_.volume(agent, volume);
-    // Ordered instances set stale copies aside themselves.
-    if (copy.identity.superseded_by != 0 && !is_last && !owner_of_volume(volume))
+    // Those of ordered instances need no operator, unless they are all that is left of lost data.
+    const bool needs_operator = !owner_of_volume(volume) || scene_.coverage.of(lost_volume) > 0;
+    if (copy.identity.superseded_by != 0 && !is_last && needs_operator)
       disks_.remove(agent, volume);
   }
 }

@@ -138,6 +138,36 @@ TEST_CASE_METHOD(PoolFixture, "a volume that only its agent knows keeps the mach
   CHECK(deleted == 0);
 }
 
+TEST_CASE_METHOD(PoolFixture, "a move on which no instance has started keeps no machine",
+                 "[pools]") {
+  submit(batch("work", 1, "cpus:1"));
+  run(minutes(1));
+  add_agent("own", "cpus:1");
+  const auto has = [&](const char* agent, const VolumeIdentity& identity) {
+    live.volumes[AgentId(agent)] = std::make_shared<const VolumeReport>(
+        VolumeReport{.copies = {{"db.0.data", {.identity = identity, .exists = true}}}});
+  };
+  SECTION("it was the target") {
+    has("i-1", {.id = "y", .superseded_by = 2});
+    has("own", {.id = "x", .generation = 2});
+  }
+  SECTION("it was the source") {
+    has("i-1", {.id = "x", .generation = 1, .superseded_by = 2});
+    has("own", {.id = "y"});
+    const VolumeHome home{.volume = "db.0.data",
+                          .agent = "own",
+                          .id = "x",
+                          .generation = 2,
+                          .origin = VolumeOrigin::chosen};
+    simulation().apply(documents::volumes.write("db", {.service = "db", .homes = {home}}, 0));
+  }
+
+  finish("work");
+  run(minutes(10));
+
+  CHECK(deleted == 1);
+}
+
 TEST_CASE_METHOD(PoolFixture, "a copy of the cluster leaves the original's machines alone",
                  "[pools]") {
   deploy(service("web", 1, "cpus:1"));

@@ -22,14 +22,32 @@ bool has_built_image(const JobSpec& job) {
   });
 }
 
+// A copy that a move has brought gets its identity only when its instance starts on it.
+VolumeIdentity identity_after_start(const ClusterState& state, const AgentId& agent,
+                                    const std::string& name, const VolumeCopy& copy) {
+  const auto volumes = documents::volumes.find(state, owner_of_volume(name).value_or(""));
+  for (const VolumeHome& home : volumes.or_empty().homes) {
+    if (home.volume == name && home.agent == agent.value() && home.origin == VolumeOrigin::chosen &&
+        home.problem.empty() && copy.identity.generation == 0)
+      return {.id = home.id, .generation = home.generation};
+  }
+  return copy.identity;
+}
+
 // True if a connected agent has the generation that has replaced this copy.
-bool is_replaced(const master::LiveView& live, const std::string& name, const VolumeCopy& copy) {
-  if (copy.identity.superseded_by == 0) return false;
+bool is_replaced(const ClusterState& state, const master::LiveView& live, const std::string& name,
+                 const VolumeCopy& copy) {
+  const VolumeIdentity& stale = copy.identity;
+  if (stale.superseded_by == 0) return false;
+  // Its move was cancelled, or followed by another, so it has no writes and no id of its instance.
+  const bool is_unused = stale.generation == 0 && owner_of_volume(name);
   return std::ranges::any_of(live.volumes, [&](const auto& report) {
     const auto other = report.second->copies.find(name);
-    return other != report.second->copies.end() && other->second.exists &&
-           other->second.problem.empty() && other->second.identity.id == copy.identity.id &&
-           other->second.identity.generation >= copy.identity.superseded_by;
+    if (other == report.second->copies.end() || &other->second == &copy || !other->second.exists ||
+        !other->second.problem.empty())
+      return false;
+    const VolumeIdentity newer = identity_after_start(state, report.first, name, other->second);
+    return (is_unused || newer.id == stale.id) && newer.generation >= stale.superseded_by;
   });
 }
 
@@ -168,7 +186,7 @@ void Workload::add_volumes(const AgentRecord& agent, AgentLoad& load) const {
   auto volumes = homes == homes_.end() ? std::set<std::string>() : homes->second;
   if (const auto report = live_.volumes.find(agent.id); report != live_.volumes.end()) {
     for (const auto& [name, copy] : report->second->copies) {
-      if (copy.csi.driver.empty() && !is_replaced(live_, name, copy)) volumes.insert(name);
+      if (copy.csi.driver.empty() && !is_replaced(state_, live_, name, copy)) volumes.insert(name);
     }
   } else if (is_connected(&agent)) {
     load.data = "its agent has not reported its volumes";
