@@ -156,7 +156,11 @@ Op<wire::AdminBody> send_as_if_with_containers(admin::Envelope request, calls::B
   auto response = co_await sent;
   if (!response) co_return response;
   if (auto* agents = response->get_if<wire::AgentRows>()) {
-    for (wire::AgentRow& row : agents->rows) row.features = {{need_of_bind_options, ""}};
+    for (wire::AgentRow& row : agents->rows) {
+      for (AgentFeature& feature : row.features) {
+        if (feature.name == need_of_bind_options) feature = {need_of_bind_options, ""};
+      }
+    }
   }
   if (auto* images = response->get_if<wire::ImageLocations>()) {
     request.body = wire::GetAgents();
