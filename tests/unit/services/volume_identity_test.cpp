@@ -2,6 +2,7 @@
 #include <string>
 
 #include "api/model/format.hpp"
+#include "master/controllers/services/evacuation/handover.hpp"
 #include "master/controllers/services/volume_reconciliation.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "master/restored_volumes.hpp"
@@ -210,6 +211,28 @@ TEST_CASE("restored masters launch nothing while their record is behind a report
 
   world.apply(DeclareGone{.agent = AgentId("a1"), .at = world.wall});
   CHECK(why() == "");
+}
+
+TEST_CASE("a volume keeps its id if it is evacuated before its first use after a move",
+          "[identity]") {
+  CopiesWorld world;
+  begin_generation(world.volumes.homes.front(), VolumeOrigin::chosen);
+  world.apply(documents::volumes.write("db", world.volumes, 0));
+  world.has("a0", {.id = "y"});
+
+  const auto identities = next_identities({world.state,
+                                           jobs::Homes(world.state),
+                                           jobs::Bookings(bookings_in(world.state.documents())),
+                                           ServiceTuning(),
+                                           {},
+                                           StatusOf(),
+                                           IsConnected(),
+                                           AgentNews{.volumes = &world.reports}},
+                                          VolumeUsers(world.state), AgentId("a0"),
+                                          {.volumes = {"db.0.data"}, .to = "a1"});
+
+  CHECK(identities.at("db.0.data").id == "x");
+  CHECK(identities.at("db.0.data").generation == 4);
 }
 
 }  // namespace cluster::services

@@ -117,7 +117,12 @@ std::map<std::string, VolumeIdentity> next_identities(const EvacuationFacts& fac
     for (const VolumeHome& home : facts.homes.of(service).volumes.homes) {
       const auto next = identities.find(home.volume);
       if (next == identities.end() || home.agent != from.value()) continue;
-      next->second.generation = std::max(next->second.generation, home.generation + 1);
+      VolumeIdentity& identity = next->second;
+      identity.generation = std::max(identity.generation, home.generation + 1);
+      // A copy that the instance's own move has brought gets these only when a task starts on it.
+      if (home.origin != VolumeOrigin::chosen || home.id.empty() || identity.id.empty()) continue;
+      identity.id = home.id;
+      if (identity.role.empty()) identity.role = home.role;
     }
   }
   return identities;
