@@ -213,24 +213,25 @@ TEST_CASE("restored masters launch nothing while their record is behind a report
   CHECK(why() == "");
 }
 
-TEST_CASE("a volume keeps its id if it is evacuated before its first use after a move",
-          "[identity]") {
+TEST_CASE("a volume is evacuated with its id before its first use after a move", "[identity]") {
   CopiesWorld world;
   begin_generation(world.volumes.homes.front(), VolumeOrigin::chosen);
   world.apply(documents::volumes.write("db", world.volumes, 0));
-  world.has("a0", {.id = "y"});
+  world.has("a0", {.id = "y", .superseded_by = GENERATE(0u, 2u)});
+  const EvacuationFacts facts{world.state,
+                              jobs::Homes(world.state),
+                              jobs::Bookings(bookings_in(world.state.documents())),
+                              ServiceTuning(),
+                              {},
+                              StatusOf(),
+                              IsConnected(),
+                              AgentNews{.volumes = &world.reports}};
+  const VolumeUsers users(world.state);
 
-  const auto identities = next_identities({world.state,
-                                           jobs::Homes(world.state),
-                                           jobs::Bookings(bookings_in(world.state.documents())),
-                                           ServiceTuning(),
-                                           {},
-                                           StatusOf(),
-                                           IsConnected(),
-                                           AgentNews{.volumes = &world.reports}},
-                                          VolumeUsers(world.state), AgentId("a0"),
-                                          {.volumes = {"db.0.data"}, .to = "a1"});
+  const SurveyedSet found = survey_agent(facts, users, {}, *world.state.find(AgentId("a0"))).at(0);
+  const auto identities = next_identities(facts, users, AgentId("a0"), found.set);
 
+  CHECK(found.obstacle == "");
   CHECK(identities.at("db.0.data").id == "x");
   CHECK(identities.at("db.0.data").generation == 4);
 }

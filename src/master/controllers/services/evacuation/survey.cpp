@@ -192,6 +192,7 @@ class AgentSurvey {
       SetPart part(PartKind::volume, home.volume);
       if (is_own) of_instances_.insert(part);
       if (home.agent != agent_.id.value()) continue;
+      if (home.origin != VolumeOrigin::current) pending_[part] = home.generation;
       if (move_under_way(volumes, home.instance) != nullptr && users_.services.contains(service))
         obstacles_[part] = "`cluster volumes move` is moving " + home.volume;
       if (is_own && moves_alone(service, home.instance)) continue;
@@ -288,7 +289,7 @@ class AgentSurvey {
     if (obstacles_.contains(part)) return obstacles_.at(part);
     const VolumeCopy* copy = kind == PartKind::volume ? facts_.copy_on(agent_.id, name) : nullptr;
     if (copy == nullptr) return {};
-    if (copy->identity.superseded_by != 0)
+    if (copy->identity.superseded_by > (pending_.contains(part) ? pending_.at(part) : 0))
       return name + " is stale here; start the agent that has its newest copy";
     return copy->problem.empty() ? "" : name + ": " + copy->problem;
   }
@@ -332,6 +333,8 @@ class AgentSurvey {
   std::vector<std::pair<SetMember, SetParts>> members_;
   std::map<std::pair<std::string, std::uint32_t>, SetParts> instances_;  // By service and index.
   std::map<std::string, std::uint32_t> unshared_;  // Counts instances that share no volume.
+  // The next task begins these generations. Until then, a copy keeps the mark of an earlier one.
+  std::map<SetPart, std::uint64_t> pending_;
   std::map<SetPart, std::string> obstacles_;
   std::map<SetPart, std::uint32_t> idle_megabytes_;
 };
