@@ -17,8 +17,10 @@ class EvacuationActor final : public Actor {
 
   void act(const ClusterState& state) override {
     std::deque<SimAgent>& agents = scene_.cluster.agents();
+    const bool is_current = state.applied() == scene_.cluster.checker().newest();
     for (SimAgent& agent : agents) {
-      if (agent.is_up && !scene_.sometimes(2)) contents_.remove_leftovers(agent);
+      if (agent.is_up && is_current && !scene_.sometimes(2))
+        contents_.remove_leftovers(state, agent);
     }
     if (const AgentRecord* agent = find_evacuated(state)) return follow(state, *agent);
     const AgentId& id = agents[scene_.below(agents.size())].disk.identity.agent;

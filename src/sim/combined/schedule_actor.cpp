@@ -39,7 +39,12 @@ class ScheduleActor final : public Actor {
   }
 
   void on_entry(const std::vector<ClusterEvent>& events, const ClusterState& state) override {
-    checker_.on_entry(state.applied(), events, state, scene_.right_time());
+    // Other actors may submit a job twice, which changes nothing.
+    std::vector<ClusterEvent> own = events;
+    std::erase_if(own, [this](const ClusterEvent& event) {
+      return event.job && !event.job.value().starts_with(name_);
+    });
+    checker_.on_entry(state.applied(), own, state, scene_.right_time());
     for (const ClusterEvent& event : events) {
       const JobRecord* job =
           event.kind == ClusterEvent::Kind::job_changed ? state.find(event.job) : nullptr;

@@ -2,10 +2,27 @@
 
 #include <algorithm>
 
+#include "api/model/volume_set.hpp"
+
 namespace cluster::sim {
 namespace {
 
 constexpr const char* lost_volume = "a volume was lost with its agent";
+
+// A copy that has just arrived still has the stale mark of the one that it replaced.
+bool is_expected_on(const ClusterState& state, const std::string& agent,
+                    const std::string& volume) {
+  for (const auto& record : documents::volumes.all(state)) {
+    for (const VolumeHome& home : record->homes) {
+      const VolumeMove* move = move_under_way(*record, home.instance);
+      if (home.volume == volume && (home.agent == agent || (move != nullptr && move->to == agent)))
+        return true;
+    }
+  }
+  return std::ranges::any_of(documents::evacuations.all(state), [&](const auto& record) {
+    return std::ranges::count(record->sets, agent, &VolumeSet::to) > 0;
+  });
+}
 
 }  // namespace
 
@@ -87,13 +104,12 @@ std::string VolumeContents::find_last_copy(const AgentId& agent) const {
   return {};
 }
 
-void VolumeContents::remove_leftovers(SimAgent& agent) {
+void VolumeContents::remove_leftovers(const ClusterState& state, SimAgent& agent) {
   for (const auto& [volume, copy] : disks_.report_of(agent).copies) {
-    const bool is_last =
-        written_.contains(volume) && written_.at(volume).stamp == disks_.volume(agent, volume);
     // Those of ordered instances need no operator, unless they are all that is left of lost data.
     const bool needs_operator = !owner_of_volume(volume) || scene_.coverage.of(lost_volume) > 0;
-    if (copy.identity.superseded_by != 0 && !is_last && needs_operator)
+    if (copy.identity.superseded_by != 0 && needs_operator &&
+        !is_expected_on(state, agent.disk.identity.agent.value(), volume))
       disks_.remove(agent, volume);
   }
 }

@@ -26,8 +26,8 @@ class VolumeContents final : public Actor {
   void on_event(const ClusterEvent&, const ClusterState&) override;
   // Names a volume whose last write no other agent has; empty if there is none.
   std::string find_last_copy(const AgentId&) const;
-  // Does what an operator does with stale copies: deletes them once a task has written elsewhere.
-  void remove_leftovers(SimAgent&);
+  // Does what an operator does with stale copies: deletes those that the masters do not use.
+  void remove_leftovers(const ClusterState&, SimAgent&);
 
  private:
   struct LastWrite {
