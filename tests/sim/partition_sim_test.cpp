@@ -115,6 +115,26 @@ TEST_CASE("failures during a partition count once, also if the losses preceded t
   CHECK(run.violation() == "");
 }
 
+TEST_CASE("a machine that joins while its pool deletes it gets no tasks", "[sim][partition]") {
+  BusyCluster run({.agents = 1});
+  const PoolMachineState state = GENERATE(PoolMachineState::created, PoolMachineState::deleting);
+  const std::string id = "cloud-0123456789";
+  // The controller leaves the pool of a newer version as it is.
+  run.cluster.propose(
+      documents::pools.write("cloud", {.spec = {.name = "cloud"}, .newer = {{"later", "1"}}}, 0));
+  run.cluster.propose(
+      documents::pool_machines.write(id, {.info = {.id = id, .state = state}, .pool = "cloud"}, 0));
+  run.cluster.propose(SetService{AgentId("agent-1"), AgentRecord::Service::draining, {}});
+  run.pass(1s);
+
+  SimAgent& late = run.cluster.add_agent();
+  late.attributes[pool_machine_attribute] = id;
+  run.cluster.start(late);
+  run.pass(5s);
+
+  CHECK(late.machine->is_idle() == (state == PoolMachineState::deleting));
+}
+
 TEST_CASE("a leader without agents hands over once", "[sim][partition]") {
   BusyCluster run({.agents = GENERATE(1u, 3u)});
   const std::uint64_t terms = run.cluster.terms();

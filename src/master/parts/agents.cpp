@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "api/model/pool.hpp"
 #include "base/check.hpp"
 #include "master/allocator_input.hpp"
 #include "master/parts/absent_tasks.hpp"
@@ -22,6 +23,7 @@
 #include "master/parts/validation.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/registration.hpp"
+#include "master/state/resumption.hpp"
 
 namespace cluster::master {
 namespace {
@@ -62,6 +64,16 @@ Claimant claimant_on(const Parts& parts, const Session& session,
                      .origin = from.substr(0, from.rfind(':')),
                      .log = log == parts.cluster() ? ClusterUid() : log};
   return {std::move(holder), request.hostname, request.endpoint};
+}
+
+// A pool deletes a machine that has not joined without a drain, and its agent may register
+// meanwhile.
+bool has_joined_too_late(const ClusterState& state, const AgentRecord& agent) {
+  const auto tag = agent.attributes.find(pool_machine_attribute);
+  if (tag == agent.attributes.end()) return false;
+  const auto machine = documents::pool_machines.find(state, tag->second);
+  return machine && machine->info.state == PoolMachineState::deleting &&
+         machine->info.agent.empty() && machine.revision() > registry::restored_at(state);
 }
 
 }  // namespace
@@ -235,7 +247,8 @@ void Agents::on_registered(Timestamp at, const AgentId& id, Effects& effects) {
 
 void Agents::set_offered(Timestamp at, const AgentId& id) {
   const AgentRecord* record = parts_.state.find(id);
-  bool serves = record && record->service == AgentRecord::Service::active;
+  bool serves = record && record->service == AgentRecord::Service::active &&
+                !has_joined_too_late(parts_.state, *record);
   if (auto link = agents_.find(id); link != agents_.end()) {
     link->second.is_held_back = link->second.health.is_blocked(at.now);
     serves = serves && !link->second.is_held_back && link->second.strays.empty() &&
