@@ -15,7 +15,8 @@ bool is_expected_on(const ClusterState& state, const std::string& agent,
   for (const auto& record : documents::volumes.all(state)) {
     for (const VolumeHome& home : record->homes) {
       const VolumeMove* move = move_under_way(*record, home.instance);
-      if (home.volume == volume && (home.agent == agent || (move != nullptr && move->to == agent)))
+      const bool has_arrived = home.agent == agent && home.origin != VolumeOrigin::current;
+      if (home.volume == volume && (has_arrived || (move != nullptr && move->to == agent)))
         return true;
     }
   }
