@@ -18,9 +18,10 @@ void read_enrollment_input(const std::string& text) {
     CLUSTER_CHECK(*decode_token(encode_token(*token)) == *token, "a token can be written again");
   }
   if (const auto request = decode_record<Request>(text); request && request->verb >= Verb::join) {
-    Documents documents;
-    documents.authority = AuthorityRecord{.roots = {Root()}};
-    const auto next = admit(ClusterState(), documents, {}, {.request = *request, .key = "key"});
+    ClusterState state;
+    state.apply(Position(1), documents::authority.write({}, {.roots = {Root()}}, 0));
+    CLUSTER_CHECK(documents::authority.find(state).get() != nullptr, "the cluster has a CA");
+    const auto next = admit(state, {}, {.request = *request, .key = "key"});
     CLUSTER_CHECK(std::holds_alternative<Error>(next), "a stranger changes nothing");
   }
   if (const auto hello = decode_record<Response>(text)) {
