@@ -124,6 +124,14 @@ class NewFiles(Tree):
         self.git("add", ".")
         self.git("commit", "-m", "Add files")
 
+    def test_an_old_file_stays_exempt_if_it_is_rewritten_and_then_moved(self):
+        self.put("src/old.hpp", "int rewritten();\n")
+        self.put("src/new.hpp", "struct New;\n")
+        self.commit()
+        self.git("mv", "src", "lib")
+        self.commit()
+        self.assertEqual(["lib/new.hpp"], tree.added_files(self.root, "linter"))
+
     @unittest.skipUnless(tidy.PROGRAM, "clang-tidy is not installed")
     def test_tidy_checks_new_sources_and_headers_but_no_moved_ones(self):
         self.git("mv", "src/old.hpp", "src/moved.hpp")

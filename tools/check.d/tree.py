@@ -31,6 +31,17 @@ def files(root):
     return sorted({name for name in names if os.path.isfile(os.path.join(root, name))})
 
 
+def moved_files(root: str) -> set[str]:
+    """Follows the files of BASELINE through each commit, because after many edits git sees no rename in the sum."""
+    old = set(git_names(root, "ls-tree", "-r", "--name-only", BASELINE) or [])
+    words = git_names(root, "log", "--reverse", "--format=", "--name-status", "--relative", "--find-renames", "-l0",
+                      "--diff-filter=R", f"{BASELINE}..") or []
+    for before, after in zip(words[1::3], words[2::3]):
+        if before in old:
+            old.add(after)
+    return old
+
+
 def added_files(root: str, linter: str) -> list[str]:
     """Returns the files that were added after BASELINE, but not those that were only moved. Without that
     commit it reports the linter as skipped."""
@@ -39,6 +50,7 @@ def added_files(root: str, linter: str) -> list[str]:
     if added is None:
         skip(f"{linter} needs git and commit {BASELINE[:8]} to find new files (shallow clone: git fetch --unshallow)")
         return []
+    added = list(set(added) - moved_files(root))
     return sorted(added + (git_names(root, "ls-files", "--others", "--exclude-standard") or []))
 
 
