@@ -131,8 +131,7 @@ class UpgradeTest(unittest.TestCase):
             self.assertEqual(masters.format_of(member), FORMAT[old])
             if old == FIRST:  # The command waits as long as it may for the masters to be able to store the job.
                 self.assertIn("can't hold this yet", submit_with_settings(patience=2).stderr)
-        new_permission = "ingress" if old == FIRST else "host"
-        self.assertIn("can't hold this yet", masters.ask("can-i", new_permission, patience=2).stderr)
+        self.assertIn("can't hold this yet", masters.ask("can-i", "ingress", patience=2).stderr)
         masters.stop(MEMBERS[-1])
         goes_on()
         compares(MEMBERS[0])
