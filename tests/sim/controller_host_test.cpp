@@ -79,11 +79,10 @@ struct HostedControllers {
   const DocumentRecord* find(const std::string& name) {
     return cluster.leader()->registry->state().documents().get(name);
   }
-  void write(const std::string& name, Bytes value = Bytes(std::string("text"))) {
+  void write(const std::string& name, const Bytes& value = Bytes(std::string("text"))) {
     const DocumentRecord* known = find(name);
-    REQUIRE(cluster.propose(SetDocument{.name = name,
-                                        .value = std::move(value),
-                                        .replaces = known == nullptr ? 0 : known->revision}));
+    REQUIRE(cluster.propose(SetDocument{
+        .name = name, .value = value, .replaces = known == nullptr ? 0 : known->revision}));
     pass(500ms);
   }
   void schedule_backup(const std::string& place) {

@@ -66,7 +66,7 @@ template <class T, template <class> class Template>
 inline constexpr bool is_a<Template<T>, Template> = true;
 
 template <class T>
-concept Text = std::convertible_to<const T&, std::string_view>;
+concept TextLike = std::convertible_to<const T&, std::string_view>;
 template <class T>
 concept Map = requires {
   typename T::mapped_type;
@@ -87,7 +87,7 @@ std::string type_of(std::string_view item) {
     return "number";
   } else if constexpr (Map<T>) {
     return std::string("{").append(type_of<typename T::mapped_type, Item>(item)).append("}");
-  } else if constexpr (std::ranges::range<T> && !Text<T>) {
+  } else if constexpr (std::ranges::range<T> && !TextLike<T>) {
     return std::string("[").append(type_of<typename T::value_type, Item>(item)).append("]");
   } else {
     return std::same_as<T, RawJson> ? "object" : "string";
@@ -96,7 +96,7 @@ std::string type_of(std::string_view item) {
 
 template <class T>
 void put_as_string(const FieldOutput& out, const T& value) {
-  if constexpr (Text<T>) {
+  if constexpr (TextLike<T>) {
     out.put_string(value);
   } else if constexpr (std::is_enum_v<T>) {
     out.put_string(word_of(value));
@@ -135,7 +135,7 @@ void put(const FieldOutput& out, const T& value, const ObjectTable* table) {
     if (out.cell != nullptr) out.cell->text = value.to_string();
   } else if constexpr (std::same_as<T, RawJson>) {
     out.put_raw(value.json);
-  } else if constexpr (Text<T> || !std::ranges::range<T>) {
+  } else if constexpr (TextLike<T> || !std::ranges::range<T>) {
     put_as_string(out, value);
   } else if (out.cell != nullptr) {
     if constexpr (std::same_as<T, Cell::Labels>) {
