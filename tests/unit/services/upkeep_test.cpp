@@ -42,6 +42,21 @@ TEST_CASE("a draining agent keeps instances until others are ready") {
   CHECK(world.running.size() == 8);
 }
 
+TEST_CASE("a service is scaled in although none of its instances is ready") {
+  ServiceWorld world;
+  world.deploy(world.job("web", "one", 5));
+  world.run(20);
+  for (const char* agent : {"a0", "a1", "a2", "a3"}) world.drain(agent);
+  world.run(230);
+  REQUIRE(world.running.empty());
+  REQUIRE(world.change("web", Action::scale, 2) == "");
+  world.run(20);
+  int wanted = 0;
+  for (const JobTask& task : world.state.find(JobId("web.1"))->tasks.front())
+    wanted += is_wanted(task) ? 1 : 0;
+  CHECK(wanted == 2);
+}
+
 TEST_CASE("a drain ends although nothing can replace the instances") {
   ServiceWorld world;
   world.deploy(world.job("web", "one", 4));

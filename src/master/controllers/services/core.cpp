@@ -347,6 +347,9 @@ bool ServiceCore::adjust(Round& round) {
       if (stop_leaving(round, {part}, part.leaving, part.leaving)) return true;
       continue;
     }
+    // Nothing replaces these, so those that are down need not wait for others to become ready.
+    const bool has_only_surplus = goal == round.service.instances && now.leaving == 0;
+    if (has_only_surplus && stop_leaving(round, {part}, part.surplus, 0)) return true;
     const std::uint32_t staying_ready = std::min(staying, now.ready - now.leaving_ready);
     counts.missing += part.missing;
     counts.staying_ready += staying_ready;
