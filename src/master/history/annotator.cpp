@@ -33,8 +33,11 @@ bool is_on_draining_agent(const ClusterState& state, const TaskRecord& task) {
 // For a task whose kill has no stored cause. Among tasks of jobs, only a drain requests such a
 // kill.
 bool is_killed_by_cancelled_drain(const ClusterState& state, const TaskRecord& task) {
-  return task.job && task.kill_requested && state.find(task.job->job)->spec.service.empty() &&
-         state.format() >= registry::format_of_events;
+  if (!task.job || !task.kill_requested || state.format() < registry::format_of_events)
+    return false;
+  const JobRecord& job = *state.find(task.job->job);
+  return job.spec.service.empty() || job.state != JobState::active ||
+         !is_wanted(job.tasks[task.job->stage][task.job->index]);
 }
 
 StopCause cause_in_batch(const JobRecord& job, std::uint32_t stage) {

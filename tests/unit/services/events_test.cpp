@@ -70,6 +70,13 @@ TEST_CASE("a drain stays the cause of a kill after it is cancelled", "[services]
   world.apply(SubmitJob{.job = plain, .at = world.wall});
   TaskRecord task{.agent = AgentId("a0")};
   task.job = JobRef{.job = plain.id};
+  SECTION("a task of a plain job") { REQUIRE(world.state.find(plain.id) != nullptr); }
+  SECTION("a retired instance of a service") {
+    task.job->job = JobId("web.1");
+    world.apply(SetInstances{.job = task.job->job,
+                             .ranges = {{.first = 0, .count = 1, .is_wanted = false}},
+                             .at = world.wall});
+  }
   task.kill_requested = true;
   TaskStatus end{.state = TaskState::killed};
 
