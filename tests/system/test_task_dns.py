@@ -153,6 +153,16 @@ class TaskDnsTest(MachinesTest):
                              ["192.0.2.1", "192.0.2.2", "192.0.2.1", "unknown"], name)
         self.assertEqual(self.inside("closed", "small.test"), ["unknown"])
 
+    def test_a_silent_name_server_is_skipped_within_the_timeout_and_remembered(self):
+        silent = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        command("ip", "address", "add", address(253), "dev", "lo")
+        silent.bind((address(253), 53))
+        self.deploy(service("hasty", 1, "hasty",
+                            f'dns = ["{address(253)}", "{HERE}"]\ndns_options = ["timeout:2", "attempts:1"]'))
+        self.assertEqual(self.inside("hasty", *["small.test."] * 3), ["192.0.2.1"] * 3)
+        self.assertIn(b"small", silent.recv(999, socket.MSG_DONTWAIT))
+        self.assertRaises(BlockingIOError, silent.recv, 999, socket.MSG_DONTWAIT)
+
     def test_names_need_neither_agent_nor_master(self):
         until(lambda: words(self.inside("shop~app", "db:8080")) == ["shop"], 20, "db answers")
         saved = self.cluster.instances("shop~db")[0]["address"]

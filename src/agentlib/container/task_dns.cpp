@@ -45,6 +45,10 @@ std::string resolver_configuration(const TaskSpec& task) {
   for (const std::string& server : settings.network.dns) {
     if (server != resolver_address) text += "nameserver " + server + "\n";
   }
+  for (const std::string& option : settings.network.dns_options) {
+    if (option.starts_with("timeout:"))
+      text += "options " + option.substr(0, option.find('\n')) + "\n";
+  }
   // Members of a database listen on the address of their own name. The agent does not know whether
   // the service is ordered.
   const auto& variables = task.command.environment;

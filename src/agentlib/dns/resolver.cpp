@@ -13,9 +13,11 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -25,8 +27,9 @@ namespace {
 using ResolverClock = std::chrono::steady_clock;
 
 constexpr std::size_t exchanges_max = 500;  // Each has up to two descriptors.
-constexpr std::chrono::seconds next_server_after{2};
-constexpr std::chrono::seconds last_server_timeout{4};  // The C library gives up after five.
+constexpr std::chrono::milliseconds next_server_after{2000};
+constexpr std::chrono::milliseconds last_server_timeout{4000};
+constexpr std::chrono::seconds silent_server_pause{30};  // It is asked last for this long.
 constexpr std::chrono::seconds idle_timeout{10};
 
 void close_file(int& file) {
@@ -121,6 +124,8 @@ struct Exchange {
   std::string message{};
   Query query{};
   std::vector<std::string> servers{};  // These have not been tried yet.
+  std::string server{};
+  std::chrono::milliseconds patience{};  // Then the next server is asked.
   Channel upstream{};
   ResolverClock::time_point deadline{};
 
@@ -176,6 +181,7 @@ class TaskServer {
   void advance(Exchange& exchange, bool is_ready) {
     const bool is_alive = now_ < exchange.deadline && (!is_ready || transfer(exchange.active()));
     if (exchange.is_forwarding()) {
+      if (now_ >= exchange.deadline) silent_until_[exchange.server] = now_ + silent_server_pause;
       is_alive ? take_response(exchange) : forward(exchange);
     } else if (!is_alive) {
       close_file(exchange.client.socket);
@@ -206,20 +212,28 @@ class TaskServer {
       return respond(exchange, *std::move(response));
     }
     if (!options_.forwards) return respond(exchange, {.code = ResponseCode::name_error});
-    if (exchanges_.size() <= exchanges_max) exchange.servers = upstream_servers();
+    if (exchanges_.size() <= exchanges_max) choose_servers(exchange);
     exchange.message = std::move(message);
     forward(exchange);
   }
 
-  std::vector<std::string> upstream_servers() {
-    if (!options_.servers.empty()) return options_.servers;
+  void choose_servers(Exchange& exchange) {
     int file = ::open("/etc/resolv.conf", O_RDONLY | O_CLOEXEC);
     const ssize_t size = file < 0 ? 0 : ::read(file, buffer_.data(), buffer_.size());
     close_file(file);
     const std::string_view text(buffer_.data(), size < 0 ? 0 : static_cast<std::size_t>(size));
-    std::vector<std::string> servers = parse_resolver_options(text).servers;
+    const ResolverOptions machine = parse_resolver_options(text);
+    std::vector<std::string>& servers = exchange.servers;
+    servers = options_.servers.empty() ? machine.servers : options_.servers;
     if (servers.empty()) servers.emplace_back("127.0.0.1");  // The C library has this default.
-    return servers;
+    std::erase_if(silent_until_, [this](const auto& one) { return one.second <= now_; });
+    std::ranges::stable_partition(
+        servers, [this](const std::string& one) { return !silent_until_.contains(one); });
+    // The task sees only this server, so all others must get their turn within its timeout.
+    const std::chrono::milliseconds timeout = std::chrono::seconds(
+        options_.timeout_seconds.value_or(machine.timeout_seconds.value_or(5)));
+    exchange.patience =
+        std::min(next_server_after, timeout / std::min<std::int64_t>(std::ssize(servers), 3));
   }
 
   // Sends the query to the next server.
@@ -231,9 +245,10 @@ class TaskServer {
       exchange.upstream = {
           .socket = connect_upstream(servers.front(), exchange.is_tcp() ? SOCK_STREAM : SOCK_DGRAM),
           .output = exchange.is_tcp() ? framed(exchange.message) : exchange.message};
+      exchange.server = std::move(servers.front());
       servers.erase(servers.begin());
     }
-    exchange.deadline = now_ + (servers.empty() ? last_server_timeout : next_server_after);
+    exchange.deadline = now_ + (servers.empty() ? last_server_timeout : exchange.patience);
   }
 
   void take_response(Exchange& exchange) {
@@ -268,6 +283,7 @@ class TaskServer {
   const ResolverFiles files_;
   MappedTable table_;
   std::list<Exchange> exchanges_;
+  std::map<std::string, ResolverClock::time_point> silent_until_;
   ResolverClock::time_point now_;
   std::array<char, message_size_max> buffer_;  // Uninitialized, so unused pages cost no memory.
 };
@@ -289,6 +305,12 @@ ResolverOptions parse_resolver_options(std::string_view text) {
     if (const std::size_t sign = value.find('='); key == "link" && sign != value.npos)
       options.scope.links.emplace(value.substr(0, sign), value.substr(sign + 1));
     if (key == "internal") options.forwards = false;
+    constexpr std::string_view timeout = "timeout:";
+    if (const std::size_t at = value.rfind(timeout); key == "options" && at != value.npos) {
+      int seconds = 0;
+      std::from_chars(value.data() + at + timeout.size(), value.data() + value.size(), seconds);
+      options.timeout_seconds = std::clamp(seconds, 1, 30);  // The C library has these limits.
+    }
     if (key == "nameserver") {
       options.servers.emplace_back(value.substr(0, value.find_first_of(" \t\r#;")));
     }

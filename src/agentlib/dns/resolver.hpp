@@ -4,6 +4,7 @@
 // The supervisor uses this too, so it depends on no library.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,7 @@ struct ResolverOptions {
   std::string directory{};             // Contains the record table, which is replaced atomically.
   std::vector<std::string> servers{};  // Empty: those that /etc/resolv.conf has at each query.
   bool forwards = true;
+  std::optional<int> timeout_seconds{};  // From a line "options timeout:N".
 };
 
 // Reads lines "directory PATH", "project NAME", "own NAME", "nameserver ADDRESS" and "internal",
