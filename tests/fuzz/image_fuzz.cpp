@@ -104,6 +104,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 5: static_cast<void>(decode_challenge(text)); break;
     default:
       static_cast<void>(decode_registry_token(text));
+      static_cast<void>(merge_logins(text, text, {.host = "host", .path = "team/app"}));
       static_cast<void>(find_credentials(text, {.host = "host", .path = "team/app"}));
       break;
   }

@@ -35,6 +35,33 @@ std::uint64_t number_of(const Json& value) {
   return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
 }
 
+// A key may be a URL, whose path means nothing.
+std::string place_of_login(std::string key) {
+  if (const std::size_t scheme = key.find("://"); scheme != key.npos) {
+    key.erase(0, scheme + 3);
+    key.resize(std::min(key.size(), key.find('/')));
+  }
+  return key == "index.docker.io" || key == "registry-1.docker.io" ? "docker.io" : key;
+}
+
+Json logins_in(const Json& file) {
+  Json logins = Json::object();
+  for (const auto& [key, entry] : member(file, "auths").items()) {
+    const std::string place = place_of_login(key);
+    const std::string auth = text_of(member(entry, "auth"));
+    if (auth.empty() || (place != key && logins.contains(place))) continue;
+    logins[place] = {{"auth", auth}, {"identitytoken", text_of(member(entry, "identitytoken"))}};
+  }
+  return logins;
+}
+
+// Credentials can be those of a registry, or of a part of it. Returns null if there are none.
+const Json& nearest_login(const Json& logins, const ImageName& name) {
+  std::string place = name.host + "/" + name.path;
+  while (!logins.contains(place) && place.find('/') != place.npos) place.resize(place.rfind('/'));
+  return member(logins, place.c_str());
+}
+
 bool read_texts(const Json& value, std::vector<std::string>& to) {
   if (value.is_null()) return true;
   if (!value.is_array()) return false;
@@ -250,27 +277,25 @@ std::string decode_registry_token(std::string_view json) {
 }
 
 std::string find_credentials(std::string_view auth_file, const ImageName& name) {
-  const Json file = parse(auth_file);
-  const Json& all = member(file, "auths");
-  // Credentials can be those of a registry, or of a part of it.
-  std::string place = name.host + "/" + name.path;
-  for (;;) {
-    const std::string found = text_of(member(member(all, place.c_str()), "auth"));
-    if (!found.empty()) return from_base64(found).value_or(std::string());
-    const std::size_t slash = place.rfind('/');
-    if (slash == std::string::npos) break;
-    place.resize(slash);
-  }
-  if (name.host != "docker.io") return {};
-  const Json& hub = member(all, "https://index.docker.io/v1/");
-  return from_base64(text_of(member(hub, "auth"))).value_or(std::string());
+  const Json logins = logins_in(parse(auth_file));
+  return from_base64(text_of(member(nearest_login(logins, name), "auth"))).value_or(std::string());
 }
 
-std::string encode_credentials(std::string_view credentials, const ImageName& name) {
-  Json file;
-  std::string encoded;
-  append_base64(credentials, encoded);
-  file["auths"][name.host]["auth"] = encoded;
+std::string merge_logins(std::string_view preferred, std::string_view trusted,
+                         const ImageName& name) {
+  const Json first = logins_in(parse(preferred));
+  const Json second = parse(trusted);
+  const bool is_covered = !nearest_login(first, name).is_null();
+  Json file{{"auths", first}};
+  const Json others = logins_in(second);
+  for (const auto& [place, login] : others.items()) {
+    if (!is_covered || place.substr(0, place.find('/')) != name.host)
+      file["auths"].emplace(place, login);
+  }
+  if (const Json& helpers = member(second, "credHelpers"); helpers.is_object()) {
+    file["credHelpers"] = helpers;
+    if (is_covered) file["credHelpers"].erase(name.host);
+  }
   return printed(file);
 }
 

@@ -61,7 +61,8 @@ std::string decode_registry_token(std::string_view json);
 
 // Returns "user:password" for an image from a file that `docker login` writes; empty: none.
 std::string find_credentials(std::string_view auth_file, const ImageName& name);
-// Returns such a file with only these credentials, for the registry of this image.
-std::string encode_credentials(std::string_view credentials, const ImageName& name);
+// Joins two such files for a pull of this image, which may use a mirror. Credential helpers are
+// programs, so only `trusted` can name them.
+std::string merge_logins(std::string_view preferred, std::string_view trusted, const ImageName&);
 
 }  // namespace cluster::agentlib

@@ -74,3 +74,17 @@ TEST_CASE("credentials are those of the nearest part of a registry", "[images][r
   CHECK(find_credentials(file, {.host = "elsewhere", .path = "app"}).empty());
   CHECK(find_credentials("{", {.host = "host", .path = "app"}).empty());
 }
+
+TEST_CASE("a pull gets all logins of the secret, but none of its helpers", "[images][registry]") {
+  const ImageName image{.host = "host", .path = "team/app"};
+  const std::string secret = R"({"credHelpers":{"other":"untrusted"},"auths":{
+      "https://host/v2/":{"auth":"YTox"},"mirror":{"auth":"Yjox","identitytoken":"refresh"}}})";
+  const std::string own = R"({"credHelpers":{"host":"replaced","cloud":"ecr-login"},
+      "auths":{"host/team":{"auth":"Yzox"},"third":{"auth":"Yzox"}}})";
+  const std::string file = merge_logins(secret, own, image);
+  CHECK(find_credentials(file, image) == "a:1");
+  CHECK(find_credentials(file, {.host = "mirror", .path = "app"}) == "b:1");
+  CHECK(find_credentials(file, {.host = "third", .path = "app"}) == "c:1");
+  CHECK_THAT(file, Catch::Contains("refresh") && Catch::Contains("ecr-login"));
+  CHECK_THAT(file, !Catch::Contains("untrusted") && !Catch::Contains("replaced"));
+}
