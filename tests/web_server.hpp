@@ -26,7 +26,8 @@ struct WebRequest {
 struct WebResponse {
   int status = 200;
   std::string body{};
-  std::string headers{};  // Further lines, each with "\r\n".
+  std::string headers{};    // Further lines, each with "\r\n".
+  std::size_t missing = 0;  // The header announces this many more bytes than are sent.
 };
 
 class WebServer {
@@ -90,10 +91,11 @@ class WebServer {
     request.path = text.substr(begin, text.find(' ', begin) - begin);
     for (char c : text) request.headers += static_cast<char>(std::tolower(c));
     const WebResponse response = text.empty() ? WebResponse{} : handler_(request);
-    const std::string answer =
-        "HTTP/1.1 " + std::to_string(response.status) +
-        " Answer\r\nConnection: close\r\nContent-Length: " + std::to_string(response.body.size()) +
-        "\r\n" + response.headers + "\r\n" + (text.starts_with("HEAD") ? "" : response.body);
+    const std::string answer = "HTTP/1.1 " + std::to_string(response.status) +
+                               " Answer\r\nConnection: close\r\nContent-Length: " +
+                               std::to_string(response.body.size() + response.missing) + "\r\n" +
+                               response.headers + "\r\n" +
+                               (text.starts_with("HEAD") ? "" : response.body);
     for (std::size_t sent = 0; sent < answer.size();) {
       const ssize_t count =
           ::send(connection, answer.data() + sent, answer.size() - sent, MSG_NOSIGNAL);

@@ -47,9 +47,9 @@ struct ImageCache::PullProgress {
   void add(std::uint64_t bytes) {
     std::lock_guard lock(mutex);
     received += bytes;
-    if (!report || (received < reported + progress_step && received < total)) return;
-    reported = received;
-    report("pulling " + name + ", " + std::to_string(received >> 20) + " of " +
+    if (!report || (received < reported + progress_step && received != total)) return;
+    reported = received;  // After a retry, it can exceed the total.
+    report("pulling " + name + ", " + std::to_string(std::min(received, total) >> 20) + " of " +
            std::to_string((total + (1 << 20) - 1) >> 20) + " MB");
   }
   void tell(const std::string& text) {
@@ -206,7 +206,8 @@ Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::strin
   if (const auto at = error.context.find(login.auth_file);
       login.memory && at != std::string::npos) {
     error.context.replace(at, login.auth_file.size(),
-                          std::string("the secret ") + rules::registry_secret);
+                          std::string("the secret ") + rules::registry_secret +
+                              (options_.auth_file.empty() ? "" : " and " + options_.auth_file));
   }
   const bool is_rejected = name.is_remote() && error.code == Errc::permission;
   const auto known =
@@ -342,10 +343,11 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
                                                  const LayerBlob& layer,
                                                  const std::shared_ptr<PullProgress>& progress,
                                                  const std::stop_token& cancel) {
-  auto job = [this, image, layer, progress](const PrepareCall& call) -> Result<LayerStore::Hold> {
+  auto attempt = [this, image, layer, progress](const PrepareCall& call,
+                                                Duration silence_max) -> Result<LayerStore::Hold> {
     if (auto held = layers_.hold(layer.digest)) return held;
     auto source = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
-      return image->read_layer(layer, options_.silence_max, stop);
+      return image->read_layer(layer, silence_max, stop);
     });
     if (!source) return std::move(source).error();
     auto count = [this, progress, read = *std::move(source)](
@@ -379,6 +381,14 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
       }
       return unpacked->bytes;
     });
+  };
+  auto job = [this, attempt, progress](const PrepareCall& call) {
+    if (progress->wait.host.empty()) return attempt(call, options_.silence_max);
+    for (int retries = 2;; --retries) {
+      // Only the watch ends the last attempt.
+      auto held = attempt(call, retries > 0 ? progress->wait.silence_max / 2 : Duration());
+      if (held || held.error().code != Errc::closed || retries == 0) return held;
+    }
   };
   return layer_jobs_.run(layer.digest, PrepareCall{.cancel = cancel}, job);
 }

@@ -21,6 +21,7 @@ namespace {
 constexpr const char* image_policy_path = "/etc/containers/policy.json";
 constexpr std::size_t message_size_max = 64 << 10;
 constexpr std::size_t document_size_max = 8 << 20;  // Limits manifests and configurations.
+constexpr Duration layer_patience_min = std::chrono::seconds(2);
 
 constexpr const char* blocked_answer =
     "connect: operation not permitted";  // See connect_filter.hpp.
@@ -257,27 +258,35 @@ Result<ByteSource> SkopeoImage::read_layer(const LayerBlob& layer, Duration sile
                    std::to_string(layer.size) + " bytes; copy the image again");
   }
   auto pipe = std::make_shared<OwnedFile>(std::move(answer->pipe));
-  return ByteSource(
-      [this, pipe, silence_max, id = std::uint64_t{answer->reply.pipe}, rest = layer.size](
-          char* to, std::size_t size, const std::stop_token& stop) mutable -> Result<std::size_t> {
-        if (rest == 0) {
-          if (!*pipe) return std::size_t{0};
-          pipe->close();
-          auto finished = call("FinishPipe", {id}, stop);  // Fails if the digest is wrong.
-          if (!finished) return std::move(finished).error();
-          return std::size_t{0};
-        }
-        if (!name_.is_remote() && stays_silent(pipe->get(), silence_max, stop))
-          return explain(
-              "a layer cannot be read to its end; check the disk, and copy the image again");
-        auto count = read_from(pipe->get())(
-            to, static_cast<std::size_t>(std::min<std::uint64_t>(size, rest)), stop);
-        if (!count) return count;
-        if (*count == 0 && is_abandoned_) return abandoned_pull();
-        if (*count == 0) return explain("the connection ended in the middle of a layer");
-        rest -= *count;
-        return count;
-      });
+  return ByteSource([this, pipe, silence_max, id = std::uint64_t{answer->reply.pipe},
+                     rest = layer.size, began = std::chrono::steady_clock::now()](
+                        char* to, std::size_t size,
+                        const std::stop_token& stop) mutable -> Result<std::size_t> {
+    if (rest == 0) {
+      if (!*pipe) return std::size_t{0};
+      pipe->close();
+      auto finished = call("FinishPipe", {id}, stop);  // Fails if the digest is wrong.
+      if (!finished) return std::move(finished).error();
+      return std::size_t{0};
+    }
+    if (!name_.is_remote() && stays_silent(pipe->get(), silence_max, stop))
+      return explain("a layer cannot be read to its end; check the disk, and copy the image again");
+    if (name_.is_remote() && silence_max > Duration()) {
+      // A closed connection shows only as silence. The more a new request would have to repeat,
+      // the longer it pays to wait.
+      const auto spent = std::chrono::ceil<Duration>(std::chrono::steady_clock::now() - began);
+      const Duration patience = std::min(std::max(spent, layer_patience_min), silence_max);
+      if (stays_silent(pipe->get(), patience, stop))
+        return Error{Errc::closed, "the download of a layer has stopped"};
+    }
+    auto count = read_from(pipe->get())(
+        to, static_cast<std::size_t>(std::min<std::uint64_t>(size, rest)), stop);
+    if (!count) return count;
+    if (*count == 0 && is_abandoned_) return abandoned_pull();
+    if (*count == 0) return explain("the connection ended in the middle of a layer");
+    rest -= *count;
+    return count;
+  });
 }
 
 Result<SkopeoImage::Answer> SkopeoImage::call(const char* method, const Arguments& arguments,

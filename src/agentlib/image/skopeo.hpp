@@ -55,7 +55,8 @@ class SkopeoImage {
 
   // Returns the layer's bytes as the registry has them. Reading fails at the end if they do not
   // have the digest. The image must outlive the source. A local image counts as damaged if it
-  // delivers nothing for `silence_max`; the caller watches registries.
+  // delivers nothing for `silence_max`. A silent download fails with `closed` by then, unless that
+  // is zero.
   Result<ByteSource> read_layer(const LayerBlob& layer, Duration silence_max,
                                 const std::stop_token& cancel);
 

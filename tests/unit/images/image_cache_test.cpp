@@ -414,6 +414,16 @@ TEST_CASE("a registry that hangs delays a cached image only briefly", "[images][
   CHECK(other.error().code == Errc::unreachable);
 }
 
+TEST_CASE("a layer is requested again when its connection closes early", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  PlayedRegistry registry(small_image());
+  registry.layers_to_cut = 2;
+  ImageCache cache(cache_options(directory), {});
+  CHECK(text_of(cache.get(registry.name(), {})) == "hello");
+  CHECK(cache.problems().empty());
+}
+
 TEST_CASE("a pull ends when a layer never arrives", "[images][cache]") {
   if (!has_skopeo()) return;
   TestDirectory directory;

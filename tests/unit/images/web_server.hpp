@@ -27,6 +27,7 @@ class PlayedRegistry {
   std::atomic<bool> is_broken{false};  // Answers everything with an error of its own.
   std::atomic<bool> is_silent{false};  // Accepts connections and answers nothing.
   std::atomic<bool> rejects{false};    // Accepts no credentials.
+  std::atomic<int> layers_to_cut{0};   // Their connections close early.
   std::atomic<int> requests{0};
   std::atomic<int> manifests_sent{0};  // Docker Hub counts these.
 
@@ -63,6 +64,8 @@ class PlayedRegistry {
         std::find(image_.layers.begin(), image_.layers.end(), last) != image_.layers.end();
     if (is_layer && hangs) return server_.never();
     if (is_layer) blobs_sent += 1;
+    if (is_layer && layers_to_cut-- > 0)
+      return {.body = blob->second.substr(0, 40), .missing = blob->second.size() - 40};
     return {.body = blob->second, .headers = "Content-Type: application/octet-stream\r\n"};
   }
 
