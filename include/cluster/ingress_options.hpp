@@ -15,9 +15,10 @@ namespace cluster {
 // Gets and renews certificates for the hosts of routes, with the program `lego`. Ingresses share
 // them as secrets below "cluster-acme/". Using a CA means accepting its terms of service.
 struct AcmeOptions {
-  std::string server{};   // The URL of the CA's ACME directory.
-  std::string email{};    // The contact address of the account.
-  std::string ca_file{};  // The CA certificates that verify `server`. Default: the system's.
+  std::string server{};    // The URL of the CA's ACME directory.
+  std::string email{};     // The contact address of the account.
+  std::string ca_file{};   // The CA certificates that verify `server`. Default: the system's.
+  std::string eab_file{};  // For external account binding: the key id and the HMAC key.
 };
 
 struct IngressOptions {

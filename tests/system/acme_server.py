@@ -38,7 +38,7 @@ class TcpResolver(socketserver.StreamRequestHandler):
 
 
 class AcmeServer:
-    def __init__(self, test, base, log_path, challenge_port):
+    def __init__(self, test, base, log_path, challenge_port, needs_binding=False):
         """The server ends with the test. Ingresses need its `options`."""
         directory, management, dns = free_ports(3)
         for kind, handler in ((socketserver.UDPServer, UdpResolver), (socketserver.TCPServer, TcpResolver)):
@@ -47,7 +47,10 @@ class AcmeServer:
             test.addCleanup(server.shutdown)
         certificate = self_signed(base + "/pebble", "pebble.test")
         settings = pathlib.Path(base, "pebble.json")
+        binding, key = pathlib.Path(base, "binding"), "k" * 64
+        binding.write_text(f"customer\r\n{key}\r\n")
         settings.write_text(json.dumps({"pebble": {
+            "externalAccountBindingRequired": needs_binding, "externalAccountMACKeys": {"customer": key},
             "listenAddress": f"127.0.0.1:{directory}", "managementListenAddress": f"127.0.0.1:{management}",
             "certificate": certificate, "privateKey": certificate + ".key", "httpPort": challenge_port}}))
         with log_path.open("wb") as log:
@@ -69,7 +72,7 @@ class AcmeServer:
 
         until(load_root, 30, "pebble answers")
         self.options = ["--acme", "ops@example.test", "--acme-server", f"https://127.0.0.1:{directory}/dir",
-                        "--acme-ca", certificate]
+                        "--acme-ca", certificate, *(["--acme-eab", str(binding)] if needs_binding else [])]
 
     def serial(self, port, host):
         """Returns the serial number of a certificate that the CA has issued for this host."""

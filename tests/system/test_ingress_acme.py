@@ -18,7 +18,7 @@ class Acme(ClusterTest):
     def test_certificates_are_issued_once_shared_and_renewed(self):
         challenged, *ports = free_ports(3)
         ca_log = pathlib.Path(self.cluster.directory, "log", "pebble.log")
-        ca = AcmeServer(self, self.cluster.base, ca_log, challenged)
+        ca = AcmeServer(self, self.cluster.base, ca_log, challenged, needs_binding=True)
         for grant in (("local", "admin"), ("edge", "viewer"), ("edge", "secrets", "--role", "cluster-acme")):
             self.cluster("rights", "grant", *grant, check=True)
         options = [*ca.options, "--token", self.cluster("tokens", "make", "edge", check=True).stdout.strip()]

@@ -55,6 +55,9 @@ void add_ingress_settings(CliCommand command, IngressSettings& options) {
   }
   command.option(prefix + "acme-ca", options.acme.ca_file,
                  "File with the CA certificates that verify a private ACME server");
+  command.option(
+      prefix + "acme-eab", options.acme.eab_file,
+      "File with the key id and the HMAC key, for a CA that needs external account binding");
   command
       .option(prefix + "group", options.plain.groups,
               "Serve the routes of this group; may be repeated")
@@ -90,6 +93,8 @@ Result<IngressOptions> ingress_options_of(const IngressSettings& options,
                           fmt::format("it needs {0}https, such as {0}https :443", prefix));
     settings.acme = options.acme;
     if (options.acme.server.empty()) settings.acme->server = lets_encrypt;
+  } else if (!options.acme.eab_file.empty()) {
+    return wrong_option(prefix + "acme-eab", fmt::format("it needs {0}acme EMAIL", prefix));
   } else if (!options.acme.server.empty() || !options.acme.ca_file.empty()) {
     return wrong_option(options.acme.server.empty() ? prefix + "acme-ca" : prefix + "acme-server",
                         fmt::format("it needs {0}acme EMAIL", prefix));

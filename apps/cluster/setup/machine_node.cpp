@@ -133,9 +133,9 @@ std::vector<std::string> merge_options(std::vector<std::string> stored,
                                        const std::vector<std::string>& given) {
   // The node may run in another working directory.
   const std::set<std::string> paths{
-      "--confined-path",    "--csi-plugin",        "--host-path",  "--oidc-ca",
-      "--oidc-secret-file", "--registry-auth",     "--supervisor", "--ingress-certs",
-      "--ingress-acme-ca",  "--ingress-access-log"};
+      "--confined-path",    "--csi-plugin",       "--host-path",         "--oidc-ca",
+      "--oidc-secret-file", "--registry-auth",    "--supervisor",        "--ingress-certs",
+      "--ingress-acme-ca",  "--ingress-acme-eab", "--ingress-access-log"};
   std::erase_if(stored, [&given](const std::string& word) {
     return std::ranges::count(given, option_name_in(word), option_name_in) > 0;
   });
