@@ -175,11 +175,14 @@ class DockerTest(ClusterTest):
         running = self.start(self.create("test -f /once || exec touch /once; echo again; exec sleep 600", StopTimeout=0,
                                          HostConfig={"RestartPolicy": {"Name": "on-failure"}}))
         self.wait(running)
+        anonymous = self.start(self.create("ls /v; touch /v/kept; exec sleep 600", StopTimeout=0, Volumes={"/v": {}},
+                                           HostConfig={"RestartPolicy": {"Name": "always"}}))
         self.cluster("agents", "reactivate", spare, check=True)
         self.start(running)
         self.cluster("agents", "drain", "site=old", "--wait", "60s", check=True)
         until(lambda: self.get(running + "/json")["Node"]["Name"] == spare, 20, "it has moved")
         until(lambda: b"again" in self.send("GET", running + "/logs?stdout=1&tail=1").read(), 20, "it has its file")
+        until(lambda: b"kept" in self.send("GET", anonymous + "/logs?stdout=1").read(), 20, "it has its volume")
         self.cluster("agents", "reactivate", "site=old", check=True)
         self.assertEqual(self.wait(self.start(path)), 0)
 

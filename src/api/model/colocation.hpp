@@ -19,6 +19,8 @@ inline constexpr const char* application_group = "volumes";  // That of a Compos
 inline constexpr const char* temporary_group_prefix = "temporary.";
 // Such a temporary group prefers the agent that has most of the project's volumes.
 inline constexpr const char* volume_group_prefix = "temporary.volumes.";
+// The writable layers of containers are volumes whose names begin with this.
+inline constexpr const char* layer_volume_prefix = "layer-";
 
 // Tasks that mount this volume run on its agent while that is in service, also without a group.
 struct FollowedVolume {

@@ -111,6 +111,17 @@ TEST_CASE("idle volumes move, and later tasks find them", "[evacuation]") {
   CHECK(world.running.size() == 5);
 }
 
+TEST_CASE("the layer of a stopped container stays with its project's volumes", "[evacuation]") {
+  EvacuationWorld world;
+  start_shop(world);
+  world.disks["a0"]["layer-1"] = world.disks["a0"]["data"];
+  world.pass(10);
+  world.evacuate("a0");
+  world.pass(30);
+  REQUIRE(world.sets().size() == 1);
+  CHECK(world.sets().front().has("layer-1"));
+}
+
 TEST_CASE("a cancelled drain leaves one usable copy", "[evacuation]") {
   const SetStep step = GENERATE(SetStep::copying, SetStep::stopping, SetStep::finishing,
                                 SetStep::arriving, SetStep::switching, SetStep::retiring);

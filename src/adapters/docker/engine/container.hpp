@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "adapters/docker/common/formats.hpp"
+#include "api/model/colocation.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "cluster/client/tasks.hpp"
 #include "cluster/fields.hpp"
@@ -83,7 +84,7 @@ struct Container {
     return service_job.empty() ? job_name() + "-" + std::to_string(run) : service_job;
   }
   std::string task() const { return tasks.empty() ? job() : tasks.back(); }
-  std::string layer() const { return "layer-" + id; }
+  std::string layer() const { return layer_volume_prefix + id; }
 };
 
 inline std::uint64_t stamp_of(WallTime time) {

@@ -250,6 +250,12 @@ class AgentSurvey {
       for (const auto& [name, place] : record.followed) add({PartKind::volume, name});
       SetParts parts;
       for (const auto& [name, agent] : record.volumes) parts.emplace_back(PartKind::volume, name);
+      // A container outlives its jobs, and only they say which volumes it mounts.
+      const std::string layers = qualified_name(project, layer_volume_prefix);
+      for (const auto& [part, parent] : parents_) {
+        if (!record.volumes.empty() && part.second.starts_with(layers) && !mounted.contains(part))
+          parts.push_back(part);
+      }
       const bool are_mounted =
           std::ranges::all_of(parts, [&](const SetPart& part) { return mounted.contains(part); });
       for (const auto& [name, agent] : record.groups)
