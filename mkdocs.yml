@@ -94,6 +94,7 @@ nav:
       - Marathon API: marathon.md
       - Chronos API: chronos.md
       - Docker, Swarm, ECS and DC/OS: platforms.md
+      - Compatibility: compatibility.md
       - Dependencies: dependencies.md
       - Glossary: glossary.md
   - Internals:

@@ -14,7 +14,7 @@ def read(name):
 
 
 def pages():
-    names = ["README.md", "CHANGELOG.md"]
+    names = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
     for folder, _, inside in os.walk(os.path.join(ROOT, "docs")):
         names += [os.path.relpath(os.path.join(folder, n), ROOT) for n in inside if n.endswith(".md")]
     return sorted(names)
