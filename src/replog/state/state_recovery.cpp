@@ -120,6 +120,9 @@ Result<DriverSnapshots> recover_state(const LogOptions& options, const Identity&
                                       std::shared_ptr<SnapshotFiles> files) {
   DriverSnapshots found{.files = std::move(files)};
   if (recovered.configuration.is_witness(identity.member)) return found;  // It has no state.
+  // A removed witness is in no configuration, but its entries still lack their payloads.
+  const auto is_omitted = [](const LogEntry& entry) { return entry.value.is_payload_omitted; };
+  if (std::ranges::any_of(recovered.entries, is_omitted)) return found;
   StateRecovery recovery{options, identity, {identity.cluster, log}, recovered, found};
   DurableState* durable = durable_state(options);
   auto done = durable != nullptr ? recovery.on_disk(*durable) : recovery.in_memory();

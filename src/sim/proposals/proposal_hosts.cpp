@@ -86,7 +86,7 @@ void ProposalHosts::started(LogMember& member) {
   Position reached = std::max(replica.disk.front().checkpoint.applied_end, Position(1));
   for (const auto& snapshot : member.snapshots.stored)
     reached = std::max(reached, snapshot.about.end);
-  if (reached < member.disk.kept_from && !member.disk.configuration.is_witness(member.peer.id)) {
+  if (reached < member.disk.kept_from && !member.driver->core().acceptor().is_witness()) {
     history_.violated(name_of(member) + " dropped entries that its synced state does not cover");
   }
   replica.service = std::make_unique<replog::ClientService>(*member.host, member.listener,
