@@ -59,7 +59,7 @@ Json logins_in(const Json& file) {
 const Json& nearest_login(const Json& logins, const ImageName& name) {
   std::string place = name.host + "/" + name.path;
   while (!logins.contains(place) && place.find('/') != place.npos) place.resize(place.rfind('/'));
-  return member(logins, place.c_str());
+  return member(logins, place_of_login(place).c_str());
 }
 
 bool read_texts(const Json& value, std::vector<std::string>& to) {

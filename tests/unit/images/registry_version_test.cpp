@@ -71,6 +71,10 @@ TEST_CASE("credentials are those of the nearest part of a registry", "[images][r
   CHECK(find_credentials(file, {.host = "host", .path = "team/app"}) == "b:1");
   CHECK(find_credentials(file, {.host = "host", .path = "other/app"}) == "a:1");
   CHECK(find_credentials(file, {.host = "docker.io", .path = "library/app"}) == "c:1");
+  for (const std::string alias : {"index.docker.io", "registry-1.docker.io"}) {
+    const std::string own = R"({"auths":{")" + alias + R"(":{"auth":"YTox"}}})";
+    CHECK(find_credentials(own, {.host = alias, .path = "team/app"}) == "a:1");
+  }
   CHECK(find_credentials(file, {.host = "elsewhere", .path = "app"}).empty());
   CHECK(find_credentials("{", {.host = "host", .path = "app"}).empty());
 }
