@@ -21,6 +21,14 @@ namespace {
 
 constexpr Duration lag_poll_interval = std::chrono::milliseconds(100);
 
+// These collect their own evidence, and need a leader. One that fails is left out, because the
+// masters may be older, or the caller may lack its permission.
+using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
+constexpr ClusterCheck cluster_checks[] = {
+    advise_host_enforcement,
+    advise_sizes,
+};
+
 // True if this member reports that it reaches too few voters.
 bool misses_quorum(const MasterInfo& member, const std::vector<MemberInfo>& members) {
   std::size_t voters = 0, reachable = 0;
@@ -205,10 +213,11 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
          .todo = {"An operator's `cluster doctor` also examines the rest."}});
   }
   if (!examined || !seen.leader) co_return findings;
-  const auto policy = co_await advise_host_enforcement(call);
-  if (policy) findings.insert(findings.end(), policy->begin(), policy->end());
-  const auto advice = co_await advise_sizes(call);
-  if (advice) findings.insert(findings.end(), advice->begin(), advice->end());
+  for (const ClusterCheck check : cluster_checks) {
+    const auto found = co_await check(call);
+    if (found) findings.insert(findings.end(), found->begin(), found->end());
+  }
+  std::ranges::stable_sort(findings, {}, &Finding::severity);
   co_return findings;
 }
 
