@@ -29,6 +29,8 @@ cluster_bench(web_list_bench LINK cluster::gateway)
 cluster_bench(master_bench SOURCES state/masters.cpp LINK bench_log cluster::node)
 cluster_bench(service_bench SOURCES service/agents.cpp service/cluster.cpp state/masters.cpp
               LINK bench_log cluster::node)
+file(GLOB shape CONFIGURE_DEPENDS shape/*.cpp service/*.cpp)
+cluster_bench(shape_bench SOURCES ${shape} state/masters.cpp LINK bench_log cluster::gateway_base cluster::node)
 cluster_bench(registry_bench SOURCES registry/beside_etcd.cpp registry/through_log.cpp
               LINK bench_log cluster::registry)
 cluster_bench(log_bench LINK bench_log cluster::replog cluster::net)

@@ -17,7 +17,7 @@
 // 0 launches, instances or tasks skip these figures. A process has about 19,900 sockets at most.
 // All processes share this machine, so `leader_cpu_us`, the leader's processor time for each task,
 // says more than the rate if other programs run.
-#include <sys/resource.h>
+#include <unistd.h>
 
 #include <array>
 #include <cstdio>
@@ -229,10 +229,7 @@ int main(int argc, char** argv) {
   Settings settings = settings_of(argc, argv);
   settings.directory = make_run_directory(settings.directory, "service_bench");
   clean_up_on_signals(settings.directory);
-  rlimit files{};
-  ::getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &files);
+  raise_file_limit();
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   if (settings.launches + settings.instances + settings.array + settings.graph > 0) {
     ServedCluster cluster(settings.directory + "/small", settings.masters, settings.agents, 0);

@@ -37,6 +37,10 @@ void SimulatedAgents::add(const AgentId& id, const Resources& total,
   });
 }
 
+void SimulatedAgents::end_tasks(const std::string& text) {
+  runtime::run_on_node(host_, [&] { ending_text_ = text; });
+}
+
 void SimulatedAgents::dial_waiting() {
   for (std::size_t i = 0; i < dials_max && !waiting_.empty(); ++i) {
     Agent* agent = waiting_.back();
@@ -130,7 +134,7 @@ void SimulatedAgents::on(Agent& agent, const wire::AgentUpdateAck& ack) {
     ++ended_;
   } else if (!std::exchange(task.is_known, true)) {
     ++started_;
-    if (!ends_tasks_) return;
+    if (!ending_text_ || ack.task.value().find(*ending_text_) == std::string::npos) return;
     task.state = TaskState::finished;
     ++task.sequence;
     report(agent, ack.task, task);

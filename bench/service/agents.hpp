@@ -29,8 +29,8 @@ class SimulatedAgents final : public runtime::SessionHandler {
   // Connects an agent that runs these tasks already.
   void add(const AgentId&, const Resources& total, const std::vector<TaskKey>& tasks = {});
 
-  // Tasks that are launched from now on succeed at once.
-  void end_tasks() { ends_tasks_ = true; }
+  // Tasks that are launched from now on succeed at once, if their ids contain this text.
+  void end_tasks(const std::string& text = {});
 
   std::uint32_t registered() const { return registered_; }
   // Tasks whose masters know that they run, and tasks whose masters know that they have ended.
@@ -83,7 +83,7 @@ class SimulatedAgents final : public runtime::SessionHandler {
   std::atomic<std::uint32_t> registered_{0};
   std::atomic<std::uint64_t> started_{0};
   std::atomic<std::uint64_t> ended_{0};
-  std::atomic<bool> ends_tasks_{false};
+  std::optional<std::string> ending_text_;
 };
 
 }  // namespace bench

@@ -1,10 +1,12 @@
 #include "bench/service/cluster.hpp"
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <deque>
 #include <filesystem>
 #include <fstream>
 #include <utility>
@@ -20,6 +22,13 @@ using Moment = std::chrono::steady_clock::time_point;
 void give_up(const std::string& why) {
   std::fprintf(stderr, "%s: %s\n", program_invocation_short_name, why.c_str());
   std::exit(1);
+}
+
+void raise_file_limit() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &files);
 }
 
 double seconds_since(Moment begun) {
@@ -43,25 +52,51 @@ void wait_until(const std::string& what, const std::function<bool()>& is_done) {
 ServedCluster::ServedCluster(const std::string& directory, std::size_t masters,
                              std::uint32_t agents, std::uint32_t tasks)
     : directory_(directory), runtime_(Runtime::threads({.security = Insecure{}})) {
+  start(masters, tasks);
+  add_agents(agents, *Resources::parse("cpus:64;mem:262144"), tasks);
+}
+
+ServedCluster::ServedCluster(const std::string& directory, std::size_t masters)
+    : directory_(directory), runtime_(Runtime::threads({.security = Insecure{}})) {
+  start(masters, std::nullopt);
+}
+
+void ServedCluster::start(std::size_t masters, std::optional<std::uint32_t> tasks) {
   std::filesystem::remove_all(directory_);
   std::filesystem::create_directories(directory_);
   for (std::uint16_t port : free_ports(static_cast<int>(masters))) {
     endpoints_.push_back({"127.0.0.1", port});
   }
   masters_.resize(masters);
-  if (!prepare_master(directory_of(0), endpoints_[0], tasks)) give_up("cannot prepare a directory");
-  masters_[0] = std::make_unique<Process>(master_words(directory_of(0), endpoints_[0]));
+  if (tasks && !prepare_master(directory_of(0), endpoints_[0], *tasks))
+    give_up("cannot prepare a directory");
+  masters_[0] =
+      std::make_unique<Process>(master_words(directory_of(0), endpoints_[0], tasks ? "-" : "new"));
   client_ = std::make_unique<admin::Client>(runtime_.host(), endpoints_);
   for (std::size_t i = 1; i < masters; ++i) join(i);
   agents_ = std::make_unique<SimulatedAgents>(runtime_, endpoints_);
-  const Resources machine = *Resources::parse("cpus:64;mem:262144");
+}
+
+void ServedCluster::add_agents(std::uint32_t count, const Resources& machine, std::uint32_t tasks) {
   std::vector<TaskKey> own;
-  for (std::uint32_t i = 0; i < agents; ++i) {
+  for (std::uint32_t i = 0; i < count; ++i) {
     own.clear();
     for (std::uint32_t task = i; task < tasks; task += state_agents) own.push_back(task_of(task));
     agents_->add(agent_of(i), machine, own);
   }
-  wait_until("the agents register", [&] { return agents_->registered() == agents; });
+  wait_until("the agents register", [&] { return agents_->registered() == count; });
+}
+
+void ServedCluster::change_all(std::size_t count,
+                               const std::function<wire::AdminBody(std::size_t)>& make) {
+  constexpr std::size_t open_max = 16;
+  std::deque<Op<wire::AdminBody>> open;
+  for (std::size_t next = 0; next < count || !open.empty(); open.pop_front()) {
+    while (next < count && open.size() < open_max)
+      open.push_back(client_->ask(make(next++), timeout));
+    if (const auto answer = std::move(open.front()).get(); !answer)
+      give_up(answer.error().message());
+  }
 }
 
 std::string ServedCluster::directory_of(std::size_t master) const {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@
 namespace bench {
 
 [[noreturn]] void give_up(const std::string& why);
+void raise_file_limit();
 double seconds_since(std::chrono::steady_clock::time_point);
 double memory_mb(pid_t process);  // The resident memory.
 
@@ -25,6 +27,11 @@ class ServedCluster {
   ServedCluster(const std::string& directory, std::size_t masters, std::uint32_t agents,
                 std::uint32_t tasks);
 
+  // The state is empty, and there are no agents yet.
+  ServedCluster(const std::string& directory, std::size_t masters);
+
+  // Adds the agents from number 0 on, and waits until they are registered.
+  void add_agents(std::uint32_t count, const Resources& machine, std::uint32_t tasks = 0);
   SimulatedAgents& agents() { return *agents_; }
 
   std::size_t leader();  // The index of the master that leads.
@@ -39,11 +46,16 @@ class ServedCluster {
     return *std::move(answer);
   }
 
+  // Sends `count` changes, several at a time, and waits until all have succeeded.
+  void change_all(std::size_t count, const std::function<wire::AdminBody(std::size_t)>& make);
+
+  std::string directory_of(std::size_t master) const;
+
  private:
   // A master that starts with a million tasks answers only when it has read them.
   static constexpr Duration timeout = std::chrono::minutes(10);
 
-  std::string directory_of(std::size_t master) const;
+  void start(std::size_t masters, std::optional<std::uint32_t> tasks);
   void join(std::size_t master);
 
   const std::string directory_;

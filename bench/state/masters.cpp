@@ -78,7 +78,8 @@ Result<void> make_directory(const std::string& directory, const Endpoint& endpoi
   return made ? Result<void>{} : std::move(made).error();
 }
 
-int serve(const std::string& directory, const Endpoint& listen, const std::string& join) {
+int serve(const std::string& directory, const Endpoint& listen, const std::string& join,
+          const SetUpMaster& set_up) {
   static LinesToStderr lines;
   const bool is_loud = std::getenv("CLUSTER_BENCH_LOG") != nullptr;
   Runtime runtime = Runtime::threads({.security = Insecure{},
@@ -88,7 +89,14 @@ int serve(const std::string& directory, const Endpoint& listen, const std::strin
   options.opens_socket = false;
   options.agent_timeout = std::chrono::hours(24);      // Agents are not part of this measurement.
   options.log.catch_up_bytes_per_second = 128u << 20;  // As in `cluster master`.
-  if (join != "-") options.log.join = join;
+  if (join == "new") {
+    options.log.cluster = ClusterUid(2);
+    options.log.self = NodeId(1);
+    options.log.members = {{NodeId(1), listen}};
+  } else if (join != "-") {
+    options.log.join = join;
+  }
+  if (set_up) set_up(runtime, options);
   auto node = Node::open(runtime, std::move(options));
   if (!node) return complain(node.error());
   for (;;) ::pause();
@@ -96,13 +104,13 @@ int serve(const std::string& directory, const Endpoint& listen, const std::strin
 
 }  // namespace
 
-std::optional<int> run_role(int argc, char** argv) {
+std::optional<int> run_role(int argc, char** argv, const SetUpMaster& set_up) {
   if (argc != 5) return std::nullopt;
   const std::string role = argv[1];
   if (role != "make" && role != "serve") return std::nullopt;
   auto endpoint = parse_endpoint(argv[3]);
   if (!endpoint) return complain(endpoint.error());
-  if (role == "serve") return serve(argv[2], *endpoint, argv[4]);
+  if (role == "serve") return serve(argv[2], *endpoint, argv[4], set_up);
   auto made = make_directory(argv[2], *endpoint, static_cast<std::uint32_t>(std::atoi(argv[4])));
   return made ? 0 : complain(made.error());
 }

@@ -1,0 +1,50 @@
+// Measures the leader of a cluster with many small objects; docs/benchmarks.md has the method.
+// Prints JSON lines.
+#include <algorithm>
+#include <charconv>
+#include <cstdio>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "bench/run_directory.hpp"
+#include "bench/service/cluster.hpp"
+#include "bench/shape/growth.hpp"
+
+namespace {
+
+constexpr const char* usage =
+    "usage:\n"
+    "  shape_bench DIR services|waiting|groups AGENTS COUNT...\n"
+    "      the cost of one change beside so many other objects; the counts must ascend";
+
+std::uint32_t positive_number(const std::string& word) {
+  std::uint32_t number = 0;
+  const char* end = word.data() + word.size();
+  if (std::from_chars(word.data(), end, number).ptr != end || number == 0)
+    bench::give_up("'" + word + "' is not a positive number; " + usage);
+  return number;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (auto done = bench::run_role(argc, argv)) return *done;
+  if (argc < 4) bench::give_up(usage);
+  const std::string mode = argv[2];
+  const std::uint32_t agents = positive_number(argv[3]);
+  std::vector<std::uint32_t> counts;
+  for (int i = 4; i < argc; ++i) counts.push_back(positive_number(argv[i]));
+  const bool is_growth = (mode == "services" || mode == "waiting" || mode == "groups") &&
+                         !counts.empty() &&
+                         std::ranges::adjacent_find(counts, std::greater_equal<>()) == counts.end();
+  if (!is_growth) bench::give_up(usage);
+
+  const std::string directory = bench::make_run_directory(argv[1], "shape_bench");
+  bench::clean_up_on_signals(directory);
+  bench::raise_file_limit();
+  std::setvbuf(stdout, nullptr, _IOLBF, 0);
+  bench::measure_growth(directory, mode, agents, counts);
+  std::filesystem::remove_all(directory);
+  return 0;
+}
