@@ -770,6 +770,7 @@ struct AdminMessage {
     getReceipt @168 :GetReceipt;
     keepNote @169 :Void;
     receipt @170 :Receipt;
+    discoveryUpdate @171 :DiscoveryUpdate;
   }
 }
 
@@ -1061,6 +1062,21 @@ struct LogMatches {
   isOpen @6 :Bool;
   isRefused @7 :Bool;
   problem @8 :Text;
+}
+
+struct DiscoveryBucket {
+  topic @0 :UInt64;
+  index @1 :UInt8;
+  digest @2 :UInt64;
+  rows @3 :Data;                  # JSON, usually compressed: cluster::wire::DiscoveryRows
+}
+
+struct DiscoveryUpdate {
+  digest @0 :UInt64;
+  unknown @1 :List(UInt64);
+  dropped @2 :List(UInt64);
+  buckets @3 :List(DiscoveryBucket);
+  cluster @4 :Text;
 }
 
 struct SetJobNetwork {

@@ -235,7 +235,8 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
                                               .rootless = rootless},
                                      .masters = with.masters,
                                      .token = options.token,
-                                     .network = network.get()});
+                                     .network = network.get(),
+                                     .agent = agent->id().value()});
     }
     if (options.service_addresses == "none") {
       static_cast<void>(agentlib::set_name_problems(AgentParts::directory(*agent),

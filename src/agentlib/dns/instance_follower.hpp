@@ -1,4 +1,4 @@
-// Keeps a client informed of the instances of all services, whichever master leads.
+// Keeps a client informed of the instances of services, whichever master leads.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/dns/discovery_cursor.hpp"
+#include "agentlib/dns/discovery_view.hpp"
 #include "api/admin/client.hpp"
 #include "api/wire/service_messages.hpp"
 #include "runtime/host.hpp"
@@ -22,7 +24,7 @@ class InstanceFollower {
   // Calls `observer` with the instances, and again after each change. While no master answers,
   // nothing is called, so the last known instances remain.
   // `which` selects the instances. With `changes` the observer gets only what has changed, where
-  // the masters know that.
+  // the masters know that. Without an observer, the rows for an `agent` are not decoded.
   InstanceFollower(runtime::Host&, AskLeader, Observer observer, wire::GetInstances which = {});
   InstanceFollower(const InstanceFollower&) = delete;
   InstanceFollower& operator=(const InstanceFollower&) = delete;
@@ -33,7 +35,11 @@ class InstanceFollower {
 
  private:
   void ask();
-  void take(Result<wire::InstanceRows>);
+  bool is_behind(const wire::AdminBody& probed) const;
+  Result<void> take(Result<wire::AdminBody>);
+  Result<void> take_update(const wire::DiscoveryUpdate&);
+  void on_failure(const Error&);
+  void forget_topics();
   void finish_catch_ups();
 
   runtime::Host& host_;
@@ -41,6 +47,8 @@ class InstanceFollower {
   const Observer observer_;
   const Logger logger_;
   wire::GetInstances request_;
+  DiscoveryCursor cursor_;
+  DiscoveryView view_;
   bool has_instances_ = false;
   bool is_cut_off_ = false;      // The last request has failed.
   bool is_denied_ = false;       // It failed for lack of permission, and has not been repeated yet.

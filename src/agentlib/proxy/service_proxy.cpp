@@ -38,7 +38,7 @@ ServiceProxy::ServiceProxy(runtime::Host& host, const ServiceProxyOptions& optio
           [this](wire::AdminBody request, Duration timeout) {
             return client_.ask(std::move(request), timeout);
           },
-          {.addressed = true, .changes = true},
+          {.addressed = true, .changes = true, .agent = options.agent},
           [this](const wire::InstanceRows& instances) { return apply(instances); },
           [this] { services().maintain(); }),
       barrier_(

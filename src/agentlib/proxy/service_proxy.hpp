@@ -25,6 +25,7 @@ struct ServiceProxyOptions {
   std::vector<Endpoint> masters{};
   std::string token{};
   TaskNetwork* network = nullptr;  // Gets the same lists. Must outlive the proxy; may be null.
+  std::string agent{};             // The masters send what the tasks of this agent need.
 };
 
 // Created on the node thread, where the host must also deliver continuations. Its end may wait for

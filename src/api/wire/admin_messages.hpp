@@ -6,6 +6,7 @@
 #include "api/wire/admin_body.hpp"
 #include "api/wire/agent_history_messages.hpp"
 #include "api/wire/backup_messages.hpp"
+#include "api/wire/discovery_messages.hpp"
 #include "api/wire/event_messages.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/file_messages.hpp"
@@ -38,8 +39,8 @@ using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
                 ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers, PoolAnswers,
-                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
-                ReceiptAnswers>::List;
+                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers, ReceiptAnswers,
+                DiscoveryAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -139,7 +139,12 @@ struct GetInstances {
   // With `addressed`: the response may have only what has changed since the cursor.
   bool changes = false;
   bool routes = false;  // With `exposed`: all routes with their `targets`, and no rows.
-  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes)
+  // With `changes`: only what this agent needs, as a DiscoveryUpdate (discovery_messages.hpp).
+  // Masters that do not know these fields respond with InstanceRows.
+  std::string agent{};
+  std::string known{};  // The digests of what the agent has.
+  bool urgent = false;  // The response does not wait for a change.
+  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes, agent, known, urgent)
   friend bool operator==(const GetInstances&, const GetInstances&) = default;
 };
 struct InstancePort {
