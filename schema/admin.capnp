@@ -285,6 +285,11 @@ struct VolumePart {
   sha256 @3 :Text;
   diskBytes @4 :UInt64;
   role @5 :Text;
+  identity @6 :Text;
+  backup @7 :UInt64;
+  peer @8 :Text;
+  peerAgent @9 :Text;
+  kept @10 :List(UInt64);
 }
 
 struct StartVolumeOperation {
@@ -734,6 +739,12 @@ struct AdminMessage {
     getVolumeBackups @131 :Void;
     recordVolumeBackups @132 :RecordVolumeBackups;
     volumeBackups @133 :VolumeBackupRows;
+    getVolumeProtection @172 :Text;
+    volumeProtection @173 :Text;
+    recoverVolume @174 :Text;
+    getVolumeRecovery @175 :Text;
+    recoveryStatus @176 :Text;
+    removeRecoveryPoints @177 :Text;
     getAcmeSecret @134 :GetAcmeSecret;
     acmeSecret @135 :AcmeSecret;
     locateImages @136 :List(Text);

@@ -155,6 +155,40 @@ func (c *Client) ForgetVolumeBackup(ctx context.Context, name string, place stri
 	return err
 }
 
+// VolumeProtection lists the volumes that jobs mount or that have scheduled backups, also those of
+// lost agents.
+func (c *Client) VolumeProtection(
+	ctx context.Context,
+	options ...VolumeBackupListOptions,
+) (VolumeProtectionList, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[VolumeProtectionList](ctx, c, "volume_protection", given)
+}
+
+// RecoverVolumes restores the scheduled backups of a volume, an instance or a service; with an
+// empty name, of all volumes of `options.agent`. If their agent is not connected, they and their
+// tasks get another one, and its copies become stale. The masters complete a restore that has
+// begun.
+func (c *Client) RecoverVolumes(
+	ctx context.Context,
+	name string,
+	options ...RecoverVolumeOptions,
+) (VolumeResult, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[VolumeResult](ctx, c, "recover_volumes", given)
+}
+
+// RemoveRecoveryPoints deletes all scheduled backups of a volume, an instance or a service.
+func (c *Client) RemoveRecoveryPoints(
+	ctx context.Context,
+	name string,
+	options ...RemoveRecoveryPointsOptions,
+) error {
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, c, "remove_recovery_points", given)
+	return err
+}
+
 // RestoreVolumes restores a backup of `back_up_volumes`; "-" is the standard input. All files are
 // verified before a task is stopped. An error's outcome is `maybe` if data may have changed.
 func (c *Client) RestoreVolumes(

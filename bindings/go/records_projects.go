@@ -34,7 +34,8 @@ type ProjectInfo struct {
 	Secrets   int    `json:"secrets"`
 	Revision  uint64 `json:"revision"`
 	// See `ProjectOptions`.
-	DefaultResources string `json:"default_resources"`
+	DefaultResources string             `json:"default_resources"`
+	Backup           VolumeBackupPolicy `json:"backup"`
 }
 
 type ProjectOptions struct {
@@ -46,6 +47,8 @@ type ProjectOptions struct {
 	Notes map[string]string `json:"notes"`
 	// Each task that requests no cpus or no memory gets these amounts: "cpus:0.5;mem:256MiB".
 	DefaultResources string `json:"default_resources"`
+	// For all its volumes that have no policy of their own.
+	Backup VolumeBackupPolicy `json:"backup"`
 }
 
 type ProjectChange struct {
@@ -57,6 +60,8 @@ type ProjectChange struct {
 	Notes map[string]string `json:"notes"`
 	// An empty text keeps them, and "none" removes them.
 	DefaultResources string `json:"default_resources"`
+	// Replaces the policy, unless it is empty.
+	Backup VolumeBackupPolicy `json:"backup"`
 }
 
 type RemoveProjectOptions struct {

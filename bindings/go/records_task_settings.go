@@ -186,6 +186,8 @@ type VolumeMount struct {
 	NoExec bool `json:"no_exec"`
 	// For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
 	PerInstance bool `json:"per_instance"`
+	// For `persistent`. Default: that of the project.
+	Backup VolumeBackupPolicy `json:"backup"`
 }
 
 // A file that the agent puts into the sandbox before the task starts.

@@ -55,6 +55,8 @@ type VolumeInfo struct {
 	Creator string `json:"creator"`
 	// 0: it is not known.
 	CreatedAt time.Time `json:"created_at"`
+	// The time of its last good scheduled backup. 0: it has none.
+	BackedUpAt time.Time `json:"backed_up_at"`
 }
 
 type VolumeList struct {

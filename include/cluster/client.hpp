@@ -49,6 +49,7 @@
 #include "cluster/client/teams.hpp"
 #include "cluster/client/usage_history.hpp"
 #include "cluster/client/volume_backups.hpp"
+#include "cluster/client/volume_protection.hpp"
 #include "cluster/client/volumes.hpp"
 #include "cluster/job_spec.hpp"
 #include "cluster/op.hpp"
@@ -400,6 +401,18 @@ class Client {
       VolumeBackupListOptions options = defaults_of<VolumeBackupListOptions>()) const;
   // Removes one of the `volume_backups` from that list. Its file stays.
   Op<void> forget_volume_backup(std::string name, std::string place) const;
+  // Lists the volumes that jobs mount or that have scheduled backups, also those of lost agents.
+  Op<VolumeProtectionList> volume_protection(
+      VolumeBackupListOptions options = defaults_of<VolumeBackupListOptions>()) const;
+  // Restores the scheduled backups of a volume, an instance or a service; with an empty name, of
+  // all volumes of `options.agent`. If their agent is not connected, they and their tasks get
+  // another one, and its copies become stale. The masters complete a restore that has begun.
+  Op<VolumeResult> recover_volumes(
+      std::string name, RecoverVolumeOptions options = defaults_of<RecoverVolumeOptions>()) const;
+  // Deletes all scheduled backups of a volume, an instance or a service.
+  Op<void> remove_recovery_points(
+      std::string name,
+      RemoveRecoveryPointsOptions options = defaults_of<RemoveRecoveryPointsOptions>()) const;
   // Restores a backup of `back_up_volumes`; "-" is the standard input. All files are verified
   // before a task is stopped. An error's outcome is `maybe` if data may have changed.
   Op<VolumeResult> restore_volumes(

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/backup_policy.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
@@ -143,6 +144,7 @@ struct VolumeMount {
   bool no_exec = false;  // For `tmpfs`: its files cannot be executed.
   // For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
   bool per_instance = false;
+  VolumeBackupPolicy backup{};  // For `persistent`. Default: that of the project.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/client.hpp"
+#include "cluster/client/volume_protection.hpp"
 #include "cluster/listing.hpp"
 
 namespace cluster {
@@ -55,6 +56,7 @@ Listing list_of(const std::vector<AuditEntry>&);
 std::string findings_text(const std::vector<Finding>&);  // As `cluster doctor` prints them.
 
 Listing list_of(const std::vector<VolumeBackupInfo>&, WallTime now);
+Listing list_of(const std::vector<VolumeProtection>&, WallTime now);
 Listing list_of(const std::vector<IngressRouteInfo>&);
 std::string route_text(const IngressRouteInfo&);  // "shop.example.org/api", "/api" or "port 5432".
 

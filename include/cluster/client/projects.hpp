@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/backup_policy.hpp"
 #include "cluster/fields.hpp"
 
 namespace cluster {
@@ -38,8 +39,9 @@ struct ProjectInfo {
   std::uint32_t secrets = 0;
   std::uint64_t revision = 0;
   std::string default_resources{};  // See `ProjectOptions`.
+  VolumeBackupPolicy backup{};
   CLUSTER_FIELDS(name, role, allow_from, notes, state, services, jobs, schedules, secrets, revision,
-                 default_resources)
+                 default_resources, backup)
   friend bool operator==(const ProjectInfo&, const ProjectInfo&) = default;
 };
 
@@ -50,7 +52,8 @@ struct ProjectOptions {
   std::map<std::string, std::string> notes{};  // At most 64 KiB.
   // Each task that requests no cpus or no memory gets these amounts: "cpus:0.5;mem:256MiB".
   std::string default_resources{};
-  CLUSTER_FIELDS(role, allow_from, notes, default_resources)
+  VolumeBackupPolicy backup{};  // For all its volumes that have no policy of their own.
+  CLUSTER_FIELDS(role, allow_from, notes, default_resources, backup)
 };
 
 struct ProjectChange {
@@ -58,7 +61,8 @@ struct ProjectChange {
   std::vector<std::string> disallow{};         // These are removed from it.
   std::map<std::string, std::string> notes{};  // These are set. An empty text removes its note.
   std::string default_resources{};             // An empty text keeps them, and "none" removes them.
-  CLUSTER_FIELDS(allow, disallow, notes, default_resources)
+  VolumeBackupPolicy backup{};                 // Replaces the policy, unless it is empty.
+  CLUSTER_FIELDS(allow, disallow, notes, default_resources, backup)
   friend bool operator==(const ProjectChange&, const ProjectChange&) = default;
 };
 

@@ -51,8 +51,10 @@ struct VolumeInfo {
   std::string snapshot_of{};  // The volume on the same agent whose name this one extends.
   std::string creator{};      // The service or job whose task created it. Empty: it is not known.
   WallTime created_at{};      // 0: it is not known.
+  WallTime backed_up_at{};    // The time of its last good scheduled backup. 0: it has none.
   CLUSTER_FIELDS(name, agent, hostname, service, instance, state, bytes, bytes_max, used_at, tasks,
-                 driver, id, problem, role, generation, is_stale, snapshot_of, creator, created_at)
+                 driver, id, problem, role, generation, is_stale, snapshot_of, creator, created_at,
+                 backed_up_at)
 };
 
 struct VolumeList {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/model/document_kind.hpp"
+#include "cluster/backup_policy.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 
@@ -23,8 +24,9 @@ struct ProjectRecord {
   std::string id{};  // It is random, and tells the project from earlier ones of the same name.
   std::string default_resources{};             // "cpus:0.5;mem:256"
   std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
+  VolumeBackupPolicy backup{};
   CLUSTER_FIELDS(name, role, allow_from, notes, is_removed | named("removed"), id,
-                 default_resources)
+                 default_resources, backup)
   friend bool operator==(const ProjectRecord&, const ProjectRecord&) = default;
 };
 

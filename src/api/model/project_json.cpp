@@ -2,6 +2,7 @@
 
 #include "api/model/project.hpp"
 #include "base/field_json.hpp"
+#include "base/task/backup_policy.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
@@ -24,6 +25,7 @@ std::string problem_of(const ProjectRecord& project) {
   std::string problem = problem_of_project_name(project.name);
   if (problem.empty() && project.name != default_project)
     problem = rules::problem_of_role(project.role);
+  if (problem.empty()) problem = problem_of_backup_policy("backup", project.backup);
   if (!problem.empty()) return problem;
   if (project.allow_from.size() > allowed_projects_max) return "allow_from has over 1000 projects";
   for (const std::string& other : project.allow_from) {

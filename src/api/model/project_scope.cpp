@@ -41,6 +41,8 @@ void rename_references(JobSpec& job, const RenameReference& rename) {
     for (SecretUse& secret : settings.secrets) secret.name = rename(secret.name);
     for (VolumeMount& volume : settings.volumes) {
       if (volume.kind == VolumeKind::persistent) volume.source = rename(volume.source);
+      if (std::string& secret = volume.backup.credentials_secret; !secret.empty())
+        secret = rename(secret);
     }
     for (PlacementRule& rule : settings.placement) {
       if (rule.rule == PlacementOperator::near || rule.rule == PlacementOperator::apart)

@@ -60,7 +60,8 @@ struct VolumeCopy {
 struct VolumeReport {
   std::map<std::string, VolumeCopy> copies{};  // By name.
   std::uint64_t last_move = 0;                 // The highest number of a move to this agent.
-  CLUSTER_FIELDS(copies, last_move)
+  bool stores_backups = false;                 // It knows the operations of scheduled backups.
+  CLUSTER_FIELDS(copies, last_move, stores_backups)
   friend bool operator==(const VolumeReport&, const VolumeReport&) = default;
 };
 

@@ -33,6 +33,10 @@ std::vector<AccessNeed> needs_of(const TaskSettings& settings, const AccessObjec
     if (settings.host_users || (has_machine_users && container.image.empty()))
       add_user(container.user);
   }
+  for (const VolumeMount& volume : settings.volumes) {
+    if (const std::string& secret = volume.backup.credentials_secret; !secret.empty())
+      needs.push_back({Right::secrets, object_of_secret(secret)});
+  }
   for (const SecretUse& secret : settings.secrets) {
     needs.push_back({Right::secrets, object_of_secret(secret.name)});
   }

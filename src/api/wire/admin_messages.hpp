@@ -18,6 +18,7 @@
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/pool_messages.hpp"
 #include "api/wire/project_messages.hpp"
+#include "api/wire/protection_messages.hpp"
 #include "api/wire/receipt_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/schedule_messages.hpp"
@@ -32,15 +33,15 @@ using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests, V
                                   AgentHistoryRequests, ImageRequests>::List;
 using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
-                ScheduleRequests, InputRequests, IdentityRequests, BackupRequests, ProjectRequests,
-                PoolRequests, MigrationRequests, ImageQueries, EventRequests,
-                ReceiptRequests>::List;
+                ScheduleRequests, InputRequests, IdentityRequests, BackupRequests,
+                ProtectionRequests, ProjectRequests, PoolRequests, MigrationRequests, ImageQueries,
+                EventRequests, ReceiptRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
-                ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers, PoolAnswers,
-                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers, ReceiptAnswers,
-                DiscoveryAnswers>::List;
+                ScheduleAnswers, IdentityAnswers, BackupAnswers, ProtectionAnswers, ProjectAnswers,
+                PoolAnswers, MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
+                ReceiptAnswers, DiscoveryAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -62,11 +62,11 @@ inline RequestDescriptor descriptor_of(const ChangeProjectRequest& request) {
       {.http = "POST projects",
        .call = "create_project",
        .summary = "Create a project",
-       .options = "role allow_from notes default_resources"},
+       .options = "role allow_from notes default_resources backup"},
       {.http = "POST projects/{name}",
        .call = "change_project",
        .summary = "Change the settings of a project",
-       .options = "allow disallow notes default_resources",
+       .options = "allow disallow notes default_resources backup",
        .spread = "change"},
       {.http = "POST projects/{name}/remove",
        .call = "remove_project",
@@ -75,7 +75,10 @@ inline RequestDescriptor descriptor_of(const ChangeProjectRequest& request) {
        .options = "volumes"}};
   return {.is_json = true,
           .permission = for_object(Right::run),
-          .format = request.change.default_resources.empty() ? 10U : 11U,
+          .format = request.change.default_resources.empty() &&
+                            request.change.backup == VolumeBackupPolicy()
+                        ? 10U
+                        : 11U,
           .row = {RowTable::documents, document_of_project(request.name)},
           .routes = {"Projects", routes}};
 }

@@ -31,9 +31,15 @@ enum class VolumeOperationKind : std::uint8_t {
   // These two copy one volume to another agent in passes (agentlib/volumes/sync/sync_stream.hpp).
   send_changes = 5,
   receive_changes = 6,
+  // The rest is for scheduled backups, and needs `VolumeReport::stores_backups`.
+  capture = 7,       // Keeps snapshots for `send_backup` while it is `captured`.
+  send_backup = 8,   // Like `send_changes`, for such a snapshot or a stored backup.
+  store_backup = 9,  // Pulls each part from its peer, and sends the number of bytes that this took.
+  recover = 10,      // Like `restore`, but sets identities, and pulls the parts with a `backup`.
+  prune_backups = 11,  // Deletes the stored backups up to `backup` that are not `kept`.
 };
 constexpr VolumeOperationKind last_value(VolumeOperationKind) {
-  return VolumeOperationKind::receive_changes;
+  return VolumeOperationKind::prune_backups;
 }
 
 enum class VolumePhase : std::uint8_t {
@@ -48,12 +54,19 @@ constexpr VolumePhase last_value(VolumePhase) { return VolumePhase::finished; }
 struct VolumePart {
   std::string volume;
   std::string target{};  // Only for `copy`.
-  // The rest is for restores.
+  // These are for restores.
   std::uint64_t size = 0;
   std::string sha256{};          // Empty: size and checksum are unknown.
   std::uint64_t disk_bytes = 0;  // The space that the unpacked files need; 0: unknown.
   std::string role{};            // A new volume gets this role.
-  CLUSTER_FIELDS(volume, target, size, sha256, disk_bytes, role)
+  // These are for scheduled backups.
+  std::string identity{};    // A `VolumeIdentity` as JSON.
+  std::uint64_t backup = 0;  // The number of a backup.
+  std::string peer{};        // The address of the agent that has it. Empty: this one.
+  std::string peer_agent{};
+  std::vector<std::uint64_t> kept{};
+  CLUSTER_FIELDS(volume, target, size, sha256, disk_bytes, role, identity, backup, peer, peer_agent,
+                 kept)
   friend bool operator==(const VolumePart&, const VolumePart&) = default;
 };
 

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <set>
 
+#include "base/task/backup_policy.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/process_model.hpp"
 #include "base/task/setting_checks.hpp"
@@ -228,6 +229,11 @@ std::string problem_of_volume(const std::string& place, const VolumeMount& volum
     return place + (volume.keep ? ".keep" : ".per_instance") +
            " is only used with the kind \"persistent\"";
   }
+  if (has_backup_setting(volume.backup) &&
+      (volume.kind != VolumeKind::persistent || !volume.csi.driver.empty()))
+    return place + ".backup is only used with the kind \"persistent\", and without csi";
+  problem = problem_of_backup_policy(place + ".backup", volume.backup);
+  if (!problem.empty()) return problem;
   if ((volume.map_ids || volume.create) && volume.kind != VolumeKind::host) {
     return place + (volume.create ? ".create" : ".map_ids") +
            " is only used with the kind \"host\"";
@@ -301,6 +307,8 @@ std::string problem_of_foreign_data(const TaskSettings& settings) {
   };
   for (const VolumeMount& volume : settings.volumes) {
     if (volume.kind == VolumeKind::persistent) check("volumes", volume.source);
+    if (!volume.backup.credentials_secret.empty())
+      check("backup.credentials_secret", volume.backup.credentials_secret);
   }
   for (const SecretUse& secret : settings.secrets) check("secrets", secret.name);
   for (const StageFiles& files : settings.files_from) check("files_from", files.task);

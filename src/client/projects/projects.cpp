@@ -59,6 +59,7 @@ Result<ProjectInfo> project_as_changed(const DocumentRecord& own, const Result<P
   project.allow_from = record->allow_from;
   project.notes = record->notes;
   project.default_resources = record->default_resources;
+  project.backup = record->backup;
   project.state = ProjectState::active;
   project.revision = own.revision;
   return project;
@@ -103,7 +104,8 @@ Op<ProjectInfo> Client::create_project(std::string name, ProjectOptions settings
                        .role = std::move(settings.role),
                        .change = {.allow = std::move(settings.allow_from),
                                   .notes = std::move(settings.notes),
-                                  .default_resources = std::move(settings.default_resources)}},
+                                  .default_resources = std::move(settings.default_resources),
+                                  .backup = std::move(settings.backup)}},
                       std::move(options));
 }
 

@@ -12,6 +12,7 @@
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "api/admin/client.hpp"
 #include "api/model/pool.hpp"
@@ -19,6 +20,12 @@
 #include "cluster/client/backup_schedule.hpp"
 #include "master/control/http.hpp"
 
+namespace cluster {
+struct StoredVolumeBackup;
+}
+namespace cluster::admin {
+struct VolumeBackupTask;
+}
 namespace cluster::pki {
 class Signer;
 }
@@ -48,6 +55,10 @@ struct Surroundings {
       call_provider{};
   // Yields the schedule with the new file.
   std::function<void(const BackupOrder&, Done<BackupSchedule>)> write_backup{};
+  // A backup yields one record for each part. Request the stop also after the result.
+  std::function<void(const admin::VolumeBackupTask&, std::stop_token,
+                     Done<std::vector<StoredVolumeBackup>>)>
+      run_backup_task{};
   // Runs a long computation on any thread, and then `done`. Empty: it runs on the node thread.
   std::function<void(std::function<void()> work, std::function<void()> done)> compute{};
   std::function<Result<std::string>(std::size_t size)> random_bytes{};  // For secrets.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import datetime
 from pylibcluster import api
 from pylibcluster._caller import Caller, Stream
 from pylibcluster._records import Seconds
@@ -329,6 +330,70 @@ class VolumesCalls(Caller):
     ) -> None:
         """Removes one of the `volume_backups` from that list. Its file stays."""
         await self._call(object, "forget_volume_backup", timeout, {"name": name, "place": place})
+
+    async def volume_protection(
+        self,
+        *,
+        name: str = "",
+        timeout: Seconds | None = None,
+    ) -> api.VolumeProtectionList:
+        """Lists the volumes that jobs mount or that have scheduled backups, also those of lost
+        agents.
+
+        `name`: A volume, an instance or a service. Default: all.
+        """
+        return await self._call(api.VolumeProtectionList, "volume_protection", timeout, {
+            "name": name,
+        })
+
+    async def recover_volumes(
+        self,
+        name: str,
+        *,
+        agent: str = "",
+        id: str = "",
+        at: datetime | None = None,
+        to: str = "",
+        allow_empty: bool = False,
+        force: bool = False,
+        idempotency_key: str = "",
+        timeout: Seconds | None = None,
+    ) -> api.VolumeResult:
+        """Restores the scheduled backups of a volume, an instance or a service; with an empty name,
+        of all volumes of `options.agent`. If their agent is not connected, they and their tasks get
+        another one, and its copies become stale. The masters complete a restore that has begun.
+
+        `agent`: Considers only volumes of this agent, which may be lost.
+        `id`: Considers only the volume with this `VolumeProtection::id`.
+        `at`: Skips backups that were taken after this time.
+        `to`: The agent that gets lost volumes. Default: the best that has room.
+        `allow_empty`: Lost volumes of the same tasks start empty if they have no backup.
+        `force`: Also replaces volumes that are not lost, and ends their tasks.
+        `idempotency_key`: As in `ChangeOptions`.
+        """
+        return await self._call(api.VolumeResult, "recover_volumes", timeout, {
+            "name": name,
+            "agent": agent,
+            "id": id,
+            "at": at,
+            "to": to,
+            "allow_empty": allow_empty,
+            "force": force,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def remove_recovery_points(
+        self,
+        name: str,
+        *,
+        id: str = "",
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Deletes all scheduled backups of a volume, an instance or a service.
+
+        `id`: Considers only the volume with this `VolumeProtection::id`.
+        """
+        await self._call(object, "remove_recovery_points", timeout, {"name": name, "id": id})
 
     async def restore_volumes(
         self,

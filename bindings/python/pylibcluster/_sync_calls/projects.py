@@ -18,6 +18,7 @@ class ProjectsCalls(SyncCaller):
         allow_from: Sequence[str] | None = None,
         notes: Mapping[str, str] | None = None,
         default_resources: str = "",
+        backup: api.VolumeBackupPolicy | None = None,
         expected_revision: int | None = None,
         idempotency_key: str = "",
         force: bool = False,
@@ -32,6 +33,7 @@ class ProjectsCalls(SyncCaller):
         `notes`: At most 64 KiB.
         `default_resources`: Each task that requests no cpus or no memory gets these amounts:
         "cpus:0.5;mem:256MiB".
+        `backup`: For all its volumes that have no policy of their own.
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
@@ -45,6 +47,7 @@ class ProjectsCalls(SyncCaller):
             "allow_from": allow_from,
             "notes": notes,
             "default_resources": default_resources,
+            "backup": backup,
             "expected_revision": expected_revision,
             "idempotency_key": idempotency_key,
             "force": force,

@@ -40,6 +40,7 @@ from pylibcluster.api._service_settings import (
     ScalingStep,
     ServiceSettings,
 )
+from pylibcluster.api._backup_policy import VolumeBackupPolicy
 from pylibcluster.api._task_settings import (
     BuiltinCommand,
     CheckKind,
@@ -224,6 +225,11 @@ from pylibcluster.api._volumes import (
     VolumeState,
 )
 from pylibcluster.api._volume_backups import BackupFile, VolumeBackupInfo, VolumeResult
+from pylibcluster.api._volume_protection import (
+    VolumeProtection,
+    VolumeProtectionList,
+    VolumeRecoveryPoint,
+)
 
 __all__ = [
     "AgentFeature", "AgentInfo", "AgentLabelChange", "AgentMode", "AgentPresence", "AgentProblem",
@@ -262,9 +268,10 @@ __all__ = [
     "TaskContainer", "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure",
     "TaskResult", "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition",
     "TaskUsage", "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "Upload", "UsageHistory",
-    "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo",
-    "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef",
-    "VolumeResult", "VolumeState", "WaitingTasks"
+    "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo",
+    "VolumeBackupPolicy", "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo",
+    "VolumeMoveState", "VolumeProtection", "VolumeProtectionList", "VolumeRecoveryPoint",
+    "VolumeRef", "VolumeResult", "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

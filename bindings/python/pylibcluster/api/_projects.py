@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pylibcluster._records import OpenEnum
+from pylibcluster.api._backup_policy import VolumeBackupPolicy
 
 
 class ProjectState(OpenEnum):
@@ -38,6 +39,7 @@ class ProjectInfo:
     revision: int = 0
     #: See `ProjectOptions`.
     default_resources: str = ""
+    backup: VolumeBackupPolicy = field(default_factory=VolumeBackupPolicy)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -50,3 +52,5 @@ class ProjectChange:
     notes: dict[str, str] = field(default_factory=dict)
     #: An empty text keeps them, and "none" removes them.
     default_resources: str = ""
+    #: Replaces the policy, unless it is empty.
+    backup: VolumeBackupPolicy = field(default_factory=VolumeBackupPolicy)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pylibcluster._records import OpenEnum, Seconds
+from pylibcluster.api._backup_policy import VolumeBackupPolicy
 
 
 class LinuxNamespace(OpenEnum):
@@ -186,6 +187,8 @@ class VolumeMount:
     no_exec: bool = False
     #: For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
     per_instance: bool = False
+    #: For `persistent`. Default: that of the project.
+    backup: VolumeBackupPolicy = field(default_factory=VolumeBackupPolicy)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -56,6 +56,8 @@ class VolumeInfo:
     creator: str = ""
     #: 0: it is not known.
     created_at: datetime | None = None
+    #: The time of its last good scheduled backup. 0: it has none.
+    backed_up_at: datetime | None = None
 
 
 @dataclass(slots=True, kw_only=True)

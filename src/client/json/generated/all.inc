@@ -11,6 +11,7 @@ namespace cluster::client_json {
 #include "client/json/generated/apis.inc"
 #include "client/json/generated/images.inc"
 #include "client/json/generated/service_settings.inc"
+#include "client/json/generated/backup_policy.inc"
 #include "client/json/generated/task_settings.inc"
 #include "client/json/generated/task.inc"
 #include "client/json/generated/job_spec.inc"
@@ -49,6 +50,7 @@ namespace cluster::client_json {
 #include "client/json/generated/usage_history.inc"
 #include "client/json/generated/volumes.inc"
 #include "client/json/generated/volume_backups.inc"
+#include "client/json/generated/volume_protection.inc"
 #include "client/json/generated/projects_calls.inc"
 #include "client/json/generated/jobs_calls.inc"
 #include "client/json/generated/services_calls.inc"
@@ -115,6 +117,7 @@ template const Shape& public_shape<ScalingRule>();
 template const Shape& public_shape<ScalingSettings>();
 template const Shape& public_shape<ExposeSettings>();
 template const Shape& public_shape<ServiceSettings>();
+template const Shape& public_shape<VolumeBackupPolicy>();
 template const Shape& public_shape<ProcessLimit>();
 template const Shape& public_shape<PortMapping>();
 template const Shape& public_shape<ServiceAliasPort>();
@@ -308,5 +311,10 @@ template const Shape& public_shape<VolumeBackupOptions>();
 template const Shape& public_shape<VolumeBackupInfo>();
 template const Shape& public_shape<VolumeBackupListOptions>();
 template const Shape& public_shape<VolumeRestoreOptions>();
+template const Shape& public_shape<VolumeRecoveryPoint>();
+template const Shape& public_shape<VolumeProtection>();
+template const Shape& public_shape<VolumeProtectionList>();
+template const Shape& public_shape<RecoverVolumeOptions>();
+template const Shape& public_shape<RemoveRecoveryPointsOptions>();
 
 }  // namespace cluster::cluster_detail

@@ -30,6 +30,7 @@ static void describe(Type& type, const ProjectInfo& plain) {
   add(type, plain.secrets, "secrets", "");
   add(type, plain.revision, "revision", "");
   add(type, plain.default_resources, "default_resources", "See `ProjectOptions`.");
+  add(type, plain.backup, "backup", "");
 }
 
 static void describe(Type& type, const ProjectOptions& plain) {
@@ -42,6 +43,7 @@ static void describe(Type& type, const ProjectOptions& plain) {
   add(type, plain.default_resources, "default_resources",
       "Each task that requests no cpus or no memory gets these amounts: "
       "\"cpus:0.5;mem:256MiB\".");
+  add(type, plain.backup, "backup", "For all its volumes that have no policy of their own.");
 }
 
 static void describe(Type& type, const ProjectChange& plain) {
@@ -51,6 +53,7 @@ static void describe(Type& type, const ProjectChange& plain) {
   add(type, plain.notes, "notes", "These are set. An empty text removes its note.");
   add(type, plain.default_resources, "default_resources",
       "An empty text keeps them, and \"none\" removes them.");
+  add(type, plain.backup, "backup", "Replaces the policy, unless it is empty.");
 }
 
 static void describe(Type& type, const RemoveProjectOptions& plain) {

@@ -160,6 +160,7 @@ static void describe(Type& type, const VolumeMount& plain) {
   add(type, plain.per_instance, "per_instance",
       "For `persistent` in a service: instance 0 uses `source`, instance 1 \"SOURCE-1\", and so"
       " on.");
+  add(type, plain.backup, "backup", "For `persistent`. Default: that of the project.");
 }
 
 static void describe(Type& type, const Download& plain) {

@@ -41,6 +41,8 @@ static void describe(Type& type, const VolumeInfo& plain) {
   add(type, plain.creator, "creator",
       "The service or job whose task created it. Empty: it is not known.");
   add(type, plain.created_at, "created_at", "0: it is not known.");
+  add(type, plain.backed_up_at, "backed_up_at",
+      "The time of its last good scheduled backup. 0: it has none.");
 }
 
 static void describe(Type& type, const VolumeList& plain) {

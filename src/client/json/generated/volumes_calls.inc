@@ -146,6 +146,35 @@ static void add_volumes_calls(std::vector<Method>& table) {
     encode_result(client.forget_volume_backup(take<std::string>(given, 0), take<std::string>(given, 1)), done);
   };
 
+  method = &add_method(table, "volume_protection", subject,
+      "Lists the volumes that jobs mount or that have scheduled backups, also those of lost "
+      "agents.");
+  add_parameter<VolumeBackupListOptions>(*method);
+  method->result = &type_of<VolumeProtectionList>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.volume_protection(take<VolumeBackupListOptions>(given, 0)), done);
+  };
+
+  method = &add_method(table, "recover_volumes", subject,
+      "Restores the scheduled backups of a volume, an instance or a service; with an empty "
+      "name, of all volumes of `options.agent`. If their agent is not connected, they and "
+      "their tasks get another one, and its copies become stale. The masters complete a "
+      "restore that has begun.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<RecoverVolumeOptions>(*method);
+  method->result = &type_of<VolumeResult>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.recover_volumes(take<std::string>(given, 0), take<RecoverVolumeOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "remove_recovery_points", subject,
+      "Deletes all scheduled backups of a volume, an instance or a service.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<RemoveRecoveryPointsOptions>(*method);
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.remove_recovery_points(take<std::string>(given, 0), take<RemoveRecoveryPointsOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "restore_volumes", subject,
       "Restores a backup of `back_up_volumes`; \"-\" is the standard input. All files are "
       "verified before a task is stopped. An error's outcome is `maybe` if data may have "

@@ -90,7 +90,8 @@ std::map<std::string, ProjectInfo> visible_projects(const View& view,
         .notes = record.notes,
         .state = state_of_project(view, record),
         .revision = view.state.documents.get(document_of_project(record.name))->revision,
-        .default_resources = record.default_resources};
+        .default_resources = record.default_resources,
+        .backup = record.backup};
   }
   return projects;
 }

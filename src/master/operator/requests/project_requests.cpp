@@ -8,6 +8,7 @@
 #include "api/model/migration.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/project_messages.hpp"
+#include "base/task/backup_policy.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
@@ -27,11 +28,13 @@ std::string audit_text(const wire::ChangeProjectRequest& request) {
   for (const std::string& other : request.change.disallow) text += ", disallow " + other;
   if (!request.change.default_resources.empty())
     text += ", default resources " + request.change.default_resources;
+  if (has_backup_setting(request.change.backup))
+    text += ", backups " + backup_policy_text(request.change.backup);
   constexpr std::size_t size_max = 300;
   return text.substr(0, size_max);
 }
 
-RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest& request) {
+RequestNeeds needs_for_project(const Context& context, const wire::ChangeProjectRequest& request) {
   // The next owner of the name would inherit volumes, so an operator must vouch that none is left.
   if (request.action == ProjectAction::release) return needs(audit_text(request), Right::agents);
   if (request.name == default_project) return needs(audit_text(request), Right::run);
@@ -40,6 +43,13 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest&
     project.role =
         registry::find_project(context.state.tables(), request.name).value_or(ProjectRecord()).role;
   return needs(audit_text(request), Right::run, registry::object_of(project));
+}
+
+RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest& request) {
+  RequestNeeds all = needs_for_project(context, request);
+  if (!request.change.backup.credentials_secret.empty())
+    all.needs.push_back({Right::secrets, all.needs.front().object});
+  return all;
 }
 
 // Says what the next owner of the name would inherit; empty: nothing.
@@ -110,6 +120,13 @@ Result<ChangedDocument> project_with_change(ProjectRecord project, const Project
     if (!resources) return resources.error();
     project.default_resources = *std::move(resources);
   }
+  if (has_backup_setting(change.backup)) project.backup = change.backup;
+  if (std::string& secret = project.backup.credentials_secret; !secret.empty()) {
+    secret = qualified_name(project.name, secret);
+    if (!is_in_project(project.name, secret))
+      return Error{Errc::invalid_argument,
+                   "backup.credentials_secret must name a secret of project " + project.name};
+  }
   if (std::string problem = problem_of(project); !problem.empty())
     return Error{Errc::invalid_argument, std::move(problem)};
   return ChangedDocument{.value = Bytes(to_json(project))};
@@ -138,7 +155,8 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
                                 .role = request.role,
                                 .notes = project->notes,
                                 .id = exists ? project->id : new_id,
-                                .default_resources = project->default_resources},
+                                .default_resources = project->default_resources,
+                                .backup = project->backup},
                                request.change);
   }
   if (!exists) return Error{Errc::not_found, "no project " + name};

@@ -1,0 +1,102 @@
+// The documents of scheduled volume backups, and of restores from them (ADR 0075).
+//
+// Backups belong to a volume's id. So an empty volume that takes the name of a lost one has its own
+// history, and cannot push the other's backups out.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/document_kind.hpp"
+#include "api/model/volume_identity.hpp"
+
+namespace cluster {
+
+inline constexpr std::uint32_t format_of_volume_backups = 11;
+
+struct StoredVolumeBackup {
+  std::uint64_t number = 0;  // Later backups have higher ones.
+  WallTime taken_at{};
+  std::string holder{};  // The agent that has it. Empty: it is `file` in S3.
+  std::string file{};
+  std::string secret{};
+  bool is_confined = false;  // Its S3 server must not be on a blocked address.
+  std::uint64_t bytes = 0;   // 0: the volume had no files.
+  std::uint64_t sent_bytes = 0;
+  std::vector<std::string> with{};  // The keys of the other volumes in the same snapshot.
+  CLUSTER_FIELDS(number, taken_at, holder, file, secret, is_confined, bytes, sent_bytes, with)
+  friend bool operator==(const StoredVolumeBackup&, const StoredVolumeBackup&) = default;
+};
+
+struct VolumeBackupHistory {
+  std::string volume{};
+  VolumeIdentity identity{};  // With the highest generation that was seen.
+  std::string agent{};        // Empty: the volume was removed or replaced.
+  std::string service{};
+  std::optional<std::uint32_t> instance{};
+  std::string holder{};                       // This agent may read the volume's snapshots.
+  std::vector<StoredVolumeBackup> backups{};  // The newest first.
+  std::vector<StoredVolumeBackup> expired{};  // Their files have yet to be deleted.
+  std::string problem{};
+  std::uint64_t restored = 0;  // The generation of the latest restore. Lower ones are stale.
+  std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
+  CLUSTER_FIELDS(volume, identity, agent, service, instance, holder, backups, expired, problem,
+                 restored)
+  friend bool operator==(const VolumeBackupHistory&, const VolumeBackupHistory&) = default;
+};
+
+struct RecoveredVolume {
+  std::string volume{};
+  VolumeIdentity identity{};  // The restored copy gets this.
+  StoredVolumeBackup backup{};
+  CLUSTER_FIELDS(volume, identity, backup)
+  friend bool operator==(const RecoveredVolume&, const RecoveredVolume&) = default;
+};
+
+struct RecoveredInstance {
+  std::string service{};
+  std::uint32_t instance = 0;
+  CLUSTER_FIELDS(service, instance)
+  friend bool operator==(const RecoveredInstance&, const RecoveredInstance&) = default;
+};
+
+// The restore of volumes that tasks use together. It stays for a while after its end.
+struct VolumeRecovery {
+  std::string from{};  // The ids of the agents, which are equal unless the volumes are lost.
+  std::string to{};
+  std::vector<RecoveredVolume> volumes{};
+  std::vector<std::string> emptied{};  // These are lost, and have no backup.
+  std::vector<std::string> groups{};
+  std::vector<RecoveredInstance> instances{};
+  bool has_arrived = false;  // The target has the files, so the records are switched.
+  WallTime ended_at{};
+  std::string problem{};                       // Why it has failed.
+  std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
+  CLUSTER_FIELDS(from, to, volumes, emptied, groups, instances, has_arrived, ended_at, problem)
+  friend bool operator==(const VolumeRecovery&, const VolumeRecovery&) = default;
+
+  bool is_active() const { return ended_at == WallTime(); }
+};
+
+// A recovery has the key of its first volume.
+inline std::string key_of_backups(const std::string& volume, const std::string& id = {}) {
+  return volume + "/" + id;
+}
+
+std::string to_json(const VolumeBackupHistory&);
+std::string to_json(const VolumeRecovery&);
+Result<VolumeBackupHistory> parse_volume_backup_history(std::string_view json);
+Result<VolumeRecovery> parse_volume_recovery(std::string_view json);
+
+namespace documents {
+inline constexpr DocumentKind<VolumeBackupHistory> volume_backups{
+    .prefix = "volume-backups/", .decode = parse_volume_backup_history, .encode = to_json};
+inline constexpr DocumentKind<VolumeRecovery> volume_recoveries{
+    .prefix = "volume-recovery/", .decode = parse_volume_recovery, .encode = to_json};
+}  // namespace documents
+
+}  // namespace cluster
