@@ -38,6 +38,7 @@
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
+#include "cluster/size_limits.hpp"
 #include "cluster/types.hpp"
 #include "cluster/work.hpp"
 
@@ -113,6 +114,7 @@ struct NodeOptions {
   // member needs the permission `ingress`. If that, a port or a program is missing, the node works
   // nevertheless, logs the reason, and tries again every ten seconds.
   std::optional<IngressOptions> ingress{};
+  ClusterSizeLimits size_limits{};  // The leader's values become those of the cluster.
 };
 
 struct LeaveOptions {

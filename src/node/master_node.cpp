@@ -223,6 +223,7 @@ void MasterNode::start_controllers(const MasterNodeOptions& options) {
   outside.on_failed = [this](const Error& why) { fail(why); };
   outside.leads_tasks = options.leads_tasks;
   outside.job_history = options.job_history;
+  outside.size_limits = options.size_limits;
   controllers_ =
       std::make_unique<master::ControllerHost>(own, std::move(outside), master::all_controllers());
   if (has_tls) authority_ = std::make_unique<pki::Service>(listener_, own, *controllers_);

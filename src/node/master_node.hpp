@@ -12,6 +12,7 @@
 #include "cluster/formation.hpp"
 #include "cluster/log.hpp"
 #include "cluster/machine_provider.hpp"
+#include "cluster/size_limits.hpp"
 #include "master/control/host.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
@@ -51,6 +52,7 @@ struct MasterNodeOptions {
   std::optional<MemberKeeperOptions> keeper;  // None: members are changed by hand.
   Duration offer_timeout{};
   std::uint32_t job_history = 0;
+  ClusterSizeLimits size_limits{};
   std::string secrets_key_file{};
   std::function<std::shared_ptr<MachineProvider>(const std::string&)> machine_providers{};
   std::vector<std::string> blocked_ranges{};  // The URLs of confined jobs must not lead there.

@@ -117,7 +117,8 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
                                  .digest_interval = options.digest_interval,
                                  .version = options.version,
                                  .offer_timeout = options.offer_timeout,
-                                 .job_history = options.job_history};
+                                 .job_history = options.job_history,
+                                 .size_limits = options.size_limits};
   const AgentOptions machine = options.agent.value_or(AgentOptions());
   member.blocked_ranges = machine.confinement.blocked_ranges;
   if (machine.network.range != "none") member.blocked_ranges.push_back(machine.network.range);

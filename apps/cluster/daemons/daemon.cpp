@@ -106,6 +106,21 @@ void add_log_level(CliCommand command, std::string& level) {
       .shows_default();
 }
 
+void add_size_limits(CliCommand command, ClusterSizeLimits& limits) {
+  const auto add = [&](const char* option, std::uint32_t& limit, const std::string& what,
+                       const char* first) {
+    command.number(
+        option, limit,
+        "Refuse more " + what + "; 0: keep the cluster's limit, which is " + first + " at first", 0,
+        1'000'000'000);
+  };
+  add("--max-agents", limits.agents, "agents", "10000");
+  add("--max-services", limits.services, "services", "10000");
+  add("--max-instances", limits.instances, "instances of services", "150000");
+  add("--max-jobs", limits.jobs, "unfinished jobs", "50000");
+  add("--max-tasks", limits.tasks, "unfinished tasks", "1000000");
+}
+
 void add_log_reserve(CliCommand command, std::uint64_t& bytes, const std::string& default_text) {
   command.size("--log-reserve", bytes,
                "Disk space that the master allocates in advance, to continue on a full disk: 0, or "

@@ -38,6 +38,7 @@ void add_dns_option(CliCommand, std::string& listen);
 Result<DnsServer> start_dns(const Client&, const std::string& listen, DnsServerOptions = {});
 
 void add_log_reserve(CliCommand, std::uint64_t& bytes, const std::string& default_text);
+void add_size_limits(CliCommand, ClusterSizeLimits&);
 
 // `run_daemon` returns this if the master stopped on a full disk, its agent continued, and there is
 // free space again. The caller then runs the node again.

@@ -46,6 +46,7 @@ struct MasterCommand {
   Duration ping_interval{};
   Duration offer_timeout{};
   std::uint32_t job_history = 0;
+  ClusterSizeLimits size_limits;
   Duration election_timeout = master_election_timeout;
   std::uint64_t snapshot_entries = SnapshotPolicy{}.after_entries;
   std::uint64_t log_reserve = 0;
@@ -163,7 +164,8 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
                      .digest_interval = command.digest_interval,
                      .offer_timeout = command.offer_timeout,
                      .job_history = command.job_history,
-                     .partition_timeout = command.partition_timeout};
+                     .partition_timeout = command.partition_timeout,
+                     .size_limits = command.size_limits};
   bool is_founder = command.id != 0 || !command.members.empty() || !command.cluster_id.empty();
   if (!command.join.empty()) {
     if (is_founder) {
@@ -284,6 +286,7 @@ void add_master(CliCommand program) {
                  "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "
                  "cluster's setting, which is 1000 at first",
                  0, rules::job_history_max);
+  add_size_limits(command, options->size_limits);
   command.duration("--election-timeout", options->election_timeout,
                    "How long a leader may be silent before the other masters elect a new one",
                    {.least = election_timeout_min});

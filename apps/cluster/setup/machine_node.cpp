@@ -59,6 +59,7 @@ Result<NodeOptions> machine_node_options(const MachineDirectory& directory,
   if (!provider) return std::move(provider).error();
   node.listen = {host, settings.port};
   node.members.voters = settings.voters;
+  node.size_limits = settings.size_limits;
   node.log.reserved_bytes = log_reserve_of(directory, settings);
   node.log.catch_up_bytes_per_second = master_catch_up_rate;
   node.log.election_timeout = master_election_timeout;
@@ -106,6 +107,7 @@ void add_machine_settings(CliCommand command, MachineSettings& settings) {
                    "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
   add_log_reserve(command, settings.log_reserve, "128MiB, less on a disk below 1GiB");
+  add_size_limits(command, settings.size_limits);
   add_agent_settings(command, settings.agent);
   command.flag("--ingress", settings.runs_ingress,
                "Route external traffic to services. The other ingress options imply it, and "

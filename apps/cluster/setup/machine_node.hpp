@@ -28,6 +28,7 @@ struct MachineSettings {
   std::uint32_t voters = 3;
   Duration agent_timeout = std::chrono::seconds(15);
   std::uint64_t log_reserve = by_disk_size;
+  ClusterSizeLimits size_limits;
   AgentSettings agent;
   bool runs_ingress = false;
   IngressSettings ingress{.prefix = "--ingress-"};

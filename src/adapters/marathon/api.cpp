@@ -317,7 +317,7 @@ void MarathonApi::read(const Call& call, Page page, const registry::CallerRights
               refusal(500, std::string("A service has no valid definition: ") + error.what()));
         }
       },
-      with_waiting_tasks);
+      with_waiting_tasks ? operators::ViewDetail::waiting_tasks : operators::ViewDetail::basic);
 }
 
 void MarathonApi::change(const std::shared_ptr<Call>& call, const Planner& planner) {

@@ -10,6 +10,7 @@
 
 #include "api/lists/listing.hpp"
 #include "api/model/records.hpp"
+#include "api/model/task_counts.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -36,10 +37,8 @@ Listing list_of(const wire::AuditRows&);
 Listing grants_of(const wire::AccessRows&, WallTime now);
 Listing tokens_of(const wire::AccessRows&, WallTime now);
 
+using cluster::count_tasks;
 using cluster::JobCount;
-// Leaves out skipped stages. No task waits in a stage that has ended.
-JobCount count_tasks(const JobRecord&);
-JobCount count_tasks(const JobRecord&, std::size_t stage);
 // Says how a stage proceeds. Without a record of it, this follows from its tasks, and its beginning
 // is unknown.
 StageRecord progress_of(const JobRecord&, std::size_t stage);

@@ -18,6 +18,7 @@
 #include "api/model/pool.hpp"
 #include "base/bytes/secret_box.hpp"
 #include "cluster/client/backup_schedule.hpp"
+#include "cluster/size_limits.hpp"
 #include "master/control/http.hpp"
 
 namespace cluster {
@@ -72,6 +73,7 @@ struct Surroundings {
 
   bool leads_tasks = true;                                  // See `NodeOptions`.
   std::uint32_t job_history = 0;                            // See `NodeOptions`.
+  ClusterSizeLimits size_limits{};                          // See `NodeOptions`.
   const services::ServiceTuning* service_tuning = nullptr;  // Null: the defaults.
 };
 

@@ -4,6 +4,7 @@
 
 #include "master/controllers/backups/backup_scheduler.hpp"
 #include "master/controllers/images/image_resolver.hpp"
+#include "master/controllers/limits/size_limit_writer.hpp"
 #include "master/controllers/notices/driver.hpp"
 #include "master/controllers/pki/authority/leader.hpp"
 #include "master/controllers/pools/pool_manager.hpp"
@@ -45,6 +46,7 @@ std::vector<ControllerKind> all_controllers() {
       {"notices", with_tasks<notices::NoticeManager>},
       {"pools", with_tasks<pools::PoolManager>},
       {"backups", with_tasks<BackupScheduler>},
+      {"size limits", with_tasks<SizeLimitWriter>},
       {"images", always<services::ImageResolver>},
       {"ca", with_signer<pki::Leader>},
   };

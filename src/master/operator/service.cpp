@@ -36,6 +36,18 @@ std::set<std::string> names_in(const std::vector<Query>& queries) {
   return names;
 }
 
+// Returns the services whose instances must be counted.
+std::vector<std::string> services_in(const std::vector<Query>& queries, ViewDetail detail,
+                                     const ClusterState& state) {
+  std::vector<std::string> names;
+  for (const Query& query : queries) {
+    if (const auto* get = query.body.get_if<wire::GetServices>()) names.push_back(get->name);
+  }
+  const bool wants_all =
+      detail != ViewDetail::basic || std::ranges::count(names, std::string()) > 0;
+  return wants_all ? documents::services.keys(state) : names;
+}
+
 // Returns the names of the keys that stored secrets need and the box, which may be null, lacks.
 std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* box) {
   std::set<std::string> tried;
@@ -115,9 +127,9 @@ void Service::lead(bool leading) {
   }
 }
 
-void Service::read(std::function<void(const View*)> read, bool with_waiting_tasks) {
+void Service::read(std::function<void(const View*)> read, ViewDetail detail) {
   if (!requests_) return read(nullptr);
-  want_waiting_tasks_ = want_waiting_tasks_ || with_waiting_tasks;
+  detail_ = std::max(detail_, detail);
   readers_.push_back(std::move(read));
   answer_queries();
 }
@@ -297,7 +309,7 @@ void Service::answer_queries() {
     is_answering_ = true;
     std::vector<Query> queries = requests_->take_queries();
     View view = view_for(queries, at, *core);
-    want_waiting_tasks_ = false;
+    detail_ = ViewDetail::basic;
     auto done = lifeline_.guard([this] {
       is_answering_ = false;
       answer_queries();
@@ -319,18 +331,14 @@ View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
                        master::Core& core) const {
   View view{.state = parts_.registry.view(), .live = core.view(at)};
   const bool is_about_tasks =
-      want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
+      detail_ == ViewDetail::waiting_tasks || std::ranges::any_of(queries, [](const Query& query) {
         return query.body.is<wire::GetTasks, wire::GetTask, wire::GetExplanation>();
       });
   if (is_about_tasks && parts_.waiting_tasks)
     view.waiting = parts_.waiting_tasks(view.live, names_in(queries));
-  const bool is_about_services =
-      want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
-        return query.body.is<wire::GetServices>();
-      });
-  if (is_about_services && parts_.count_service) {
-    for (const std::string& service : documents::services.keys(parts_.registry.state()))
-      view.services.emplace(service, parts_.count_service(service));
+  if (parts_.count_service) {
+    for (const std::string& service : services_in(queries, detail_, parts_.registry.state()))
+      view.services.emplace_hint(view.services.end(), service, parts_.count_service(service));
   }
   if (!readers_.empty() || is_about_tasks) {
     for (const auto& [id, offer] : core.outstanding_offers().all()) {
@@ -361,7 +369,7 @@ void Service::add_to(Metrics& of_master) const {
                             requests_->pending()));
   of_master.push_back(gauge("cluster_master_change_readers",
                             "Clients that wait for changes of the state.", changes_.waiting()));
-  const Metrics of_state = state_metrics(parts_.registry.state(), changes_.roles());
+  const Metrics of_state = state_metrics(parts_.registry.state());
   of_master.insert(of_master.end(), of_state.begin(), of_state.end());
 }
 

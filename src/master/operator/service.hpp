@@ -95,7 +95,7 @@ class Service {
   // wait, and the numbers of services' instances, only if one of the readers wants them. Null: this
   // master does not lead; then `read` may be called at once. If this object is destroyed first,
   // `read` is not called.
-  void read(std::function<void(const View*)> read, bool with_waiting_tasks = false);
+  void read(std::function<void(const View*)> read, ViewDetail = ViewDetail::basic);
 
   // A part that examines rights itself waits for this first: see `CatchUpGate::after_start`.
   void after_start(std::function<void()> then) { gate_.after_start(std::move(then)); }
@@ -156,8 +156,8 @@ class Service {
   std::function<std::vector<wire::ApiListener>()> apis_;
   std::unique_ptr<Requests> requests_;  // Set while this master leads.
   std::vector<std::function<void(const View*)>> readers_;
-  bool want_waiting_tasks_ = false;  // One of the readers does.
-  std::uint64_t refused_ = 0;        // The count of earlier terms.
+  ViewDetail detail_ = ViewDetail::basic;  // The most that one of the readers wants.
+  std::uint64_t refused_ = 0;              // The count of earlier terms.
   std::unique_ptr<runtime::Alarm> alarm_;
   bool is_answering_ = false;  // The query thread is busy.
   runtime::Lifeline lifeline_;

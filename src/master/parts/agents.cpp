@@ -24,6 +24,7 @@
 #include "master/state/access_control.hpp"
 #include "master/state/registration.hpp"
 #include "master/state/resumption.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::master {
 namespace {
@@ -115,6 +116,11 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   if (known && known->state == AgentRecord::State::gone) {
     return refuse(Errc::closed,
                   "the agent was declared gone; start it with a directory of its own");
+  }
+  // An agent that has been in the cluster may return, even if its record is no longer kept.
+  if (known == nullptr && !request.cluster) {
+    if (auto fits = registry::check_growth(parts_.state, {.agents = 1}); !fits)
+      return refuse(fits.error().code, fits.error().context);
   }
   Session& session = *parts_.sessions.find(id);
   if (session.agent && session.agent != request.agent) {

@@ -22,6 +22,7 @@
 #include "master/parts/volume_claims.hpp"
 #include "master/saturating.hpp"
 #include "master/state/quota_rules.hpp"
+#include "master/state/size_rules.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
@@ -436,6 +437,10 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
       spec.settings.executor.empty()) {
     problem =
         registry::problem_of_quota(parts_.state, frameworks.role_of(framework), spec.resources);
+  }
+  if (problem.empty() && !spec.job) {
+    if (auto fits = registry::check_growth(parts_.state, {.tasks = 1}); !fits)
+      problem = fits.error().context;
   }
   if (problem.empty() && !spec.job && spec.settings.mem_burst &&
       registry::has_memory_limit(parts_.state, frameworks.role_of(framework)))

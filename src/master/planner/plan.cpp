@@ -18,6 +18,7 @@
 #include "master/planner/simulation.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/quota_rules.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::planner {
 namespace {
@@ -99,6 +100,8 @@ Result<void> deploy(Simulation& simulation, const wire::DeployRequest& request,
     if (simulation.state().find(job.id) != nullptr) {
       return wrong("there is a job " + job.id.value() + " already");
     }
+    if (auto fits = registry::check_growth(simulation.state(), registry::growth_by_job(job)); !fits)
+      return fits;
     std::string refusal =
         simulation.apply(SubmitJob{.job = std::move(batch), .at = simulation.now()});
     return refusal.empty() ? Result<void>() : wrong(std::move(refusal));
@@ -109,6 +112,9 @@ Result<void> deploy(Simulation& simulation, const wire::DeployRequest& request,
                                   {.by = "plan", .at = simulation.now()});
   if (!changed) return std::move(changed).error();
   if (changed->is_same) return {};
+  const auto growth =
+      registry::growth_by_service(simulation.state(), job.name, changed->record.instances);
+  if (auto fits = registry::check_growth(simulation.state(), growth); !fits) return fits;
   if (known)
     rejection =
         services::problem_of_capacity(simulation.state(), live.features, known->record, *changed);

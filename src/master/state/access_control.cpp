@@ -112,6 +112,16 @@ bool CallerRights::allows_some(Right right) const {
          std::ranges::any_of(parts_, [&](const Part& part) { return part.rights.has(right); });
 }
 
+bool CallerRights::may_allow_jobs(Right right, std::string_view project,
+                                  std::string_view role) const {
+  return has_everything_ || std::ranges::any_of(parts_, [&](const Part& part) {
+           const std::string& jobs = part.grant.job;
+           const std::string_view its = project_of_name(jobs);
+           return part.rights.has(right) && matches_role(part.grant.role, role) &&
+                  (jobs.empty() || jobs == "*" || project == (its == default_project ? "" : its));
+         });
+}
+
 std::string CallerRights::only_project() const {
   std::string_view only = project_;
   for (const Part& part : parts_) {

@@ -25,6 +25,8 @@ class CallerRights {
   bool allows(Right, const AccessObject&) const;
   // True if there is a role, job or user for which the caller has this right.
   bool allows_some(Right) const;
+  // False if the caller has this right for no job of this role in this project.
+  bool may_allow_jobs(Right, std::string_view project, std::string_view role) const;
   // Returns the named project to which all rights are limited, or an empty text.
   std::string only_project() const;
   // True if the caller may see the role's quota and usage, as the members of its projects may.

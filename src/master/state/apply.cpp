@@ -315,7 +315,7 @@ const TaskRecord& RegistryApply::file(ClusterState& state, TaskRecord&& row, Tas
   if (is_terminal(row.status.state)) {
     state.ended_tasks_.insert(row.key);
   } else {
-    of_agent.hold(row.key.framework, row.resources, account);
+    state.tasks_of_agents_.hold(of_agent, row.key.framework, row.resources, account);
   }
   return state.tables_.tasks.insert(std::move(row));
 }
@@ -373,7 +373,8 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
     row.details = std::move(details);
   });
   Account account = account_of(state_, task);
-  state_.tasks_of_agents_.at(task.agent).release(task.key.framework, task.resources, account);
+  state_.tasks_of_agents_.release(state_.tasks_of_agents_.at(task.agent), task.key.framework,
+                                  task.resources, account);
   state_.ended_tasks_.insert(task.key);
   const AgentId agent = task.agent;
   tell(Kind::task_ended, task, std::move(account));

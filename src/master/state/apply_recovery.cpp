@@ -73,7 +73,8 @@ void RegistryApply::on(const ResumeTasks& command) {
     const std::size_t reopened = state_.ended_tasks_.erase(key);
     CLUSTER_CHECK(reopened == 1, "a lost task is among the ended ones", id);
     Account account = account_of(state_, task);
-    state_.tasks_of_agents_.at(task.agent).hold(task.key.framework, task.resources, account);
+    state_.tasks_of_agents_.hold(state_.tasks_of_agents_.at(task.agent), task.key.framework,
+                                 task.resources, account);
     change_instance(job, ref.stage, ref.index, [](JobTask& instance) {
       --instance.losses;
       --instance.lost_runs;

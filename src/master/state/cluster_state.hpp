@@ -113,6 +113,7 @@ class ClusterState {
 
   // Returns null if the agent has no tasks.
   const TasksOfAgent* tasks_of(const AgentId& agent) const { return tasks_of_agents_.find(agent); }
+  const HeldByOwner& held_by_owner() const { return tasks_of_agents_.by_owner(); }
   // Ended tasks that are not acknowledged.
   const std::set<TaskKey>& ended_tasks() const { return ended_tasks_; }
   std::size_t open_tasks() const { return tables_.tasks.size() - ended_tasks_.size(); }

@@ -344,8 +344,8 @@ struct RegistrySnapshot {
       for (const auto& [task, of_agent] : tasks) {
         const Account& account = accounts[task->job->stage];
         if (account == Account()) continue;
-        of_agent->release(task->key.framework, task->resources, {});
-        of_agent->hold(task->key.framework, task->resources, account);
+        state.tasks_of_agents_.release(*of_agent, task->key.framework, task->resources, {});
+        state.tasks_of_agents_.hold(*of_agent, task->key.framework, task->resources, account);
       }
     }
     // Checks conditions between rows of different parts, on which every command relies.

@@ -27,6 +27,7 @@
 #include "api/model/memo.hpp"
 #include "master/state/key_prefix.hpp"
 #include "master/state/table_index.hpp"
+#include "master/state/table_sums.hpp"
 
 namespace cluster {
 
@@ -46,6 +47,7 @@ class Table {
   };
 
  private:
+  using RunningSum = RunningTableSum<Row, Key>;
   struct Cell {
     Row row;
     std::uint64_t made;
@@ -172,13 +174,15 @@ class Table {
         size_(std::exchange(other.size_, 0)),
         chunks_(std::exchange(other.chunks_, {})),
         first_keys_(std::exchange(other.first_keys_, {})),
-        indexes_(std::exchange(other.indexes_, {})) {}
+        indexes_(std::exchange(other.indexes_, {})),
+        sums_(std::exchange(other.sums_, {})) {}
   Table& operator=(Table other) noexcept {
     now_ = other.now_;
     size_ = other.size_;
     chunks_.swap(other.chunks_);
     first_keys_.swap(other.first_keys_);
     indexes_.swap(other.indexes_);
+    sums_.swap(other.sums_);
     return *this;
   }
   ~Table() = default;
@@ -220,12 +224,20 @@ class Table {
   }
   // Returns an ordered map from each term to the keys of its rows, valid until the table changes.
   const auto& terms(const Index& index) const { return entries_of(index).keys(); }
-  // Returns the name of an index in use that differs from a full scan; empty if none does.
+  // Counts as the use of an index. The result is valid until the table changes.
+  const RowSums& sums(const TableSum<Row>& sum) const {
+    return sums_.try_emplace(&sum, sum, *this).first->second.refresh(*this);
+  }
+  // Returns the name of an index or sum in use that differs from a full scan; empty if none does.
   std::string_view inconsistent_index() const {
     for (const auto& [index, entries] : indexes_) {
       IndexEntries current = entries;  // The check must not hide a missed refresh.
       current.refresh(*this);
       if (current.keys() != IndexEntries(*index, *this).keys()) return index->name;
+    }
+    for (const auto& [sum, running] : sums_) {
+      if (RunningSum(running).refresh(*this) != RunningSum(*sum, *this).refresh(*this))
+        return sum->name;
     }
     return {};
   }
@@ -238,6 +250,7 @@ class Table {
     std::shared_ptr<Cell>& cell = own(place.chunk).cells[place.index];
     if (cell->made != now_) cell = std::make_shared<Cell>(Cell{cell->row, now_});
     for (auto& [index, entries] : indexes_) entries.on_changed(KeyOf{}(cell->row));
+    for (auto& [sum, running] : sums_) running.before_change(KeyOf{}(cell->row), cell->row);
     return &cell->row;
   }
   // Inserts a row; its key must not exist yet.
@@ -264,6 +277,7 @@ class Table {
     if (place.index == 0) first_keys_[place.chunk] = FirstKey(KeyOf{}(made));
     ++size_;
     for (auto& [index, entries] : indexes_) entries.on_changed(KeyOf{}(made));
+    for (auto& [sum, running] : sums_) running.on_inserted(KeyOf{}(made));
     return &made;
   }
   // Removes and returns the row, or returns nothing if there is none.
@@ -277,6 +291,7 @@ class Table {
     cells.erase(cells.begin() + static_cast<std::ptrdiff_t>(place.index));
     --size_;
     for (auto& [index, entries] : indexes_) entries.on_erased(KeyOf{}(cell->row));
+    for (auto& [sum, running] : sums_) running.on_erased(KeyOf{}(cell->row), cell->row);
     if (place.index == 0 && !cells.empty()) first_keys_[place.chunk] = first_key_of(place.chunk);
     if (cells.size() < chunk_max / 4) merge(place.chunk);
     if (cell->made == now_) return std::move(cell->row);
@@ -418,6 +433,7 @@ class Table {
   // rarely be in the processor's cache.
   std::vector<FirstKey> first_keys_;
   mutable std::map<const Index*, IndexEntries> indexes_;  // Those that were used.
+  mutable std::map<const TableSum<Row>*, RunningSum> sums_;
 };
 
 }  // namespace cluster

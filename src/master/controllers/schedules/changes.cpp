@@ -13,6 +13,7 @@
 #include "base/text/base64.hpp"
 #include "master/controllers/schedules/followers.hpp"
 #include "master/state/quota_rules.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::schedules {
 namespace {
@@ -160,6 +161,10 @@ Result<std::vector<JobSpec>> begin_run(const ClusterState& state, ScheduleRecord
   if (!run) return std::move(run).error();
   if (std::string problem = registry::problem_of_quota(state, *run); !problem.empty()) {
     return Error{Errc::permission, std::move(problem)};
+  }
+  if (state.find(run->id) == nullptr) {
+    if (auto fits = registry::check_growth(state, registry::growth_by_job(*run)); !fits)
+      return fits.error();
   }
   if (const std::string problem = problem_of_importance(*run, state.roles()); !problem.empty()) {
     limit_importance(state, *run);

@@ -8,6 +8,7 @@
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/instances.hpp"
 #include "master/state/host_policy.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::services {
 namespace {
@@ -129,6 +130,12 @@ void ScalingManager::decide(const std::string& name, std::vector<ScalingSample> 
                                                          .ready = service.ready,
                                                          .samples = std::move(samples)});
   service.readings = result.readings;
+  const auto growth = registry::growth_by_service(context_.state, name, result.instances);
+  if (const auto fits = registry::check_growth(context_.state, growth); !fits) {
+    result.instances = before;
+    result.doubt = fits.error().context;
+    result.is_doubt_lasting = true;
+  }
   if (result.instances != before) {
     context_.logger.info("service scaled", "service", name, "from", before, "to", result.instances,
                          "why", result.why);

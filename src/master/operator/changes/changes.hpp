@@ -61,8 +61,6 @@ class Changes {
   // The number of changes that are not in the log: reports of agents, connections. It only grows.
   std::uint64_t live_changes() const { return live_changes_; }
   std::size_t waiting() const { return waits_.size(); }
-  // Returns what each role uses; nothing while this master does not lead.
-  RolesByName roles() const { return reader_ ? reader_->roles() : RolesByName(); }
 
  private:
   struct Wait {

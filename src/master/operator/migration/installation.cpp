@@ -15,10 +15,23 @@
 #include "master/controllers/schedules/followers.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/quota_rules.hpp"
+#include "master/state/size_rules.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::operators {
 namespace {
+
+registry::ClusterSize growth_by(const ClusterState& state, const std::vector<Workload>& workloads) {
+  registry::ClusterSize sum;
+  for (const Workload& one : workloads) {
+    if (one.schedule) continue;
+    const auto growth = registry::growth_by_service(state, one.job.name, one.instances);
+    sum.services += growth.services;
+    sum.instances += growth.instances;
+    sum.tasks += growth.tasks;
+  }
+  return sum;
+}
 
 using EditResult = Result<std::optional<ClusterCommand>>;
 
@@ -194,6 +207,8 @@ Result<StateEdits> edits_to_install(const ClusterState& state, const std::string
                                     const services::ChangeOrigin& origin, SecretBox* secrets) {
   const auto workloads = arriving_workloads(state, project, contents);
   if (!workloads) return workloads.error();
+  if (auto fits = registry::check_growth(state, growth_by(state, workloads->all)); !fits)
+    return fits.error();
   StateEdits edits = edits_to_clear(state, project, workloads->all, contents.secrets, origin.at);
   edits.push_back(document_edit(document_of_project(project), to_json(workloads->project)));
   for (const wire::MigratedSecret& secret : contents.secrets) {

@@ -16,6 +16,7 @@
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/projects.hpp"
+#include "master/state/totals.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -138,13 +139,12 @@ Metrics project_metrics(const ClusterState& state) {
     if (!project.is_removed && counts.size() < measured_projects_max)
       counts.try_emplace(project.name);
   }
-  for (const auto& [id, job] : state.jobs()) {
+  for (const registry::OpenJobTotals& group : registry::open_job_totals(state)) {
     const auto sum =
-        is_terminal(job.state) ? counts.end() : counts.find(shown_project_of(id.value()));
+        counts.find(std::string(group.project.empty() ? default_project : group.project));
     if (sum == counts.end()) continue;
-    const JobCount count = count_tasks(job);
-    sum->second.launched += count.launched;
-    if (job.state == JobState::active) sum->second.waiting += count.waiting;
+    sum->second.launched += static_cast<std::uint64_t>(group.launched_tasks);
+    sum->second.waiting += static_cast<std::uint64_t>(group.waiting_tasks);
   }
   Metrics metrics;
   for (const auto& [name, count] : counts) {

@@ -16,6 +16,10 @@
 
 namespace cluster::operators {
 
+// Selects the optional parts of a view, which cost the node thread time. Each includes those
+// before.
+enum class ViewDetail : std::uint8_t { basic, service_counts, waiting_tasks };
+
 struct View {
   ClusterView state;
   master::LiveView live;

@@ -10,6 +10,8 @@
 #include "api/model/holdings.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/operator/queries/project_queries.hpp"
+#include "master/operator/queries/role_queries.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -36,17 +38,27 @@ AgentSums sums_of_agents(const ClusterState& state) {
     sums.memory += agent.total.mem().to_double();
     const TasksOfAgent* its = state.tasks_of(id);
     if (its == nullptr) continue;
-    for (const HeldResources& held : its->held) {
-      sums.cpus_used += held.resources->cpus().to_double() * held.tasks;
-      sums.memory_used += held.resources->mem().to_double() * held.tasks;
-    }
+    sums.cpus_used += Scalar::thousandths(its->totals.cpus).to_double();
+    sums.memory_used += Scalar::thousandths(its->totals.mem).to_double();
   }
   return sums;
 }
 
+// Of what the roles use, the rows have only processors and memory.
+RolesByName roles_with_totals(const ClusterState& state) {
+  HeldByRole held;
+  for (const auto& [owner, totals] : state.held_by_owner()) {
+    Resources sum;
+    sum.set("cpus", Scalar::thousandths(totals.cpus));
+    sum.set("mem", Scalar::thousandths(totals.mem));
+    held[owner].add(Shared<Resources>(std::move(sum)));
+  }
+  return roles_of(state.tables(), held);
+}
+
 }  // namespace
 
-Metrics state_metrics(const ClusterState& state, const RolesByName& roles) {
+Metrics state_metrics(const ClusterState& state) {
   constexpr double mebibyte = 1 << 20;
   const AgentSums sums = sums_of_agents(state);
   Metrics metrics;
@@ -55,17 +67,9 @@ Metrics state_metrics(const ClusterState& state, const RolesByName& roles) {
         gauge(labelled("cluster_master_agents", "state", registry::to_string(its_state)),
               "Agents in this state.", count));
   }
-  std::map<JobState, std::uint64_t> jobs{{JobState::active, 0},
-                                         {JobState::stopping, 0},
-                                         {JobState::succeeded, 0},
-                                         {JobState::failed, 0},
-                                         {JobState::stopped, 0}};
-  std::uint64_t waiting = 0;
-  for (const auto& [id, job] : state.jobs()) {
-    ++jobs[job.state];
-    if (job.state == JobState::active) waiting += count_tasks(job).waiting;
-  }
-  for (const auto& [its_state, count] : jobs) {
+  std::int64_t waiting = 0;
+  for (const auto& group : registry::open_job_totals(state)) waiting += group.waiting_tasks;
+  for (const auto& [its_state, count] : registry::count_jobs_by_state(state)) {
     metrics.push_back(gauge(labelled("cluster_master_jobs", "state", to_string(its_state)),
                             "Jobs in this state, as far as they are kept.", count));
   }
@@ -80,8 +84,9 @@ Metrics state_metrics(const ClusterState& state, const RolesByName& roles) {
                           "Memory of registered agents that tasks hold.",
                           sums.memory_used * mebibyte));
   for (const Metric& metric : project_metrics(state)) metrics.push_back(metric);
+  for (const Metric& metric : registry::size_metrics(state)) metrics.push_back(metric);
   std::size_t listed = 0;
-  for (const auto& [name, role] : roles) {
+  for (const auto& [name, role] : roles_with_totals(state)) {
     if (++listed > roles_listed_max) break;
     const double cpus = sums.cpus > 0 ? role.used.cpus().to_double() / sums.cpus : 0;
     const double memory = sums.memory > 0 ? role.used.mem().to_double() / sums.memory : 0;

@@ -3,11 +3,10 @@
 #pragma once
 
 #include "cluster/metrics.hpp"
-#include "master/operator/queries/role_queries.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::operators {
 
-Metrics state_metrics(const ClusterState&, const RolesByName&);
+Metrics state_metrics(const ClusterState&);
 
 }  // namespace cluster::operators

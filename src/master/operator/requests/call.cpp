@@ -88,6 +88,12 @@ bool Call::has_room() const {
   return false;
 }
 
+bool Call::may_grow(const registry::ClusterSize& growth) const {
+  const auto fits = registry::check_growth(state, growth);
+  if (!fits) reply(wire::Failure{fits.error()});
+  return fits.has_value();
+}
+
 bool Call::is_allowed(const JobSpec& job) const {
   std::string problem = problem_of_importance(job, state.roles());
   if (problem.empty()) problem = registry::problem_of_quota(state, job);

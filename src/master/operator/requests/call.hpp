@@ -9,6 +9,7 @@
 #include "master/core.hpp"
 #include "master/operator/requests/backlog.hpp"
 #include "master/operator/requests/document_change.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::operators {
 
@@ -35,9 +36,10 @@ struct Call {
   void query_when(Duration wait, std::function<bool(const ClusterEvent&)> is_news) const;
 
   // If one of these returns false, it has failed the request.
-  bool is_valid(std::string problem) const;  // True if there is no problem.
-  bool has_room() const;                     // Not too many requests wait.
-  bool is_allowed(const JobSpec&) const;     // The roles' limits allow this job.
+  bool is_valid(std::string problem) const;                  // True if there is no problem.
+  bool has_room() const;                                     // Not too many requests wait.
+  bool is_allowed(const JobSpec&) const;                     // The roles' limits allow this job.
+  bool may_grow(const registry::ClusterSize& growth) const;  // The size limits allow it.
 
   const Request& request;
   const Reply& reply;

@@ -70,6 +70,7 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});
   }
+  if (!call.may_grow(registry::growth_by_job(spec))) return;
   call.propose("submit job " + spec.id.value(), SubmitJob{.job = spec, .at = call.at.wall},
                [&state = call.state, spec](const std::string& why) -> wire::AdminBody {
                  // A tool that lost its connection may have sent the same request twice.
@@ -115,7 +116,9 @@ void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
       !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});
   }
-  if (!call.is_allowed(call.state.find(retry.job)->spec)) return;
+  const JobRecord& job = *call.state.find(retry.job);
+  if (!call.is_allowed(job.spec)) return;
+  if (is_terminal(job.state) && !call.may_grow(registry::growth_by_job(job.spec))) return;
   call.propose("retry job " + retry.job.value(),
                RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
 }

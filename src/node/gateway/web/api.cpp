@@ -79,6 +79,14 @@ auto row_with(const operators::View& view, const Query& query, const Id& id, con
   return std::move(*found);
 }
 
+// Explaining why tasks wait is costly, so a list whose filter excludes them does without.
+operators::ViewDetail detail_for_list(std::string_view list, const WebCall& call) {
+  const std::string states(call.parameter("state"));
+  const bool has_waiting =
+      list == "tasks" && (states.empty() || states.find("waiting") != std::string::npos);
+  return has_waiting ? operators::ViewDetail::waiting_tasks : operators::ViewDetail::basic;
+}
+
 }  // namespace
 
 WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<LeaderNews()> leader)
@@ -91,7 +99,8 @@ WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<Lea
       traffic_(parts),
       events_(parts),
       history_(parts),
-      calls_(parts, settings_.sessions.is_secure) {}
+      calls_(parts, settings_.sessions.is_secure),
+      metric_pages_(parts.host.make_queue(runtime::WorkKind::background)) {}
 
 void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   WebCall call{.path = parts_below_root(request), .reply = std::move(reply)};
@@ -144,7 +153,11 @@ void WebApi::serve_metrics(HttpRequest request, const std::shared_ptr<HttpReply>
   const auto caller = sessions_.identify(request);
   const registry::AccessControl access(parts_.registry.state());
   std::string problem = caller ? access.refusal(*caller, Right::view, {}) : caller.error().context;
-  if (problem.empty()) return reply->respond(prometheus_page(parts_.metrics()));
+  if (problem.empty()) {
+    return metric_pages_->post([reply, metrics = parts_.metrics()]() mutable {
+      reply->respond(prometheus_page(std::move(metrics)));
+    });
+  }
   const Error refused{Errc::permission, std::move(problem)};
   reply->respond(json_refusal(refused, caller ? *caller : Caller()));
 }
@@ -198,7 +211,7 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
     case WebHandler::list: {
       Make make = [name = call.path[0], parameters = call.request.parameters,
                    rights](const View& view) { return list_page(name, parameters, view, rights); };
-      return read(call, std::move(make), route.path == "tasks");
+      return read(call, std::move(make), detail_for_list(route.path, call));
     }
     case WebHandler::agent:
       return read(call, [id = call.path[1]](const View& view) -> Result<std::string> {
@@ -215,7 +228,7 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
       Make make = [now = parts_.host.wall_now(), rights](const View& view) {
         return Result<std::string>(operators::to_json(operators::demand_of(view, rights, now)));
       };
-      return read(call, std::move(make), true);
+      return read(call, std::move(make), operators::ViewDetail::waiting_tasks);
     }
   }
 }
@@ -230,7 +243,7 @@ void WebApi::serve_overview(const WebCall& call, const registry::CallerRights& r
         [status = *status, rights](const operators::View& view) {
           return Result<std::string>(overview_json(view, status, rights));
         },
-        true);
+        operators::ViewDetail::service_counts);
   });
 }
 
@@ -270,7 +283,7 @@ void WebApi::ask(const WebCall& call, WebChange change) {
       });
 }
 
-void WebApi::read(WebCall call, Make make, bool with_waiting_tasks) {
+void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
   std::string tag = tag_of(call);
   if (call.request.header("if-none-match") == tag) {
     return call.reply->respond({.status = 304, .headers = {{"ETag", std::move(tag)}}});
@@ -290,7 +303,7 @@ void WebApi::read(WebCall call, Make make, bool with_waiting_tasks) {
                                       timing_text(processor_milliseconds() - begun));
         call.reply->respond(std::move(response));
       },
-      with_waiting_tasks);
+      detail);
 }
 
 std::string WebApi::tag_of(const WebCall& call) const {

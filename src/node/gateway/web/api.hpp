@@ -53,7 +53,7 @@ class WebApi {
   void ask(const WebCall&, WebChange);  // Makes the request of an operator.
   // Responds on another thread with what `make` returns for a view of the cluster.
   using Make = std::function<Result<std::string>(const operators::View&)>;
-  void read(WebCall, Make make, bool with_waiting_tasks = false);
+  void read(WebCall, Make make, operators::ViewDetail = operators::ViewDetail::basic);
   // Changes whenever the answer to a request can have changed.
   std::string tag_of(const WebCall&) const;
 
@@ -66,6 +66,7 @@ class WebApi {
   EventStreams events_;
   MetricsHistory history_;
   ClientCalls calls_;
+  const std::shared_ptr<runtime::WorkQueue> metric_pages_;  // Formats them off the node thread.
   runtime::Lifeline lifeline_;
 };
 

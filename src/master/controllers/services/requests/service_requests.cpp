@@ -73,6 +73,8 @@ DocumentChange::Make make_document(const Call& call, const Body& request, std::s
     if (!known && known.error().code != Errc::not_found) return known.error();
     auto made = make(known ? &known->record : nullptr);
     if (!made) return std::move(made).error();
+    const auto growth = registry::growth_by_service(state, name, made->record.instances);
+    if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
     if (known) {
       std::string problem = problem_of_growth(state, known->record, *made);
       if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
@@ -261,8 +263,9 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
   const bool is_service = call.state.documents().contains(document_of_service(change.name));
   const JobRecord* job = call.state.find(JobId(change.name));
   if (!is_service && job != nullptr && change.action == wire::ServiceAction::scale) {
-    const bool grows = change.number > std::ranges::count_if(job->tasks.front(), is_wanted);
-    if (grows && !call.is_valid(registry::problem_of_quota(call.state, job->spec))) return;
+    const std::int64_t more = change.number - std::ranges::count_if(job->tasks.front(), is_wanted);
+    if (!call.may_grow({.instances = more, .tasks = more})) return;
+    if (more > 0 && !call.is_valid(registry::problem_of_quota(call.state, job->spec))) return;
     return call.propose(audit_text(change), services::scale_job(*job, change.number, call.at.wall));
   }
   if (!is_service) return call.fail(Errc::not_found, "no service " + change.name);

@@ -155,7 +155,9 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
   wire::TaskRows rows;
   for (std::uint32_t row : chosen.page) rows.rows.push_back(tasks.row(row));
   const Listing list = operators::list_of(rows, WallTime());
-  return page_json(tasks.total(), chosen, view, [&](JsonWriter& out, std::size_t i) {
+  const bool lacks_waiting = view.waiting.empty() && parameters.contains("state");
+  const std::size_t total = tasks.total() + (lacks_waiting ? count_waiting_tasks(view, rights) : 0);
+  return page_json(total, chosen, view, [&](JsonWriter& out, std::size_t i) {
     write_fields(out, list, i, wanted->fields);
   });
 }

@@ -218,20 +218,23 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
     problems.push_back({"job", job->spec.id.value(), job->message});
   }
   Counts tasks;
+  if (const std::size_t waiting = count_waiting_tasks(view, rights); waiting > 0)
+    tasks["waiting"] = waiting;
   std::string_view state;
   std::uint64_t* count = nullptr;  // That of `state`; most tasks have the state of the last one.
-  operators::TasksOfView(view, rights).each({}, [&](const operators::KnownTask& task) {
-    // A task that had to make room for others has not failed.
-    const bool is_evicted =
-        task.status->state == TaskState::failed && task.status->reason == "evicted";
-    const std::string_view its = is_evicted ? "evicted" : state_of(task);
-    if (its.data() != state.data()) {
-      state = its;
-      count = &tasks[its];
-    }
-    ++*count;
-    return true;
-  });
+  operators::TasksOfView(view, rights)
+      .each({.waiting = false}, [&](const operators::KnownTask& task) {
+        // A task that had to make room for others has not failed.
+        const bool is_evicted =
+            task.status->state == TaskState::failed && task.status->reason == "evicted";
+        const std::string_view its = is_evicted ? "evicted" : state_of(task);
+        if (its.data() != state.data()) {
+          state = its;
+          count = &tasks[its];
+        }
+        ++*count;
+        return true;
+      });
 
   overview.position = view.state.applied.value();
   overview.agents = count_agents(agents);

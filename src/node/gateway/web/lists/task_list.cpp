@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/task_counts.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -22,6 +24,15 @@ FieldValue time_value(WallTime at) {
 }
 
 }  // namespace
+
+std::size_t count_waiting_tasks(const operators::View& view, const registry::CallerRights& rights) {
+  std::size_t waiting = 0;
+  for (const auto& [id, job] : view.state.jobs) {
+    if (job.state == JobState::active && rights.allows(Right::view, registry::object_of(job.spec)))
+      waiting += count_tasks(job).waiting;
+  }
+  return waiting;
+}
 
 std::string_view state_of(const operators::KnownTask& task) {
   return task.record == nullptr ? "waiting" : to_string(task.state());

@@ -15,6 +15,8 @@ namespace cluster::gateway {
 
 // Returns "waiting" for a task that was not launched yet.
 std::string_view state_of(const operators::KnownTask&);
+// Reads the jobs, so it also works for a view without the rows of waiting tasks.
+std::size_t count_waiting_tasks(const operators::View&, const registry::CallerRights&);
 
 class TaskList {
  public:

@@ -1,0 +1,20 @@
+// The limits for the size of a cluster (docs/scale.md).
+#pragma once
+
+#include <cstdint>
+
+namespace cluster {
+
+// Requests that would exceed a limit fail with `too_large`; nothing that exists is stopped. 0 keeps
+// the cluster's value, which at first is the largest tested one.
+struct ClusterSizeLimits {
+  std::uint32_t agents = 0;     // Registered agents: 10,000.
+  std::uint32_t services = 0;   // 10,000.
+  std::uint32_t instances = 0;  // Desired instances of all services: 150,000.
+  std::uint32_t jobs = 0;       // Jobs that have not ended, without versions of services: 50,000.
+  std::uint32_t tasks = 0;      // Launched tasks, and waiting ones outside arrays: 1,000,000.
+
+  friend bool operator==(const ClusterSizeLimits&, const ClusterSizeLimits&) = default;
+};
+
+}  // namespace cluster
