@@ -31,6 +31,10 @@ cluster_bench(service_bench SOURCES service/agents.cpp service/cluster.cpp state
               LINK bench_log cluster::node)
 file(GLOB shape CONFIGURE_DEPENDS shape/*.cpp service/*.cpp)
 cluster_bench(shape_bench SOURCES ${shape} state/masters.cpp LINK bench_log cluster::gateway_base cluster::node)
+# Their masters stand for those of the program.
+foreach(bench master_bench service_bench shape_bench)
+  target_link_libraries(${bench} PRIVATE cluster_malloc)
+endforeach()
 cluster_bench(registry_bench SOURCES registry/beside_etcd.cpp registry/through_log.cpp
               LINK bench_log cluster::registry)
 cluster_bench(log_bench LINK bench_log cluster::replog cluster::net)

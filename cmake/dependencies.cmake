@@ -89,6 +89,15 @@ cluster_plain_dependency(re2 re2/re2.h DEBIAN libre2-dev FEDORA re2-devel)
 cluster_plain_dependency(seccomp seccomp.h DEBIAN libseccomp-dev FEDORA libseccomp-devel)
 cluster_plain_dependency(yaml yaml.h DEBIAN libyaml-dev FEDORA libyaml-devel)
 
+# Only programs link jemalloc; the libraries leave the allocator to their host. Sanitizers need their own.
+add_library(cluster_malloc INTERFACE)
+if(CLUSTER_JEMALLOC AND NOT CLUSTER_SANITIZE AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  find_library(CLUSTER_JEMALLOC_LIBRARY jemalloc)
+  if(CLUSTER_JEMALLOC_LIBRARY)
+    target_link_libraries(cluster_malloc INTERFACE ${CLUSTER_JEMALLOC_LIBRARY})
+  endif()
+endif()
+
 find_package(OpenSSL QUIET)
 cluster_dependency(openssl DEBIAN libssl-dev FEDORA openssl-devel FOUND OpenSSL_FOUND LINK OpenSSL::SSL)
 cluster_dependency(crypto DEBIAN libssl-dev FEDORA openssl-devel FOUND OpenSSL_FOUND LINK OpenSSL::Crypto)

@@ -69,7 +69,7 @@ endforeach()
 
 add_executable(cluster_program main.cpp)
 set_target_properties(cluster_program PROPERTIES OUTPUT_NAME cluster)
-target_link_libraries(cluster_program PRIVATE cluster_app)
+target_link_libraries(cluster_program PRIVATE cluster_malloc cluster_app)
 # A cluster cannot run tasks without the supervisor, so building the program also builds it.
 add_dependencies(cluster_program cluster_supervisor)
 install(TARGETS cluster_program RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
