@@ -362,6 +362,27 @@ struct EndTask {
   steps @2 :List(TaskStep);
 }
 
+# Since format 11.
+struct LaunchTasks {
+  tasks @0 :List(Launch);
+
+  # A task may be described by how it differs from an earlier one of the list, its base.
+  struct Launch {
+    base @0 :UInt32;              # The first task is 1. 0: `record` is complete.
+    specPatch @1 :Data;           # Changes the spec of the base: src/base/bytes/word_patch.hpp
+    record @2 :TaskRecord;        # Absent: that of the base, with the following fields.
+    task @3 :Text;
+    agent @4 :Text;
+    index @5 :UInt32;
+  }
+}
+
+# Since format 11.
+struct EndTasks {
+  acknowledged @0 :List(TaskKey);
+  ends @1 :List(EndTask);
+}
+
 struct SubmitJob {
   job @0 :Spec.JobInfo;
   at @1 :Int64;
@@ -618,6 +639,8 @@ struct Command {
     stopTask @40 :StopTask;
     explainLoss @41 :ExplainLoss;
     labelAgent @42 :LabelAgent;
+    launchTasks @43 :LaunchTasks;
+    endTasks @44 :EndTasks;
   }
 }
 

@@ -109,7 +109,8 @@ class RandomValues : public RandomRecords {
         fill_by<&Make::status>(shape, to) || fill_by<&Make::job_spec>(shape, to) ||
         fill_by<&Make::job_record>(shape, to) || fill_by<&Make::join_token>(shape, to) ||
         fill_by<&Make::hash>(shape, to) || fill_by<&Make::launch>(shape, to) ||
-        fill_by<&Make::end_task>(shape, to) || fill_by<&Make::audited>(shape, to);
+        fill_by<&Make::end_task>(shape, to) || fill_by<&Make::audited>(shape, to) ||
+        fill_by<&Make::launches>(shape, to) || fill_by<&Make::end_tasks>(shape, to);
     CLUSTER_CHECK(is_known, "each custom type has a function that makes random values");
   }
 
@@ -126,6 +127,8 @@ class RandomValues : public RandomRecords {
   }
   LaunchTask launch() { return {.task = task_record()}; }
   EndTask end_task() { return {.key = key(), .status = status(), .steps = steps()}; }
+  LaunchTasks launches() { return {.tasks = {task_record(), task_record()}}; }
+  EndTasks end_tasks() { return {.acknowledged = {key()}, .ends = {end_task(), end_task()}}; }
   Audited audited() {
     ClusterCommand inner = any<StartOperation>();
     if (coin()) inner = any<SetQuota>();

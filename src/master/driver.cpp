@@ -12,6 +12,7 @@
 #include "master/parts/access.hpp"
 #include "master/parts/proposals.hpp"
 #include "master/parts/sessions.hpp"
+#include "master/parts/task_batcher.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/command_codec.hpp"
@@ -205,6 +206,7 @@ struct MasterDriver::Impl {
       };
     }
     if (writer) {
+      if (batcher.take(propose.command, done, registry.state().format())) return flush_later();
       annotator.annotate(registry.state(), host.wall_now(), propose.command);
       Bytes entry = encode_entry(propose.command, entry_size_max, registry.state().format());
       // The log would refuse it, and a refused entry ends the term.
@@ -228,6 +230,7 @@ struct MasterDriver::Impl {
     if (std::exchange(is_flush_due, true)) return;
     host.post(lifeline.guard([this] {
       is_flush_due = false;
+      batcher.flush();
       proposals.flush();
     }));
   }
@@ -290,6 +293,7 @@ struct MasterDriver::Impl {
     barrier.reset();
     ++epoch;
     if (!core) return;
+    batcher.flush();
     proposals.end(stopped_leading());
     act([this](Effects& effects) { core->stop(leader(), effects); });
     counters = core->counters();
@@ -308,7 +312,7 @@ struct MasterDriver::Impl {
       return start();
     }
     act([&](Effects& effects) { core->applied(moment(), events, effects); });
-    proposals.on_applied(at, result_of(events));
+    proposals.on_applied(at, result_of(events), refused_tasks_of(events));
     follow_removals();
   }
 
@@ -481,6 +485,7 @@ struct MasterDriver::Impl {
   Proposals proposals{[this](std::vector<Bytes> entries, Proposals::Appended appended) {
     append(std::move(entries), std::move(appended));
   }};
+  TaskBatcher batcher{proposals, entry_size_max};
   Annotator annotator;
   bool is_flush_due = false;
   std::unique_ptr<Core> core;  // Set once everything of earlier terms is applied.

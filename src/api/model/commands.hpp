@@ -275,6 +275,19 @@ struct ExplainLoss {
   CLUSTER_FIELDS(key, report)
 };
 
+// The following two commands exist since format 11. Each task is applied or refused on its own.
+
+// Does the same as a `LaunchTask` for each task.
+struct LaunchTasks {
+  std::vector<TaskRecord> tasks{};
+};
+// Acknowledges some tasks, and then ends others. The end of a job's task needs no acknowledgement,
+// unless the task can be resumed: this command moves it to the history.
+struct EndTasks {
+  std::vector<TaskKey> acknowledged{};
+  std::vector<EndTask> ends{};
+};
+
 struct AnyCommand;
 // A command that somebody requested. If it changes something, it is recorded in the audit trail.
 struct Audited {
@@ -308,7 +321,8 @@ struct Audited {
       F("setDocument", SetDocument), F("removeDocument", RemoveDocument),                      \
       F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob),         \
       F("resumeTasks", ResumeTasks), F("noChange", NoChange), F("recordEvents", RecordEvents), \
-      F("stopTask", StopTask), F("explainLoss", ExplainLoss), F("labelAgent", LabelAgent)
+      F("stopTask", StopTask), F("explainLoss", ExplainLoss), F("labelAgent", LabelAgent),     \
+      F("launchTasks", LaunchTasks), F("endTasks", EndTasks)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;
@@ -361,8 +375,9 @@ struct ClusterEvent {
   // The role of a task is in `account`.
   std::string role;
   OperationId operation;
-  std::string secret;    // Its name.
-  std::string document;  // Its name.
+  std::string secret;            // Its name.
+  std::string document;          // Its name.
+  bool is_acknowledged = false;  // For ends: the same entry moves the task to the history.
 
   friend bool operator==(const ClusterEvent&, const ClusterEvent&) = default;
 };

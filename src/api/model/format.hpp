@@ -31,6 +31,7 @@
 //      - the event history; kills have a cause, and lost tasks get one from a late report
 //  11  grants may name the right `host`, and every leader obeys the restrictions of shared
 //  clusters;
+//      one entry launches or ends many tasks;
 //      receipts have a table; documents tell progress from changes of their settings
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
@@ -81,6 +82,7 @@ inline constexpr std::uint32_t format_of_task_totals = 10;
 inline constexpr std::uint32_t format_of_routes = 10;
 inline constexpr std::uint32_t format_of_teams = 11;
 inline constexpr std::uint32_t format_of_size_limits = 11;
+inline constexpr std::uint32_t format_of_task_batches = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;
 inline constexpr std::uint32_t format_of_settings_revisions = 11;
 

@@ -170,6 +170,7 @@ class JobTasks {
     // Keeps one task for all if all are equal. The one at `changed` is compared first.
     void gather(std::size_t changed) {
       if (is_uniform() || !is_same(tasks[changed], tasks.front()) ||
+          !is_same(tasks[(changed + 1) % tasks.size()], tasks.front()) ||
           !is_same(tasks.back(), tasks.front())) {
         return;
       }

@@ -151,14 +151,22 @@ struct TaskRecord {
   std::string name;
   Shared<Resources> resources;
   std::optional<JobRef> job;
-  Bytes spec;  // The encoded TaskSpec, as submitted by the framework; removed in the history.
+  // The encoded TaskSpec, as submitted by the framework; removed in the history. For the tasks of
+  // jobs, masters must read it with `own_spec`.
+  Bytes spec;
   TaskStatus status;
   bool acknowledged = false;    // The framework received the end.
   bool kill_requested = false;  // Stored in the log, so that a failover does not lose it.
   WallTime launched_at{};
   LazilyAllocated<TaskDetails> details;
+  // If this is set, `spec` is that of a similar task, and this is the difference. It exists only in
+  // the memory of a state with `RegistryLimits::shares_specs`.
+  Bytes spec_patch{};
 
-  friend bool operator==(const TaskRecord&, const TaskRecord&) = default;
+  Bytes own_spec() const;
+
+  // It makes no difference how the specs are stored.
+  friend bool operator==(const TaskRecord&, const TaskRecord&);
 };
 
 // The progress of one stage of a batch.

@@ -21,10 +21,11 @@ struct TaskKey {
 
 }  // namespace cluster
 
-// Tasks of different frameworks rarely have the same id.
+// Tasks of different frameworks rarely have the same id. Without `noexcept`, libstdc++ stores the
+// hashes in a table instead of reading each neighbour's text again.
 template <>
 struct std::hash<cluster::TaskKey> {
-  std::size_t operator()(const cluster::TaskKey& key) const noexcept {
+  std::size_t operator()(const cluster::TaskKey& key) const {
     return std::hash<cluster::TaskId>{}(key.task);
   }
 };

@@ -154,7 +154,7 @@ void add_to(RowHash& hash, const TaskRecord& task) {
   hash.add(task.key.framework).add(task.key.task).add(task.agent).add(task.name);
   add_to(hash, task.resources);
   add_to(hash, task.job);
-  hash.add(task.spec.view());
+  hash.add(task.own_spec().view());
   add_to(hash, task.status);
   hash.add(task.acknowledged).add(task.kill_requested).add(task.launched_at);
   if (task.details) add_to(hash, *task.details);

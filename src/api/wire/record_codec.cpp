@@ -155,7 +155,7 @@ void write(registry::TaskRecord::Builder out, const TaskRecord& value) {
   out.setName(to_text(value.name));
   write_resources(value.resources, [&](unsigned n) { return out.initResources(n); });
   if (value.job) write(out.initJob(), *value.job);
-  out.setSpec(to_data(value.spec.view()));
+  out.setSpec(to_data(value.own_spec().view()));
   write(out.initStatus(), value.status);
   out.setAcknowledged(value.acknowledged);
   out.setKillRequested(value.kill_requested);

@@ -65,6 +65,10 @@ struct Description<LaunchTask> : Custom {};
 template <>
 struct Description<EndTask> : Custom {};
 template <>
+struct Description<LaunchTasks> : Custom {};
+template <>
+struct Description<EndTasks> : Custom {};
+template <>
 struct Description<Audited> : Custom {};  // Contains a command.
 
 }  // namespace shapes

@@ -118,7 +118,7 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
   if (reader == nullptr || !may_be_agent(caller, reader->agent.value())) {
     return false;
   }
-  const auto spec = wire::decode_task_spec(reader->spec.view());
+  const auto spec = wire::decode_task_spec(reader->own_spec().view());
   return spec && std::ranges::find(spec->settings.files_from, question.task.value(),
                                    &StageFiles::task) != spec->settings.files_from.end();
 }

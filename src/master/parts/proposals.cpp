@@ -11,6 +11,12 @@ constexpr std::size_t appending_max = 8u << 20;
 
 }  // namespace
 
+void Proposals::add(Bytes command, Done done) {
+  if (!done) return add_batch(std::move(command), {});
+  add_batch(std::move(command), [done = std::move(done)](const Result<void>& result,
+                                                         const RefusedTasks&) { done(result); });
+}
+
 // Appends only as much as the log accepts, because a refusal would end the term.
 void Proposals::flush() {
   std::vector<Bytes> entries;
@@ -33,12 +39,12 @@ void Proposals::flush() {
 void Proposals::on_appended(const std::vector<Position>& positions, std::size_t size) {
   appending_ -= size;
   for (Position at : positions) {
-    Done done = std::move(unplaced_.front());
+    BatchDone done = std::move(unplaced_.front());
     unplaced_.pop_front();
     if (!done) continue;
     --awaited_;
     if (const auto result = results_.extract(at)) {
-      done(result.mapped());
+      done(result.mapped().result, result.mapped().refused);
     } else {
       placed_.emplace_hint(placed_.end(), at, std::move(done));
     }
@@ -48,24 +54,25 @@ void Proposals::on_appended(const std::vector<Position>& positions, std::size_t 
   flush();
 }
 
-void Proposals::on_applied(Position at, const Result<void>& result) {
+void Proposals::on_applied(Position at, const Result<void>& result, RefusedTasks refused) {
   // After the state was restored from a snapshot, some entries are never applied one by one.
   while (!placed_.empty() && placed_.begin()->first < at) {
     const auto skipped = placed_.extract(placed_.begin());
     skipped.mapped()(
-        Error{Errc::failed, "the state was restored before the result was known", Outcome::maybe});
+        Error{Errc::failed, "the state was restored before the result was known", Outcome::maybe},
+        {});
   }
   if (const auto done = placed_.extract(at)) {
-    done.mapped()(result);
+    done.mapped()(result, refused);
   } else if (awaited_ > 0) {
-    results_.emplace_hint(results_.end(), at, result);
+    results_.emplace_hint(results_.end(), at, Applied{result, std::move(refused)});
   }
 }
 
 void Proposals::end(const Error& why) {
-  std::deque<Done> all;
+  std::deque<BatchDone> all;
   for (auto& [at, done] : std::exchange(placed_, {})) all.push_back(std::move(done));
-  for (Done& done : std::exchange(unplaced_, {})) {
+  for (BatchDone& done : std::exchange(unplaced_, {})) {
     if (done) all.push_back(std::move(done));
   }
   for (Waiting& one : std::exchange(waiting_, {})) {
@@ -73,7 +80,7 @@ void Proposals::end(const Error& why) {
   }
   results_.clear();
   appending_ = awaited_ = 0;
-  for (const Done& done : all) done(why);
+  for (const BatchDone& done : all) done(why, {});
 }
 
 }  // namespace cluster::master

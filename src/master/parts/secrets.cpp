@@ -90,8 +90,9 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
                                        .at = at.wall}});
   };
   if (auto sent = send_task_token(at, parts, task, effects); !sent) return drop(sent.error());
-  const TaskSettings settings = settings_with_secrets(task.spec);
-  const Bytes credentials = needs_registry_secret(parts.state, task.spec)
+  const Bytes spec = task.own_spec();
+  const TaskSettings settings = settings_with_secrets(spec);
+  const Bytes credentials = needs_registry_secret(parts.state, spec)
                                 ? registry_credentials_for(parts, task.agent)
                                 : Bytes();
   if (is_known && settings.secrets.empty() && credentials.empty()) return;

@@ -125,6 +125,7 @@ void Tasks::on_ended(Timestamp at, const ClusterEvent& event, Effects& effects) 
     }
   }
   const auto reported = ends_with_data_.extract(key);
+  if (event.is_acknowledged) return;
   const TaskRecord* record = parts_.state.find(key);
   if (!record || !is_terminal(record->status.state)) return;
   TaskStatus status = record->status;

@@ -57,12 +57,13 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
                        const TaskRecord& task) {
   // Few tasks have volumes, so a spec is decoded only if it contains the name of the setting, or an
   // escape that could hide it.
-  const ByteView bytes = task.spec.view();
+  Bytes stored = task.own_spec();
+  const ByteView bytes = stored.view();
   if (bytes.find("volumes") == ByteView::npos && bytes.find("\\u") == ByteView::npos) {
-    return task.spec;
+    return stored;
   }
   auto spec = wire::decode_task_spec(bytes);
-  if (!spec || spec->settings.volumes.empty()) return task.spec;
+  if (!spec || spec->settings.volumes.empty()) return stored;
   const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
   const bool is_tracked = job != nullptr && state.format() >= registry::format_of_volume_identities;
   const ServiceVolumes homes =
@@ -90,7 +91,7 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
       claim.creator = job->spec.service.empty() ? job->spec.id.value() : job->spec.service;
     claims.volumes[mount.source] = std::move(claim);
   }
-  if (claims.volumes.empty()) return task.spec;
+  if (claims.volumes.empty()) return stored;
   spec->labels[volume_claims_label] = to_json(claims);
   return wire::encode(*spec);
 }

@@ -14,14 +14,22 @@
 #include "registry/key_registry_core.hpp"
 
 namespace cluster::registry {
+namespace {
+
+RegistryLimits with_shared_specs(RegistryLimits limits) {
+  limits.shares_specs = true;
+  return limits;
+}
+
+}  // namespace
 
 // Used only on the node thread, except `host`.
 struct RegistryDriver::Body {
   Body(runtime::Host& its_host, RegistryLimits its_limits, runtime::Host& users)
       : host(its_host),
         logger(its_host.logger().with_part("registry")),
-        limits(its_limits),
-        state(its_limits),
+        limits(with_shared_specs(its_limits)),
+        state(limits),
         keys(std::make_shared<KeysCore>(users, RegistryOptions{}, its_host.delivery())) {}
 
   void apply(const std::vector<Entry>& entries) {
@@ -34,7 +42,6 @@ struct RegistryDriver::Body {
   void apply(const Entry& entry) {
     CLUSTER_CHECK(entry.position > applied, "the log delivers its entries in order and once",
                   entry.position, applied);
-    std::vector<ClusterEvent> events;
     auto key_command = marked_key_entry(entry.data);
     auto command = key_command ? Result<ClusterCommand>(Errc::invalid_argument, "")
                                : decode_registry_command(entry.data.view());
@@ -45,9 +52,10 @@ struct RegistryDriver::Body {
       keys->apply({{.position = entry.position, .data = *std::move(key_command)}});
       ++entries_applied;
     } else if (command) {
-      events = state.apply(entry.position, *command);
       ++entries_applied;
-      note_refusals(entry.position, events);
+      return state.apply_observed(
+          entry.position, *command,
+          [&](const std::vector<ClusterEvent>& events) { notify(entry.position, events); });
     } else if (auto note = decode_digest_note(entry.data.view())) {
       ++entries_applied;
       if (on_note) on_note(entry.position, *note);
@@ -56,9 +64,14 @@ struct RegistryDriver::Body {
       logger.error("skipped an entry", "position", entry.position, "bytes", entry.data.size(),
                    "why", command.error().context);
     }
-    applied = entry.position;
+    notify(entry.position, {});
+  }
+
+  void notify(Position at, const std::vector<ClusterEvent>& events) {
+    applied = at;
+    note_refusals(at, events);
     // Iterate by index, because an observer may subscribe another one.
-    for (std::size_t i = 0; i < observers.size(); ++i) observers[i](entry.position, events);
+    for (std::size_t i = 0; i < observers.size(); ++i) observers[i](at, events);
   }
 
   void stop(Position at, const Error& why) {

@@ -29,7 +29,8 @@ class RegistryDriver final : public StateMachine, public runtime::BackgroundRest
  public:
   // Called after each entry with the changes that it made; the list is empty for a skipped entry.
   // The observer may read `state()` and subscribe; it must not destroy the driver. A restored
-  // snapshot causes no events.
+  // snapshot causes no events. After `EndTasks`, a second call with the same position reports
+  // that the ended tasks have moved to the history.
   using Observer = std::function<void(Position, const std::vector<ClusterEvent>&)>;
 
   using KeysCore = RegistryAccess::Core;

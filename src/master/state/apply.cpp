@@ -1,6 +1,7 @@
 #include "master/state/apply.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "api/model/format.hpp"
@@ -25,11 +26,22 @@ constexpr std::chrono::hours audit_age_max{24 * 365};  // Since format 8.
 ClusterState::ClusterState(RegistryLimits limits) : limits_(limits) {}
 
 std::vector<ClusterEvent> ClusterState::apply(Position at, const ClusterCommand& command) {
+  std::vector<ClusterEvent> all;
+  apply_observed(at, command, [&all](std::vector<ClusterEvent> events) {
+    if (all.empty()) return all.swap(events);
+    std::ranges::move(events, std::back_inserter(all));
+  });
+  return all;
+}
+
+void ClusterState::apply_observed(Position at, const ClusterCommand& command,
+                                  const std::function<void(std::vector<ClusterEvent>)>& observe) {
   CLUSTER_CHECK(at > applied_, "entries are applied in the order of their positions", at, applied_);
   applied_ = at;
   RegistryApply one(*this, at);
   std::visit([&](const auto& body) { one.on(body); }, command);
-  return one.take_events();
+  observe(one.take_events());
+  if (one.acknowledge_ended()) observe(one.take_events());
 }
 
 const AgentRecord* ClusterState::find(const AgentId& id) const { return tables_.agents.get(id); }
@@ -260,8 +272,9 @@ std::string RegistryApply::problem_of_launch(const TaskRecord& task) const {
   return task.job ? problem_of_ref(*task.job) : std::string();
 }
 
-void RegistryApply::on(const LaunchTask& command) {
-  const TaskRecord& task = command.task;
+void RegistryApply::on(const LaunchTask& command) { launch(command.task); }
+
+void RegistryApply::launch(const TaskRecord& task) {
   if (std::string problem = problem_of_launch(task); !problem.empty()) {
     return refuse({.agent = task.agent,
                    .framework = task.key.framework,
@@ -312,6 +325,7 @@ const TaskRecord& RegistryApply::file(ClusterState& state, TaskRecord&& row, Tas
   } else {
     asked = row.resources;
   }
+  if (state.limits_.shares_specs) share_spec(state, row);
   if (is_terminal(row.status.state)) {
     state.ended_tasks_.insert(row.key);
   } else {
@@ -392,6 +406,7 @@ void RegistryApply::to_history(const TaskKey& key) {
   state_.ended_tasks_.erase(task.key);
   task.acknowledged = true;
   task.spec = Bytes();
+  task.spec_patch = Bytes();
   task.status.data = Bytes();
   registry::add(state_.digest_, registry::history_row_of(task));
   tell(Kind::task_acknowledged, task);

@@ -28,7 +28,9 @@ struct RegistryApply {
   void CLUSTER_COMMANDS(CLUSTER_ON);
 #undef CLUSTER_ON
 
-  std::vector<ClusterEvent> take_events() { return std::move(events_); }
+  std::vector<ClusterEvent> take_events() { return std::exchange(events_, {}); }
+  // Completes `EndTasks`. Returns false if no task had to move to the history.
+  bool acknowledge_ended();
 
   // Inserts a task's row and updates the indexes, except the digest and the agent's list of tasks.
   // The row shares ids and resources with other rows, because there may be very many.
@@ -75,6 +77,8 @@ struct RegistryApply {
   registry::TaskPhase phase(const TaskRecord&) const;
   registry::TaskPhase phase(const TaskKey&) const;
   std::string problem_of_launch(const TaskRecord&) const;
+  void launch(const TaskRecord&);
+  static void share_spec(ClusterState&, TaskRecord&);  // apply_task_batches.cpp
   void end(const TaskKey&, registry::TaskEvent, const TaskStatus&,
            const std::vector<TaskDetails::Step>& steps = {});
   void to_history(const TaskKey&);
@@ -201,6 +205,7 @@ struct RegistryApply {
   ClusterState::Tables& tables_;
   Position at_;
   std::vector<ClusterEvent> events_;
+  std::vector<TaskKey> to_acknowledge_;
   std::string_view actor_;      // This principal has requested the command.
   std::uint32_t recorded_ = 0;  // The command has added so many rows to the event history.
 };

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -46,6 +47,9 @@ struct RegistryLimits {
   std::size_t tokens_max = 50'000;      // If there are more, those that expire first are removed.
   std::size_t events_kept = 10'000;     // event_rules.hpp chooses the rows to remove.
   std::size_t receipt_bytes_max = 128U << 20;  // receipt_index.hpp chooses the rows to remove.
+  // Similar tasks of a job share the memory of their specs; see `TaskRecord::own_spec`. This
+  // changes neither digests nor snapshots.
+  bool shares_specs = false;
 };
 
 // The format with which every state begins; api/model/format.hpp describes them all.
@@ -84,6 +88,10 @@ class ClusterState {
   // Applies one command. This is a pure function: the same commands at the same positions give the
   // same state everywhere.
   std::vector<ClusterEvent> apply(Position at, const ClusterCommand&);
+  // Does the same, but passes the events to `observe`, which must not change the state. `EndTasks`
+  // has two calls: while `find` still returns the ended tasks, and when they are in the history.
+  void apply_observed(Position at, const ClusterCommand&,
+                      const std::function<void(std::vector<ClusterEvent>)>& observe);
 
   Position applied() const { return applied_; }
 
@@ -192,6 +200,7 @@ class ClusterState {
 
   // Recently requested resources, shared by later tasks that request the same.
   std::array<Shared<Resources>, 256> asked_;
+  std::array<Bytes, 64> recent_specs_;  // Later tasks store only how they differ from one of these.
 };
 
 }  // namespace cluster

@@ -9,6 +9,7 @@
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
 #include "base/bytes/compression.hpp"
+#include "master/state/task_batch_codec.hpp"
 #include "schema/registry.capnp.h"
 
 namespace cluster {
@@ -37,6 +38,13 @@ ClusterCommand read_command(stored::Command::Reader in, Decoding& decoding) {
   if (const auto* kill = std::get_if<KillTask>(&command)) check_key(kill->key);
   if (const auto* end = std::get_if<EndTask>(&command)) check_key(end->key);
   if (const auto* known = std::get_if<AcknowledgeTask>(&command)) check_key(known->key);
+  if (const auto* batch = std::get_if<LaunchTasks>(&command)) {
+    for (const TaskRecord& task : batch->tasks) check_key(task.key);
+  }
+  if (const auto* batch = std::get_if<EndTasks>(&command)) {
+    for (const TaskKey& key : batch->acknowledged) check_key(key);
+    for (const EndTask& one : batch->ends) check_key(one.key);
+  }
   return command;
 }
 
@@ -46,18 +54,6 @@ void write_launch(stored::TaskRecord::Builder out, const LaunchTask& command) {
 }
 LaunchTask read_launch(Decoding& decoding, stored::TaskRecord::Reader in) {
   return {.task = wire::read(decoding, in)};
-}
-void write_end(stored::EndTask::Builder out, const EndTask& command) {
-  wire::write(out.initKey(), command.key);
-  wire::write(out.initStatus(), command.status);
-  if (!command.steps.empty()) {
-    wire::write(out.initSteps(wire::list_size(command.steps)), command.steps);
-  }
-}
-EndTask read_end(Decoding& decoding, stored::EndTask::Reader in) {
-  return {.key = wire::read(decoding, in.getKey()),
-          .status = wire::read(decoding, in.getStatus()),
-          .steps = wire::read(decoding, in.getSteps())};
 }
 
 void write_audited(stored::Audited::Builder out, const Audited& command) {
@@ -75,6 +71,8 @@ Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
   switch (in.getCommand().which()) {
     case stored::Command::AUDITED:
     case stored::Command::BEGIN_TERM:
+    case stored::Command::END_TASKS:
+    case stored::Command::LAUNCH_TASKS:
     case stored::Command::RAISE_FORMAT:
       decoding.fail("it holds a command that nobody asks for");
       break;
@@ -96,7 +94,10 @@ Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
 const wire::FieldCodec& command_codec() {
   static const std::array forms{
       wire::struct_form<LaunchTask, stored::TaskRecord, write_launch, read_launch>(),
-      wire::struct_form<EndTask, stored::EndTask, write_end, read_end>(),
+      wire::struct_form<EndTask, stored::EndTask, registry::write_end, registry::read_end>(),
+      wire::struct_form<LaunchTasks, stored::LaunchTasks, registry::write_launches,
+                        registry::read_launches>(),
+      wire::struct_form<EndTasks, stored::EndTasks, registry::write_ends, registry::read_ends>(),
       wire::struct_form<Audited, stored::Audited, write_audited, read_audited>()};
   // This is never destroyed, like the description.
   static const wire::FieldCodec& codec = *new wire::FieldCodec(
@@ -104,11 +105,22 @@ const wire::FieldCodec& command_codec() {
   return codec;
 }
 
+// A message that outgrows this estimate is built twice.
+unsigned words_expected_of(const ClusterCommand& command) {
+  constexpr unsigned words_of_task = 48;
+  if (const auto* batch = std::get_if<LaunchTasks>(&command))
+    return 4 * wire::usual_words_max + words_of_task * wire::list_size(batch->tasks);
+  const auto* batch = std::get_if<EndTasks>(&command);
+  if (batch == nullptr) return wire::usual_words_max;
+  return words_of_task * (1 + wire::list_size(batch->ends) + wire::list_size(batch->acknowledged));
+}
+
 }  // namespace
 
 Bytes encode(const ClusterCommand& command) {
   return wire::encode_as<stored::Command>(
-      [&](stored::Command::Builder root) { command_codec().write(std::move(root), &command); });
+      [&](stored::Command::Builder root) { command_codec().write(std::move(root), &command); },
+      words_expected_of(command));
 }
 
 Bytes encode_entry(const ClusterCommand& command, std::size_t size_max, std::uint32_t format) {

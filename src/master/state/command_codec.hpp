@@ -10,6 +10,11 @@
 
 namespace cluster {
 
+// An entry with `LaunchTasks` or `EndTasks` is invalid beyond these limits. The size is that of the
+// complete specs.
+inline constexpr std::size_t batched_tasks_max = 256;
+inline constexpr std::size_t batched_specs_size_max = 4U << 20;
+
 Bytes encode(const ClusterCommand&);
 // Returns the command as an entry of a log that takes `size_max` bytes. A larger one is compressed
 // if masters of this format can read that; a graph of thousands of stages needs it.

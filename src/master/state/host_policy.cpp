@@ -27,7 +27,7 @@ const StageSpec* stage_that_runs(const ClusterState& state, const TaskId& task) 
 std::optional<TaskSettings> launched_settings(const ClusterState& state, const TaskKey& key) {
   const TaskRecord* task = state.find(key);
   if (task == nullptr) return std::nullopt;
-  auto spec = wire::decode_task_spec(task->spec.view());
+  auto spec = wire::decode_task_spec(task->own_spec().view());
   if (!spec) return std::nullopt;
   return std::move(spec->settings);
 }

@@ -122,7 +122,10 @@ void TaskCluster::start(SimMaster& master) {
                             .on_report = [&master](const TaskKey& key, const TaskStatus& status) {
                               if (master.controllers) master.controllers->on_report(key, status);
                             }});
-  master.registry->subscribe([this, &master](Position at, const std::vector<ClusterEvent>& events) {
+  master.registry->subscribe([this, &master, last = Position()](
+                                 Position at, const std::vector<ClusterEvent>& events) mutable {
+    // A second call only moves tasks to the history, which the next entry's digest covers.
+    if (std::exchange(last, at) == at) return;
     checker_.on_entry(at, events, master.registry->state());
     if (options_.on_entry) options_.on_entry(at, events, master.registry->state());
   });

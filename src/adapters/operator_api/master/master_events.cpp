@@ -201,7 +201,7 @@ void MasterEvents::on_task(Position at, const TaskKey& key) {
   const TaskRecord* record = state.find(key);
   const FrameworkRecord* framework = state.find(key.framework);
   if (record == nullptr || framework == nullptr) return;
-  Submitted submitted = read_submitted(key, record->spec);
+  Submitted submitted = read_submitted(key, record->own_spec());
   if (submitted.executor) return;
   const JobSpec* app = app_job_of(state, key);
   if (app != nullptr) {

@@ -77,7 +77,7 @@ class TaskLists {
            google::protobuf::RepeatedPtrField<mesos::Task>& to) {
     for (const TaskEntry& task : tasks) {
       const TaskRecord& record = *task.record;
-      Submitted submitted = read_submitted(record.key, record.spec);
+      Submitted submitted = read_submitted(record.key, record.own_spec());
       if (submitted.executor) {
         add_executor(task, *submitted.executor);
         continue;

@@ -192,7 +192,7 @@ void TaskWriter::write_all(std::string_view name, const std::vector<TaskEntry>& 
 
 void TaskWriter::write_one(const TaskEntry& task) {
   const TaskRecord& record = *task.record;
-  Submitted submitted = read_submitted(record.key, record.spec);
+  Submitted submitted = read_submitted(record.key, record.own_spec());
   if (submitted.executor) {
     if (!is_terminal(task.state)) executors_.push_back({&record, *std::move(submitted.executor)});
     return;

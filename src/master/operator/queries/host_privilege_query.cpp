@@ -39,7 +39,7 @@ std::vector<PrivilegedWorkload> privileged_workloads(const ClusterView& state,
   for (const auto& [key, task] : state.tasks) {
     const FrameworkRecord* framework = task.job ? nullptr : state.frameworks.get(key.framework);
     if (framework == nullptr || !is_visible(*framework)) continue;
-    if (const auto spec = wire::decode_task_spec(task.spec.view()))
+    if (const auto spec = wire::decode_task_spec(task.own_spec().view()))
       add("framework", key.framework.value(), spec->settings);
   }
   std::vector<PrivilegedWorkload> rows;

@@ -127,7 +127,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
   wire::TaskAnswer answer{
       .row = task_row({.record = &task, .status = &status}, state.find(task.agent)),
       .role = framework == nullptr ? "" : framework->role,
-      .spec = may_exec ? task.spec : without_environment(task.spec),
+      .spec = may_exec ? task.own_spec() : without_environment(task.own_spec()),
       .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
   if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) {
     answer.row.standing = standing_of(stage);
