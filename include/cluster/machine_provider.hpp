@@ -40,7 +40,11 @@ struct ProvidedMachine {
   std::string machine{};  // The tag.
   std::string provider_id{};
   bool is_interrupted = false;  // The provider will reclaim it soon.
-  CLUSTER_FIELDS(machine, provider_id, is_interrupted | named("interrupted"))
+  bool is_stopped = false;      // It is powered off, but has its disks.
+  bool has_ended = false;       // It no longer exists. Listing such machines is optional.
+  std::string reason{};         // Why it has stopped or ended.
+  CLUSTER_FIELDS(machine, provider_id, is_interrupted | named("interrupted"),
+                 is_stopped | named("stopped"), has_ended, reason)
 };
 
 // Each call may fail with `overloaded` if it was throttled and has changed nothing.

@@ -37,12 +37,13 @@ struct PoolSpec {
   Duration join_timeout = std::chrono::minutes(10);  // A machine that takes longer is deleted.
   Duration keep_outputs = std::chrono::hours(1);  // Outputs of an ended batch keep their machine.
   bool consolidate = true;                        // False: only empty machines are removed.
+  bool keep_host_paths = true;  // False: files in host paths are deleted with a spare machine.
 
   // Parses a pool file in TOML or JSON. Errors begin with the file's name.
   static Result<PoolSpec> parse(std::string_view text, std::string_view file_name = "pool");
 
   CLUSTER_FIELDS(name, provider, types, machines_min, machines_max, attributes, settings, idle_max,
-                 join_timeout, keep_outputs, consolidate)
+                 join_timeout, keep_outputs, consolidate, keep_host_paths)
   friend bool operator==(const PoolSpec&, const PoolSpec&) = default;
 };
 

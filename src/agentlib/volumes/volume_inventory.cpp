@@ -13,6 +13,7 @@
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
+#include "base/files/volume_names.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -20,6 +21,7 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr Duration inventory_interval = std::chrono::seconds(2);
+constexpr std::size_t other_copies_max = 10;
 
 // A late request must not revive a copy that another move has brought or left behind.
 Result<void> identify_arrival(const std::string& directory, const wire::ChangeVolume& request) {
@@ -84,16 +86,22 @@ Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
   return changed;
 }
 
-// Leaves out snapshots and unfinished copies, which have no identity and which no task has used.
+// `copies` leaves out snapshots and unfinished copies, which have no identity and which no task has
+// used.
 VolumeReport VolumeInventory::scan() const {
   VolumeReport report;
   std::set<std::string> names;
+  std::set<std::string> directories;
   for (std::string& name : remembered_volumes(directory_)) names.insert(std::move(name));
   std::error_code error;
   for (std::filesystem::directory_iterator at(directory_, error), last; !error && at != last;
        at.increment(error)) {
     const std::string file = at->path().filename().string();
     const std::string name = file.substr(0, file.find(','));
+    std::error_code ignored;
+    if (rules::is_scoped_id(file) && problem_of_copy_name(file).empty() &&
+        at->is_directory(ignored))
+      directories.insert(file);
     if (name == file || !rules::is_scoped_id(name)) continue;
     if (const auto note = read_arrival_note(directory_, name)) {
       report.last_move = std::max(report.last_move, note->move);
@@ -104,6 +112,11 @@ VolumeReport VolumeInventory::scan() const {
     VolumeCopy copy = inspect_volume(directory_, name);
     copy.identity.inode.clear();  // It means nothing on other machines.
     if (copy.exists || !copy.problem.empty()) report.copies[name] = std::move(copy);
+  }
+  for (const std::string& name : directories) {
+    if (!names.contains(name) && !(external_ && external_->has(name)) &&
+        report.others.size() < other_copies_max)
+      report.others.push_back(name);
   }
   if (!external_) return report;
   for (const auto& [name, handle] : external_->handles()) {

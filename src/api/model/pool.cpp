@@ -90,7 +90,18 @@ std::map<std::string, std::string> type_attributes(const PoolSpec& pool,
   all.insert(pool.attributes.begin(), pool.attributes.end());
   all[pool_attribute] = pool.name;
   all[pool_type_attribute] = type.name;
+  if (has_attribute(type.settings.contains("spot") ? type.settings : pool.settings, "spot=true"))
+    all.try_emplace(pool_spot_attribute, "true");
   return all;
+}
+
+bool is_spot_type(const PoolSpec& pool, const PoolMachineType& type) {
+  return type_attributes(pool, type)[pool_spot_attribute] == "true";
+}
+
+std::string forced_removal_advice(const PoolMachineRecord& machine) {
+  return "; `cluster pools remove-machine --force " + machine.pool + " " + machine.info.id +
+         "` deletes it with its data";
 }
 
 std::string type_fingerprint(const PoolSpec& pool, const PoolMachineType& type) {

@@ -17,11 +17,18 @@
 namespace cluster {
 
 inline constexpr std::uint32_t format_of_pools = 10;
+inline constexpr std::uint32_t format_of_pool_files = 11;  // Adds `files` and `keep_host_paths`.
 
 // A pool gives these attributes to its agents.
 inline constexpr const char* pool_attribute = "pool";
 inline constexpr const char* pool_type_attribute = "pool_type";
 inline constexpr const char* pool_machine_attribute = "pool_machine";
+inline constexpr const char* pool_spot_attribute = "pool_spot";  // "true": it may be reclaimed.
+
+// A machine's status is this and a name if a volume keeps it.
+inline constexpr const char* only_copy_status = "it has the only copy of volume ";
+// A type with this problem is still requested for tasks that no other type suits.
+inline constexpr const char* reclaimed_type_problem = "the provider has reclaimed a machine";
 
 struct PoolRecord {
   static constexpr std::string_view prefix = "pool/";
@@ -74,10 +81,15 @@ struct PoolMachineRecord {
   bool is_forced = false;    // An operator accepts the loss of its tasks and data.
   bool is_interrupted = false;
   std::string data{};  // Describes a volume that only this machine had when it was last connected.
+  std::vector<std::string> files{};  // Host paths that tasks could write to, and copies of volumes.
   std::map<std::string, std::string> newer{};
-  CLUSTER_FIELDS(info, pool, number, log, fingerprint, must_leave, is_forced, is_interrupted, data)
+  CLUSTER_FIELDS(info, pool, number, log, fingerprint, must_leave, is_forced, is_interrupted, data,
+                 files)
   friend bool operator==(const PoolMachineRecord&, const PoolMachineRecord&) = default;
 };
+
+// A machine's status ends with this if only an operator can let the pool delete it.
+std::string forced_removal_advice(const PoolMachineRecord&);
 
 // These three take one of the records above. Parsing fails for documents of newer versions.
 template <class Record>
@@ -95,6 +107,7 @@ Result<PoolSpec> parse_pool_json(std::string_view json);
 
 // Merges the attributes of the pool and of the type.
 std::map<std::string, std::string> type_attributes(const PoolSpec&, const PoolMachineType&);
+bool is_spot_type(const PoolSpec&, const PoolMachineType&);
 // Differs if the provider may create another kind of machine.
 std::string type_fingerprint(const PoolSpec&, const PoolMachineType&);
 // `attribute` is "NAME=VALUE".
@@ -106,7 +119,9 @@ struct ProviderOutput {
   std::vector<ProvidedMachine> machines{};
   std::string error{};
   std::string message{};
-  CLUSTER_FIELDS(provider_id, machines, error, message)
+  // Parsing moves these to `machines`, where earlier versions would take them for alive.
+  std::vector<ProvidedMachine> ended{};
+  CLUSTER_FIELDS(provider_id, machines, error, message, ended)
 };
 std::string encode_provider_input(const MachineRequest&);
 // Also fails if the output reports an error, or lacks what `verb` must print.

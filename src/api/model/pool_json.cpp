@@ -66,6 +66,8 @@ Result<ProviderOutput> parse_provider_output(std::string_view verb, std::string_
   // A program that prints nothing must not appear to have no machines.
   if (verb == "list" && !object->contains("machines")) return wrong("machines is missing");
   if (verb == "create" && output.provider_id.empty()) return wrong("provider_id is missing");
+  for (ProvidedMachine& one : std::exchange(output.ended, {}))
+    output.machines.emplace_back(std::move(one)).has_ended = true;
   for (const ProvidedMachine& one : output.machines) {
     if (one.machine.empty() || one.provider_id.empty())
       return wrong("each of machines needs machine and provider_id");

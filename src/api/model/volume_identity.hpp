@@ -61,7 +61,8 @@ struct VolumeReport {
   std::map<std::string, VolumeCopy> copies{};  // By name.
   std::uint64_t last_move = 0;                 // The highest number of a move to this agent.
   bool stores_backups = false;                 // It knows the operations of scheduled backups.
-  CLUSTER_FIELDS(copies, last_move, stores_backups)
+  std::vector<std::string> others{};  // The first few snapshots and replaced copies, by name.
+  CLUSTER_FIELDS(copies, last_move, others, stores_backups)
   friend bool operator==(const VolumeReport&, const VolumeReport&) = default;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/rules/job_names.hpp"
+#include "api/rules/spot.hpp"
 #include "base/task/task_settings_fields.hpp"
 
 namespace cluster::jobs {
@@ -44,6 +45,7 @@ const std::string* attribute_of(const AgentRecord& agent, const std::string& nam
 
 std::string PlacementRules::why_never(const JobSpec& job, std::size_t stage,
                                       const AgentRecord& agent) {
+  if (avoids_spot(job.stages[stage].settings) && is_spot(agent)) return spot_refusal;
   if (job.stages[stage].settings.placement.empty()) return {};
   PlacementRules rules(job, stage);
   const Class its_class = rules.class_of(agent);

@@ -80,7 +80,7 @@ inline RequestDescriptor descriptor_of(const ChangePoolRequest& request) {
                                             .options = "force"}};
   return {.is_json = true,
           .permission = for_cluster(Right::agents),
-          .format = 10,
+          .format = request.pool.keep_host_paths ? format_of_pools : format_of_pool_files,
           .row = {RowTable::documents, pool_document<PoolRecord>(request.pool.name)},
           .routes = {"Node pools", routes}};
 }

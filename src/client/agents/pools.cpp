@@ -1,5 +1,7 @@
 #include "client/agents/pools.hpp"
 
+#include <fmt/format.h>
+
 #include <chrono>
 #include <utility>
 
@@ -71,7 +73,8 @@ Op<void> await_settled_pool(Call call, std::string name) {
       continue;
     }
     if (pool->is_settled && pool->problems.empty()) co_return Result<void>();
-    if (pool->is_settled) co_return Error{Errc::failed, pool->problems.front()};
+    if (pool->is_settled)
+      co_return Error{Errc::failed, fmt::format("{}", fmt::join(pool->problems, "; "))};
     if (pool->state == PoolState::paused)
       co_return Error{Errc::failed, "pool " + name + " is paused"};
     const auto slept = co_await call.sleep(pool_poll_interval);

@@ -9,6 +9,7 @@
 #include "client/access/host_privileges.hpp"
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/directories.hpp"
+#include "client/doctor/pool_findings.hpp"
 #include "client/history/size_advice.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/masters/reports.hpp"
@@ -27,6 +28,7 @@ using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
 constexpr ClusterCheck cluster_checks[] = {
     advise_host_enforcement,
     advise_sizes,
+    check_pools,
 };
 
 // True if this member reports that it reaches too few voters.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/service_volumes.hpp"
+#include "api/rules/spot.hpp"
 #include "base/task/external_volumes.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/volume_sets.hpp"
@@ -115,6 +116,8 @@ JobSpec stand_in_for(const VolumeSet& set) {
   stage.command.shell = "true";
   stage.resources = resources_of(set);
   stage.settings.placement = set.demand.placement;
+  if (!set.volumes.empty() && std::ranges::none_of(set.demand.placement, is_about_spot))
+    stage.settings.placement.push_back(rule_against_spot());
   return {.id = {}, .name = "volumes", .kind = JobKind::batch, .stages = {std::move(stage)}};
 }
 

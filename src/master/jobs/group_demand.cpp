@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/model/group_size.hpp"
+#include "api/rules/spot.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/task.hpp"
@@ -182,6 +183,8 @@ GroupDemand GroupSizer::sum_of(const std::vector<Member>& members,
     for (std::string& need : needs_of_stage(job, one.stage)) needs.insert(std::move(need));
     std::ranges::copy_if(one.spec().settings.placement, std::back_inserter(settings.placement),
                          is_new_rule);
+    if (avoids_spot(one.spec().settings) && is_new_rule(rule_against_spot()))
+      settings.placement.push_back(rule_against_spot());
   }
   settings.network.ports.resize(std::min(ports, group_ports_max));
   demand.needs.assign(needs.begin(), needs.end());

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "api/rules/spot.hpp"
 #include "base/check.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/task.hpp"
@@ -45,6 +46,7 @@ Obstacle StageAgents::add(const AgentRecord& agent, const std::vector<AgentFeatu
   if (!has_room_for(stage_, agent.total) && (room == nullptr || !has_room_for(stage_, room->free)))
     return Obstacle::size;
   if (features != nullptr && !unmet_need(needs_, *features).empty()) return Obstacle::feature;
+  if (avoids_spot(stage_.settings) && is_spot(agent)) return Obstacle::feature;
   if (executors_ && !executors_->contains(agent.id)) return Obstacle::executor;
   CLUSTER_CHECK(seats_.empty() || seats_.back().agent->id < agent.id,
                 "agents are added in the order of their ids", agent.id);

@@ -1,4 +1,5 @@
 #include "master/planner/stage_check.hpp"
+#include "api/rules/spot.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -116,7 +117,8 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
     if (finding.obstacle == Obstacle::away || finding.obstacle == Obstacle::out_of_service) {
       finding.why = standing_of_agent(agent);
     } else if (finding.obstacle == Obstacle::feature) {
-      finding.why = unmet_need(agents.needs(), *known);
+      if (known != nullptr) finding.why = unmet_need(agents.needs(), *known);
+      if (finding.why.empty()) finding.why = jobs::spot_refusal;
     } else if (finding.obstacle == Obstacle::executor) {
       finding.why = "no task of stage " + stage().settings.executor + ", the executor, runs there";
     } else if (finding.obstacle == Obstacle::none && !problem.empty()) {

@@ -188,7 +188,9 @@ Result<ProviderOutput> PoolWorld::perform(const pools::ProviderCall& call) {
   }
   for (const auto& [id, machine] : cloud) {
     if (machine.request.pool == request.pool && machine.listed_at <= now_)
-      output.machines.push_back({machine.request.machine, id, machine.reclaimed_at != time_never});
+      output.machines.push_back({machine.request.machine, id, machine.reclaimed_at != time_never,
+                                 machine.is_stopped, !machine.end_reason.empty(),
+                                 machine.end_reason});
   }
   return output;
 }

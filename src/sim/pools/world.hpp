@@ -25,6 +25,8 @@ struct CloudMachine {
   Time listed_at{};
   Time joins_at = time_never;
   Time reclaimed_at = time_never;
+  bool is_stopped = false;
+  std::string end_reason{};  // Not empty: it is listed as ended.
 };
 
 class PoolWorld {

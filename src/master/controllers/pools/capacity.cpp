@@ -90,7 +90,7 @@ class Growth {
             machine.agent->service == AgentRecord::Service::draining)
           continue;
         const AgentLoad& load = machine.load;
-        if (!load.data.empty() || !load.pinned.empty()) {
+        if (!load.data.empty() || !load.pinned.empty() || !machine.files.empty()) {
           step_.reopen(machine);
           forecast_.open(machine.agent->id);
           continue;

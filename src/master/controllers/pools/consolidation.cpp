@@ -75,7 +75,7 @@ class Consolidation {
 
   std::string why_kept(const Machine& machine) const {
     const AgentLoad& load = machine.load;
-    for (const std::string& why : {load.data, load.pinned, load.outputs}) {
+    for (const std::string& why : {load.data, load.pinned, machine.files, load.outputs}) {
       if (!why.empty()) return why;
     }
     const AgentRecord::Service service = machine.agent->service;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "api/rules/spot.hpp"
 #include "base/check.hpp"
 #include "base/metrics/metrics.hpp"
 #include "cluster/text.hpp"
@@ -15,6 +16,7 @@ namespace {
 using Verb = ProviderCall::Verb;
 
 constexpr Duration list_interval = std::chrono::seconds(15);
+constexpr Duration spot_list_interval = std::chrono::seconds(5);
 constexpr Duration urgent_list_interval = std::chrono::seconds(3);
 constexpr Duration deletion_retry_interval = std::chrono::seconds(15);
 constexpr Duration learning_time = std::chrono::seconds(15);
@@ -96,6 +98,14 @@ void call_for_machine(const Step& step, const Pool& pool, Machine& machine, Verb
   call.request.attributes[pool_machine_attribute] = machine.info().id;
 }
 
+// An interruption notice leaves about two minutes.
+Duration usual_list_interval(const Pool& pool) {
+  const bool has_spot = std::ranges::any_of(pool.machines, [](const auto& one) {
+    return one.second.is_connected && jobs::is_spot(*one.second.agent);
+  });
+  return has_spot ? spot_list_interval : list_interval;
+}
+
 void call_provider(const Step& step, Pool& pool) {
   if (step.now < pool.throttled_until) return;
   std::map<PoolMachineState, std::size_t> open;
@@ -119,7 +129,8 @@ void call_provider(const Step& step, Pool& pool) {
     if ((creates || deletes) && open[state]++ < open_max)
       call_for_machine(step, pool, machine, creates ? Verb::create : Verb::remove);
   }
-  const Duration early = is_urgent ? list_interval - urgent_list_interval : Duration();
+  const Duration early =
+      list_interval - (is_urgent ? urgent_list_interval : usual_list_interval(pool));
   if (pool.is_listing || step.now + early < pool.list_at) return;
   pool.is_listing = true;
   pool.list_at = step.now + list_interval;
@@ -197,7 +208,7 @@ void PoolCore::load(const ClusterState& state, Time now) {
       const PoolMachineState before = machine.stored.info.state;
       pool.is_readable &= refresh(documents::pool_machines, machine, state, id);
       machine.agent = nullptr;
-      machine.listed = nullptr;
+      machine.listed = machine.ended = nullptr;
       machine.is_connected = false;
       machine.load = {};
       if (!is_new && machine.state() == before) continue;

@@ -20,6 +20,13 @@ void set_service(const Step& step, const Machine& machine, AgentRecord::Service 
 
 }  // namespace
 
+bool Machine::is_dead() const {
+  if (is_connected || state() < PoolMachineState::joined || state() > PoolMachineState::draining)
+    return false;
+  return agent == nullptr || agent->state != AgentRecord::State::registered ||
+         (listed != nullptr && (listed->is_stopped || listed->is_interrupted));
+}
+
 const PoolMachineType* Pool::find_type(const std::string& name) const {
   const auto found = std::ranges::find(spec().types, name, &PoolMachineType::name);
   return found == spec().types.end() ? nullptr : &*found;
@@ -47,16 +54,20 @@ std::string Pool::why_leaving(const Machine& machine) const {
 }
 
 std::size_t Pool::serving() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      machines, [](const auto& one) { return one.second.state() <= PoolMachineState::joined; }));
+  return static_cast<std::size_t>(std::ranges::count_if(machines, [](const auto& one) {
+    return one.second.state() <= PoolMachineState::joined && !one.second.is_dead();
+  }));
 }
 
 std::size_t Pool::slots() const {
   std::size_t left = spec().machines_max;
   std::size_t unknown = 0;
+  std::size_t dead = 0;
   for (const auto& [id, machine] : machines) {
     // A copy of the cluster may have as many machines. More suggest a provider that loses tags.
     if (machine.state() == PoolMachineState::unknown && ++unknown <= spec().machines_max) continue;
+    // The limit bounds the cost if the replacements die too.
+    if (machine.is_dead() && ++dead <= spec().machines_max) continue;
     // The instances of a machine that must leave wait for its replacement, also in a full pool.
     const bool is_replaced =
         machine.state() == PoolMachineState::draining && !why_leaving(machine).empty();
@@ -93,9 +104,11 @@ void Step::fail_type(Pool& pool, const Machine& machine, const std::string& why)
   const auto found = pool.status.record.types.find(machine.record.info.type);
   if (found == pool.status.record.types.end()) return;
   PoolTypeStatus& type = found->second;
-  if (type.fingerprint != machine.record.fingerprint || !type.problem.empty()) return;
-  type.retry_at =
-      wall + type_backoff_first * (1 << std::min(type.failures++, type_backoff_doublings));
+  if (type.fingerprint != machine.record.fingerprint ||
+      (!type.problem.empty() && type.problem != reclaimed_type_problem))
+    return;
+  const std::uint32_t doublings = why == reclaimed_type_problem ? 0 : type.failures++;
+  type.retry_at = wall + type_backoff_first * (1 << std::min(doublings, type_backoff_doublings));
   type.problem = one_line(why);
   report(pool, "type " + found->first + ": " + type.problem);
 }
@@ -131,7 +144,9 @@ void Step::declare_gone(const Machine& machine, const std::string& why) const {
 
 std::string one_line(const std::string& message) {
   constexpr std::size_t size_max = 400;
-  std::string line = message.substr(message.size() - std::min(message.size(), size_max));
+  // A cloud's error has its code at the start, and a program's traceback its cause at the end.
+  std::string line = message;
+  if (line.size() > size_max) line.replace(size_max / 2, line.size() - size_max + 5, " ... ");
   std::ranges::replace_if(
       line, [](char c) { return c < ' ' || c > '~'; }, ' ');
   return line.empty() ? "the provider has failed" : line;

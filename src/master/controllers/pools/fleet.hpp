@@ -51,6 +51,8 @@ struct Machine : Edited<PoolMachineRecord> {
   bool is_connected = false;
   AgentLoad load{};
   const ProvidedMachine* listed = nullptr;
+  const ProvidedMachine* ended = nullptr;
+  std::string files{};  // See `track_files`.
 
   // This is the leader's memory.
   Time entered_at{};        // When it first saw the present state, or called `create`.
@@ -59,6 +61,7 @@ struct Machine : Edited<PoolMachineRecord> {
   std::optional<Result<ProviderOutput>> result{};  // It is kept until the state changes.
   Time call_at{};
   Time missing_since = time_never;  // The provider has not listed it since then.
+  Time dead_since = time_never;
   Time spare_since = time_never;
   Time sharing_since = time_never;  // It has been able to pass its images on since then.
   Time kept_until{};                // It is not consolidated before this time.
@@ -66,6 +69,8 @@ struct Machine : Edited<PoolMachineRecord> {
 
   PoolMachineInfo& info() { return record.info; }
   PoolMachineState state() const { return record.info.state; }
+  // True if it has joined, and the masters or the provider say that it no longer works.
+  bool is_dead() const;
 };
 
 struct Pool {
@@ -126,6 +131,8 @@ std::string one_line(const std::string& message);
 
 // lifecycle.cpp: follows each machine from its request to its deletion.
 void follow_machines(const Step&, Pool&);
+// machine_files.cpp: updates `record.files`, and describes them as a sentence about "it".
+std::string track_files(const Step&, const Pool&, Machine&);
 // capacity.cpp: decides which machines to add and which to give up.
 void plan_capacity(const Step&);
 

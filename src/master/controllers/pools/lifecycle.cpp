@@ -31,6 +31,12 @@ void match_listed(Pool& pool) {
   for (const ProvidedMachine& listed : pool.listed) {
     std::string id = listed.machine;
     const auto known = pool.machines.find(id);
+    if (listed.has_ended) {
+      if (known == pool.machines.end()) continue;
+      const std::string& own = known->second.info().provider_id;
+      if (own.empty() || own == listed.provider_id) known->second.ended = &listed;
+      continue;
+    }
     bool is_odd = !id.starts_with(prefix) || id.size() != prefix.size() + machine_id_digits ||
                   !rules::is_id(id);
     if (known != pool.machines.end()) {
@@ -65,6 +71,11 @@ class Lifecycle {
         is_missing ? std::min(machine_.missing_since, *pool_.listed_at) : time_never;
     if (machine_.is_connected || !machine_.load.data.empty())
       machine_.record.data = machine_.load.data;
+    if (machine_.record.data.empty() && machine_.load.mounts_volumes)
+      machine_.record.data = "it has run a task with a volume";
+    machine_.files = track_files(step_, pool_, machine_);
+    machine_.dead_since =
+        machine_.is_dead() ? std::min(machine_.dead_since, step_.now) : time_never;
     if (machine_.record.log != step_.log) return follow_foreign();
     if (info_.state == State::requested) return follow_requested();
     if (info_.state == State::created) return follow_created();
@@ -87,6 +98,14 @@ class Lifecycle {
   }
   bool has_never_appeared() const {
     return is_missing_for(std::min(creation_lag_max, pool_.spec().join_timeout));
+  }
+  bool is_stopped() const { return machine_.listed != nullptr && machine_.listed->is_stopped; }
+  std::string provider_reason() const {
+    const ProvidedMachine* seen = machine_.listed == nullptr ? machine_.ended : machine_.listed;
+    return seen == nullptr || seen->reason.empty() ? "" : " (" + one_line(seen->reason) + ")";
+  }
+  void await_operator(const std::string& why) {
+    info_.status = why + forced_removal_advice(machine_.record);
   }
   void forget() {
     enter(State::deleted, "");
@@ -139,6 +158,7 @@ class Lifecycle {
     if (machine_.is_called) return;
     if (machine_.result && *machine_.result) return confirm((*machine_.result)->provider_id);
     if (machine_.listed != nullptr) return confirm(machine_.listed->provider_id);
+    if (machine_.ended != nullptr) return confirm(machine_.ended->provider_id);
     if (machine_.may_create) return;
     if (machine_.result) {
       const Error& error = machine_.result->error();
@@ -154,13 +174,22 @@ class Lifecycle {
     if (machine_.is_connected) return join();
     if (pool_.is_paused()) return;
     const std::string leaving = pool_.why_leaving(machine_);
-    const bool is_late = age() > pool_.spec().join_timeout || has_never_appeared();
-    if (leaving.empty() && !is_late) return;
+    const std::string failure = why_never_joining();
+    if (leaving.empty() && failure.empty()) return;
     if (machine_.agent != nullptr) return join();  // It has been here, so it may have data.
-    if (!is_late) return enter(State::deleting, leaving);
-    step_.fail_type(pool_, machine_,
-                    "a machine has not joined within " + to_text(pool_.spec().join_timeout));
+    if (failure.empty()) return enter(State::deleting, leaving);
+    step_.fail_type(pool_, machine_, failure);
     enter(State::deleting, "it has never joined");
+  }
+
+  std::string why_never_joining() const {
+    if (machine_.ended != nullptr)
+      return "a machine has ended before it joined" + provider_reason();
+    if (is_stopped()) return "a machine has stopped before it joined" + provider_reason();
+    if (age() > pool_.spec().join_timeout)
+      return "a machine has not joined within " + to_text(pool_.spec().join_timeout);
+    return has_never_appeared() ? "a machine has not joined, and the provider does not list it"
+                                : "";
   }
 
   void join() {
@@ -181,19 +210,40 @@ class Lifecycle {
 
   void follow_absent() {
     const std::string data = machine_.record.data;
-    if (is_missing_for(list_lag_max)) {
+    if (is_missing_for(list_lag_max) || machine_.ended != nullptr) {
       // Only an operator may let an instance start without its data.
       if (data.empty()) step_.declare_gone(machine_, "its provider no longer has the machine");
-      step_.tell(machine_, "pool_machine_lost",
-                 data.empty() ? "no longer exists" : "no longer exists, and had volumes");
+      step_.tell(
+          machine_, "pool_machine_lost",
+          "no longer exists" + provider_reason() + (data.empty() ? "" : ", and had volumes"));
       return forget();
     }
-    if (machine_.agent == nullptr || machine_.agent->state != AgentRecord::State::gone) {
-      info_.status = "its agent is not connected, and may return";
-    } else if (data.empty()) {
-      enter(State::deleting, "its agent is gone");
+    if (machine_.is_dead()) return follow_dead();
+    info_.status = "its agent is not connected, and may return";
+  }
+
+  // The pool has replaced it already, so waiting costs only its price.
+  void follow_dead() {
+    const bool is_gone =
+        machine_.agent == nullptr || machine_.agent->state == AgentRecord::State::gone;
+    std::string why = is_gone ? "its agent is gone" : "its agent is unreachable";
+    if (is_stopped()) why = "it has stopped" + provider_reason();
+    std::string data = machine_.record.data;
+    if (!machine_.files.empty()) data += (data.empty() ? "" : ", and ") + machine_.files;
+    if (!data.empty()) return await_operator(why + ", but " + data);
+    if (is_gone) return enter(State::deleting, why);
+    const bool is_leaving = !pool_.why_leaving(machine_).empty();
+    // Tasks with `unreachable_max` stay open, and may still run.
+    if (!machine_.load.tasks.empty() && !is_stopped()) {
+      info_.status = why + ", and the masters still wait for its tasks";
+    } else if (!is_leaving && !machine_.load.outputs.empty()) {
+      info_.status = why + ", but " + machine_.load.outputs;
+    } else if (machine_.listed != nullptr &&
+               (is_leaving || step_.now >= machine_.dead_since + pool_.spec().join_timeout)) {
+      enter(State::deleting, why);
     } else {
-      info_.status = "its agent is gone, but " + data;
+      info_.status =
+          why + "; it is deleted unless it returns within " + to_text(pool_.spec().join_timeout);
     }
   }
 
@@ -201,7 +251,7 @@ class Lifecycle {
     if (machine_.listed != nullptr && machine_.listed->is_interrupted &&
         !std::exchange(machine_.record.is_interrupted, true)) {
       machine_.record.must_leave = "its provider is reclaiming it";
-      step_.fail_type(pool_, machine_, "the provider has reclaimed a machine");
+      step_.fail_type(pool_, machine_, reclaimed_type_problem);
       step_.tell(machine_, "pool_machine_lost", "has an interruption notice");
     }
     if (info_.state == State::draining) return follow_draining();
@@ -211,7 +261,7 @@ class Lifecycle {
     if (std::string leaving = pool_.why_leaving(machine_); !leaving.empty()) {
       if (machine_.load.immovable.empty() || machine_.record.is_interrupted)
         return step_.drain(machine_, std::move(leaving));
-      info_.status = leaving + ", but " + machine_.load.immovable;
+      await_operator(leaving + ", but " + machine_.load.immovable);
     } else if (info_.state == State::cordoned && service == Service::active) {
       step_.cordon(machine_, info_.status);
     } else {
@@ -241,6 +291,7 @@ class Lifecycle {
     if (!machine_.load.data.empty()) return machine_.load.data;
     if (machine_.agent->service != Service::drained) return "its tasks have yet to move or end";
     if (!machine_.load.outputs.empty()) return machine_.load.outputs;
+    if (!machine_.files.empty()) return machine_.files + forced_removal_advice(machine_.record);
     // After a change of the pool's region, `delete` would succeed and leave the machine running.
     if (machine_.listed == nullptr) return "the provider does not list it";
     if (!workload.uses_built_images()) return {};
@@ -254,7 +305,8 @@ class Lifecycle {
 
   void follow_deleting() {
     if (machine_.is_connected && !info_.agent.empty() && !machine_.record.is_forced &&
-        (machine_.agent->service != Service::drained || !machine_.load.data.empty()))
+        (machine_.agent->service != Service::drained || !machine_.load.data.empty() ||
+         !machine_.files.empty()))
       return enter(State::joined, "it was activated");
     step_.declare_gone(machine_, "pool " + pool_.spec().name + " deletes its machine");
     if (!machine_.result) return;
@@ -318,8 +370,7 @@ void follow_machines(const Step& step, Pool& pool) {
     if (!machine.info().agent.empty())
       machine.agent = step.workload.state().find(AgentId(machine.info().agent));
     machine.is_connected = step.workload.is_connected(machine.agent);
-    if (machine.agent != nullptr)
-      machine.load = step.workload.load_of(*machine.agent, pool.spec().keep_outputs);
+    if (machine.agent != nullptr) machine.load = step.workload.load_of(*machine.agent, pool.spec());
     Lifecycle(step, pool, machine).follow();
   }
   learn_types(step, pool);

@@ -10,6 +10,8 @@
 namespace cluster::pools {
 namespace {
 
+constexpr double reclaimed_price_factor = 1e4;
+
 // Until a machine of the type has joined, it is assumed to have all that the pool leaves open.
 Offer expected_offer(const Workload& workload, const PoolSpec& pool, const PoolMachineType& type,
                      const PoolTypeStatus& learned) {
@@ -42,8 +44,11 @@ Market::Market(const Step& step) : step_(step) {
     for (const PoolMachineType& type : pool.spec().types) {
       const PoolTypeStatus& status = pool.status.record.types.at(type.name);
       Offer offer = expected_offer(step.workload, pool.spec(), type, status);
-      const bool sells =
-          grows && status.problem.empty() && !pool.is_drained(offer.agent.attributes);
+      // The provider is short of such machines, so every other type that suits comes first.
+      const bool is_reclaimed = status.problem == reclaimed_type_problem;
+      if (is_reclaimed) offer.price = std::max(offer.price, 0.01) * reclaimed_price_factor;
+      const bool sells = grows && (status.problem.empty() || is_reclaimed) &&
+                         !pool.is_drained(offer.agent.attributes);
       (sells ? available_ : others_).push_back(std::move(offer));
     }
     for (const auto& [id, machine] : pool.machines)
@@ -82,7 +87,7 @@ void Market::request(const Offer& offer, std::string reason) {
   machine.record = {.info = {.id = id,
                              .type = offer.type,
                              .since = step_.wall,
-                             .price = offer.price,
+                             .price = pool.find_type(offer.type)->price,
                              .reason = std::move(reason),
                              .status = "it is being created"},
                     .pool = offer.pool,

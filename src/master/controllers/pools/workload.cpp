@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "api/model/migration.hpp"
+#include "api/model/pool.hpp"
 #include "api/model/schedule.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/text/base64.hpp"
 #include "master/jobs/bookings/bookings.hpp"
+#include "master/jobs/colocations.hpp"
 #include "master/jobs/stage_agents.hpp"
 #include "master/jobs/task.hpp"
 
@@ -71,6 +73,7 @@ Workload::Workload(const ClusterState& state, const master::LiveView& live)
   read_documents();
   for (const auto& [id, job] : state.jobs()) read_job(job);
   read_evacuations();
+  read_host_paths();
   uses_built_images_ |= needs_.contains(need_of_built_images);
   for (const ServiceVolumes& volumes : volumes_) {
     for (const VolumeHome& home : volumes.homes) {
@@ -121,6 +124,30 @@ void Workload::read_evacuations() {
   }
 }
 
+// A short task may begin and end between two steps, so the history counts too.
+void Workload::read_host_paths() {
+  const auto writes = [](const StageSpec& stage) {
+    return std::ranges::any_of(stage.settings.volumes, is_writable_host_path);
+  };
+  std::map<JobId, const JobSpec*> writers;
+  for (const auto& [id, job] : state_.jobs()) {
+    // A removed service no longer says whether it ran on every agent.
+    const bool is_former = is_terminal(job.state) && job.spec.kind == JobKind::service;
+    if (std::ranges::any_of(job.spec.stages, writes) && !is_former && !runs_everywhere(job.spec))
+      writers[id] = &job.spec;
+  }
+  if (writers.empty()) return;
+  const auto add = [&](const TaskRecord& task) {
+    const auto job = task.job ? writers.find(task.job->job) : writers.end();
+    if (job == writers.end() || task.job->stage >= job->second->stages.size()) return;
+    for (const VolumeMount& mount : job->second->stages[task.job->stage].settings.volumes) {
+      if (is_writable_host_path(mount)) host_paths_[task.agent].insert(mount.source);
+    }
+  };
+  for (const auto& [key, task] : state_.tasks()) add(task);
+  for (const TaskRecord& task : state_.tables().history) add(task);
+}
+
 void Workload::read_job(const JobRecord& job) {
   if (!is_terminal(job.state) && std::ranges::any_of(job.spec.stages, keeps_apart))
     apart_.push_back(&job.spec);
@@ -161,12 +188,13 @@ std::string Workload::blocking_problem(const AgentId& agent) const {
   return found == problems->second.end() ? "" : found->message;
 }
 
-AgentLoad Workload::load_of(const AgentRecord& agent, Duration keep_outputs) const {
+AgentLoad Workload::load_of(const AgentRecord& agent, const PoolSpec& pool) const {
   AgentLoad load;
   add_volumes(agent, load);
+  if (host_paths_.contains(agent.id)) load.host_paths = host_paths_.at(agent.id);
   if (const auto found = outputs_.find(agent.id); found != outputs_.end()) {
     const JobRecord& job = *found->second;
-    if (!is_terminal(job.state) || live_.at - job.ended_at < keep_outputs)
+    if (!is_terminal(job.state) || live_.at - job.ended_at < pool.keep_outputs)
       load.outputs = "it has outputs of job " + job.spec.id.value() + " (keep_outputs)";
   }
   const auto is_dynamic = [](const Reservation& one) { return !one.holders.back().is_static; };
@@ -176,7 +204,7 @@ AgentLoad Workload::load_of(const AgentRecord& agent, Duration keep_outputs) con
   if (set_targets_.contains(agent.id)) load.pinned = "volumes or a group are moving to it";
   if (launching_.contains(agent.id)) load.finishing = "it is starting a task";
   if (const TasksOfAgent* its = state_.tasks_of(agent.id)) {
-    for (const TaskKey& key : its->keys) add_task(*state_.find(key), load);
+    for (const TaskKey& key : its->keys) add_task(*state_.find(key), pool, load);
   }
   return load;
 }
@@ -192,14 +220,14 @@ void Workload::add_volumes(const AgentRecord& agent, AgentLoad& load) const {
     load.data = "its agent has not reported its volumes";
   }
   for (const std::string& name : volumes) {
-    load.data = "it has the only copy of volume " + name;
+    load.data = only_copy_status + name;
     if (stays_.contains(name) && stays_.at(name)) load.immovable = load.data;
   }
   for (const Volume& volume : agent.volumes)
-    load.immovable = load.data = "it has the only copy of volume " + volume.id.value();
+    load.immovable = load.data = only_copy_status + volume.id.value();
 }
 
-void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
+void Workload::add_task(const TaskRecord& task, const PoolSpec& pool, AgentLoad& load) const {
   if (is_terminal(task.status.state)) return;
   const JobRecord* job = task.job ? state_.find(task.job->job) : nullptr;
   if (job != nullptr && runs_everywhere(job->spec)) return;
@@ -211,6 +239,7 @@ void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
   const TaskSettings& settings = job->spec.stages[task.job->stage].settings;
   const ServiceRecord* service = find_service(job->spec.service);
   const std::string runs = "it runs " + (service == nullptr ? job->spec.id.value() : service->name);
+  load.mounts_volumes |= std::ranges::any_of(settings.volumes, jobs::is_on_agent_disk);
   const bool stops_first = service == nullptr || settings.ordered || settings.gang ||
                            std::ranges::any_of(settings.volumes, is_lone);
   if (!settings.colocate.empty()) {
@@ -218,7 +247,7 @@ void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
   } else if (job->spec.kind == JobKind::batch || task.kill_requested ||
              !is_wanted(job->tasks[task.job->stage][task.job->index])) {
     load.finishing = runs;
-  } else if (std::ranges::any_of(settings.volumes, is_writable_host_path)) {
+  } else if (pool.keep_host_paths && std::ranges::any_of(settings.volumes, is_writable_host_path)) {
     load.pinned = runs + ", which may write to a host path";
   } else if (stops_first) {
     load.pinned = runs + ", which would have to stop before it is replaced";

@@ -8,6 +8,7 @@
 
 #include "api/model/service.hpp"
 #include "api/model/service_volumes.hpp"
+#include "cluster/client/pools.hpp"
 #include "master/jobs/evacuations.hpp"
 #include "master/live_view.hpp"
 #include "master/state/cluster_state.hpp"
@@ -22,6 +23,8 @@ struct AgentLoad {
   std::string pinned{};                    // A task that a drain would interrupt, or a reservation.
   std::string finishing{};                 // A task that ends by itself.
   std::vector<const TaskRecord*> tasks{};  // Instances that run on every agent are left out.
+  std::set<std::string> host_paths{};      // Present or recent tasks could write to these.
+  bool mounts_volumes = false;  // A task has a volume on its disk, which may not be reported yet.
 };
 
 class Workload {
@@ -36,7 +39,7 @@ class Workload {
   std::string blocking_problem(const AgentId&) const;
   bool is_reserved(const AgentId& agent) const { return booked_.contains(agent); }
 
-  AgentLoad load_of(const AgentRecord&, Duration keep_outputs) const;
+  AgentLoad load_of(const AgentRecord&, const PoolSpec&) const;
 
   const ServiceRecord* find_service(const std::string& name) const;
   const std::vector<ServiceVolumes>& volumes() const { return volumes_; }
@@ -59,8 +62,9 @@ class Workload {
   void read_documents();
   void read_job(const JobRecord&);
   void read_evacuations();
+  void read_host_paths();
   void add_volumes(const AgentRecord&, AgentLoad&) const;
-  void add_task(const TaskRecord&, AgentLoad&) const;
+  void add_task(const TaskRecord&, const PoolSpec&, AgentLoad&) const;
 
   const ClusterState& state_;
   const master::LiveView& live_;
@@ -73,6 +77,7 @@ class Workload {
   std::map<AgentId, std::set<std::string>> homes_;
   std::map<std::string, bool> stays_;  // True: only services with `every_agent` mount the volume.
   std::map<AgentId, const JobRecord*> outputs_;  // The job that needs them the longest.
+  std::map<AgentId, std::set<std::string>> host_paths_;
   std::set<AgentId> launching_;
   std::set<AgentId> receiving_;
   std::set<AgentId> booked_;

@@ -25,10 +25,10 @@ PoolInfo describe_pool(const ClusterView& state, const std::string& name,
   pool.drained = record->drained;
   if (status->observed != document.revision) return pool;
   pool.is_full = status->is_full;
-  pool.is_settled = record->state != PoolState::removing;
+  pool.is_settled = true;
   if (!status->problem.empty()) pool.problems.push_back(status->problem);
   for (const auto& [type, its] : status->types) {
-    if (its.problem.empty()) continue;
+    if (its.problem.empty() || its.problem == reclaimed_type_problem) continue;
     pool.problems.push_back("type " + type + " is not used until " + utc_text(its.retry_at) + ": " +
                             its.problem);
   }
@@ -50,13 +50,20 @@ wire::PoolRows pool_rows(const View& view, const wire::GetPools& request,
     const PoolMachineState state = machine->info.state;
     if (state == PoolMachineState::deleted) continue;
     PoolInfo& pool = pools.at(machine->pool);
-    pool.is_settled &= machine->must_leave.empty() &&
-                       (state == PoolMachineState::joined || state == PoolMachineState::unknown);
+    if (!machine->is_forced && machine->info.status.ends_with(forced_removal_advice(*machine))) {
+      pool.problems.push_back("machine " + machine->info.id + " is kept: " + machine->info.status);
+    } else {
+      pool.is_settled &= pool.state != PoolState::removing && machine->must_leave.empty() &&
+                         (state == PoolMachineState::joined || state == PoolMachineState::unknown);
+    }
     pool.cost_per_hour += machine->info.price;
     pool.machines.push_back(machine->info);
   }
   wire::PoolRows response;
-  for (auto& [name, pool] : pools) response.rows.push_back(std::move(pool));
+  for (auto& [name, pool] : pools) {
+    pool.is_settled &= pool.state != PoolState::removing || !pool.machines.empty();
+    response.rows.push_back(std::move(pool));
+  }
   return response;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/schedule.hpp"
+#include "api/rules/spot.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/text/base64.hpp"
 #include "master/jobs/colocations.hpp"
@@ -76,10 +77,11 @@ VolumeSetDemand demand_of_members(const std::vector<SetMember>& members, const R
     if (demand.role.empty()) demand.role = role_of(stage);
     for (const PlacementRule& rule : stage.settings.placement) {
       // Imports suspend a job with a rule that no agent fulfils.
-      if (rule.weight == 0 && rule.rule <= PlacementOperator::unlike &&
-          rule.attribute != "suspended")
+      if ((rule.weight == 0 || jobs::is_about_spot(rule)) &&
+          rule.rule <= PlacementOperator::unlike && rule.attribute != "suspended")
         add_if_new(demand.placement, rule);
     }
+    if (jobs::avoids_spot(stage.settings)) add_if_new(demand.placement, jobs::rule_against_spot());
     for (const std::string& need : jobs::needs_of_stage(*member.job, member.stage))
       add_if_new(demand.features, need);
   }
