@@ -416,6 +416,9 @@ struct NodeAgent {
   isRegistered @2 :Bool;
   problem @3 :Text;
   isolation @4 :Text;
+  isProbing @5 :Bool;
+  probedPeers @6 :UInt32;
+  networkWarnings @7 :List(Text);
 }
 
 struct NodeStatus {               # cluster::NodeStatus

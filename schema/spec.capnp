@@ -149,6 +149,7 @@ struct AgentProblem {             # ours
   kind @0 :Text;
   message @1 :Text;
   blocksLaunches @2 :Bool;
+  peer @3 :Text;
 }
 
 struct CertificateExpiry {        # ours

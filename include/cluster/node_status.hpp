@@ -51,7 +51,12 @@ struct NodeStatus {
     bool is_registered = false;
     std::string problem;    // Why it is not registered.
     std::string isolation;  // Names the mechanism that limits its tasks.
-    CLUSTER_FIELDS(id, endpoint, is_registered, problem, isolation)
+    // These describe its probes of the task network (docs/network.md).
+    bool is_probing = false;  // A result is still missing.
+    std::uint32_t probed_peers = 0;
+    std::vector<std::string> network_warnings{};
+    CLUSTER_FIELDS(id, endpoint, is_registered, problem, isolation, is_probing, probed_peers,
+                   network_warnings)
     friend bool operator==(const AgentPart&, const AgentPart&) = default;
   };
 

@@ -153,6 +153,16 @@ void AgentParts::on_masters(Agent& agent,
                             std::function<void(const std::vector<Endpoint>&)> observer) {
   agent.impl_->on_masters = std::move(observer);
 }
+std::function<void(const std::vector<AgentProblem>&)> AgentParts::network_observer(Agent& agent) {
+  auto& instance = *agent.impl_;
+  const auto tell =
+      instance.lifeline->guard([&instance](const std::vector<AgentProblem>& problems) {
+        instance.driver->set_network_problems(problems);
+      });
+  return [&to = instance.host, tell](const std::vector<AgentProblem>& problems) {
+    to.post([pass = tell, problems]() mutable { pass(problems); });
+  };
+}
 ExecutorPort& AgentParts::executors(Agent& agent) { return *agent.impl_->driver; }
 TaskCommands& AgentParts::commands(Agent& agent) { return *agent.impl_->commands; }
 const AgentCore& AgentParts::core(const Agent& agent) { return agent.impl_->driver->core(); }

@@ -10,6 +10,7 @@
 #include "agentlib/executor/executor_link.hpp"
 #include "api/model/access.hpp"
 #include "cluster/agent.hpp"
+#include "cluster/client/agent_parts.hpp"
 
 namespace cluster {
 
@@ -24,6 +25,8 @@ struct AgentParts {
   // The masters that the agent knows. The observer hears of each change.
   static std::vector<Endpoint> masters(const Agent&);
   static void on_masters(Agent&, std::function<void(const std::vector<Endpoint>&)> observer);
+  // Any thread may call the result with all problems of the task network, while the runtime exists.
+  static std::function<void(const std::vector<AgentProblem>&)> network_observer(Agent&);
   static agentlib::ExecutorPort& executors(Agent&);
   static agentlib::TaskCommands& commands(Agent&);
   // Has the tasks, and what the agent reports about itself. It changes with each input: do not keep

@@ -395,6 +395,15 @@ void AgentCore::on_problems(std::vector<AgentProblem> problems, Effects& effects
   tell_problems(effects);
 }
 
+void AgentCore::on_network_problems(std::vector<AgentProblem> problems, Effects& effects) {
+  for (const AgentProblem& problem : problems) {
+    if (std::ranges::count(options_.network_problems, problem) == 0)
+      logger_.warning("a probe of the task network has failed", "what", problem.message);
+  }
+  options_.network_problems = std::move(problems);
+  tell_problems(effects);
+}
+
 void AgentCore::on_shutdown(const Timestamp& at, Effects& effects) {
   Tasks::Told told;
   tasks_.shut_down(at, effects, told);
@@ -417,6 +426,7 @@ std::optional<AgentProblem> AgentCore::disk_problem() const {
 
 std::vector<AgentProblem> AgentCore::all_problems() const {
   std::vector<AgentProblem> all = problems_;
+  all.insert(all.end(), options_.network_problems.begin(), options_.network_problems.end());
   if (full_ && disk_problem() == full_) all.push_back(*full_);
   return all;
 }

@@ -31,6 +31,7 @@ struct CoreOptions {
   // How long to refuse tasks after the checkpoint was full.
   Duration disk_pause = std::chrono::seconds(5);
   std::string volumes{};  // A `VolumeReport` as JSON.
+  std::vector<AgentProblem> network_problems{};
   AgentHolder holder{};
   std::string version{};
   std::optional<CertificateExpiry> certificate{};
@@ -74,6 +75,7 @@ class AgentCore {
   void on_time(const Timestamp&, Effects&);
   // Receives the complete list of problems that the launcher has found with this machine.
   void on_problems(std::vector<AgentProblem>, Effects&);
+  void on_network_problems(std::vector<AgentProblem>, Effects&);  // The same from the probes.
   // The machine shuts down: ends all tasks, so that they run again later or elsewhere.
   void on_shutdown(const Timestamp&, Effects&);
   // The checkpoint was full, so no task is accepted for a while.

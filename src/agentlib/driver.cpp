@@ -96,6 +96,11 @@ void AgentDriver::set_features(const std::vector<AgentFeature>& features) {
   feed([&](const Timestamp&, Effects& effects) { core_.on_features(features, effects); });
 }
 
+void AgentDriver::set_network_problems(const std::vector<AgentProblem>& problems) {
+  options_.network_problems = problems;  // For the core that follows a full disk.
+  feed([&](const Timestamp&, Effects& effects) { core_.on_network_problems(problems, effects); });
+}
+
 void AgentDriver::set_volumes(const std::string& report) {
   options_.volumes = report;  // For the core that follows a full disk.
   feed([&](const Timestamp&, Effects& effects) { core_.on_volumes(report, effects); });

@@ -70,7 +70,8 @@ class AgentDriver final : public runtime::SessionHandler,
   void evict(const TaskKey&, const std::string& why, bool is_urgent);
   void set_total(const Resources&);
   void set_features(const std::vector<AgentFeature>&);  // When a CSI plug-in has answered.
-  void set_volumes(const std::string& report);          // A `VolumeReport` as JSON.
+  void set_network_problems(const std::vector<AgentProblem>&);
+  void set_volumes(const std::string& report);  // A `VolumeReport` as JSON.
   void set_masters(const std::vector<Endpoint>&);
   // Asks the master about somebody's rights. Returns false if there is none that knows the
   // question.

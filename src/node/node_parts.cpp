@@ -205,11 +205,14 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
                                 ignored);
   }
   if (::geteuid() == 0 && !with.launcher && outer.disks() == nullptr) {
+    proxy::NetworkProber::Observer observer;
+    runtime::run_on_node(outer, [&] { observer = AgentParts::network_observer(*started); });
     network = std::make_unique<proxy::TaskNetwork>(
         proxy::TaskNetworkSetup{.agent_directory = AgentParts::directory(*started),
                                 .agent = started->id().value(),
                                 .mtu = with.network.mtu,
-                                .respects_firewall = with.network.respects_firewall},
+                                .respects_firewall = with.network.respects_firewall,
+                                .on_problems = std::move(observer)},
         outer.logger());
   }
   runtime::run_on_node(outer, [&] {
@@ -307,12 +310,14 @@ void Node::Impl::hand_over() {
 
 void Node::Impl::close_services() {
   std::string directory;
+  std::unique_ptr<proxy::TaskNetwork> closed_network;
   runtime::run_on_node(outer, [&] {
+    closed_network = std::move(network);
     if (services) services->stop_following();
     if (services && has_ended_tasks) directory = AgentParts::directory(*agent);
   });
   services.reset();
-  network.reset();
+  closed_network.reset();
   if (directory.empty()) return;
   proxy::remove_local_services(directory);
   proxy::remove_task_network(directory);
@@ -427,6 +432,12 @@ NodeStatus Node::Impl::look() const {
                     .is_registered = agent->is_registered(),
                     .problem = agent->problem(),
                     .isolation = agent->isolation()};
+    if (network) {
+      proxy::ProbeReport probes = network->probe_report();
+      status.agent->is_probing = probes.is_pending;
+      status.agent->probed_peers = probes.peers;
+      status.agent->network_warnings = std::move(probes.warnings);
+    }
     if (!options.is_member) {
       status.state = agent->is_registered() ? NodeState::serving : NodeState::joining;
       status.reason = status.agent->problem;

@@ -16,6 +16,7 @@
 #include "leave.hpp"
 #include "local/cluster_starter.hpp"
 #include "machine_node.hpp"
+#include "network_warnings.hpp"
 #include "node_unit.hpp"
 #include "signals.hpp"
 #include "system.hpp"
@@ -291,6 +292,7 @@ class MachineSetup {
     if (!tokens) return tokens.error();
     has_served_ = true;
     if (settings_.runs_ingress) warn_of_denied_ingress(**client);
+    if (!is_founder) warn_of_task_network(**client);
     const std::string kind = is_master_ ? "master" : "agent";
     if (command_.json) {
       say(dump_json({{"changed", is_changed_},

@@ -30,13 +30,17 @@ struct AgentLabelChange {
 
 // Says why an agent cannot run tasks at present, or should get fewer of them.
 struct AgentProblem {
-  // "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.
+  // "disk", "supervisor", "memory", "scope", "shutdown", "network" or "launches". Readers must
+  // accept others.
   std::string kind{};
   std::string message{};  // A text for users: "2 MB are free in /var/lib/cluster".
   // True if launches would fail; the master then offers none of the agent's resources. Otherwise
   // the agent still runs tasks, but jobs prefer other agents.
   bool blocks_launches = false;
-  CLUSTER_FIELDS(kind, message, blocks_launches)
+  // The agent at the other end of a broken network path. Either may be at fault, so such a problem
+  // does not affect placement.
+  std::string peer{};
+  CLUSTER_FIELDS(kind, message, blocks_launches, peer)
   friend bool operator==(const AgentProblem&, const AgentProblem&) = default;
 };
 

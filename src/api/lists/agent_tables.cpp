@@ -94,7 +94,8 @@ const FieldTable<AgentProblem>& agent_problem_table() {
   static const auto& table = *new FieldTable<Row>("AgentProblem", "",
                                                   {{"kind", &Row::kind},
                                                    {"message", &Row::message},
-                                                   {"blocks_launches", &Row::blocks_launches}});
+                                                   {"blocks_launches", &Row::blocks_launches},
+                                                   {"peer", &Row::peer, omit_empty}});
   return table;
 }
 

@@ -16,6 +16,8 @@ inline constexpr std::string_view dropped_unclear = "agent";
 // files come, did not answer. Other tasks can start on the agent.
 inline constexpr std::string_view dropped_source = "source";
 
+inline constexpr const char* problem_network = "network";  // An agent's probes find this kind.
+
 // The leader finds these kinds of problems.
 inline constexpr const char* problem_partition = "partition";  // It is silent, like most others.
 inline constexpr const char* problem_returning = "returning";  // It waits for others to return.

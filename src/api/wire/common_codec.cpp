@@ -121,6 +121,7 @@ void write(ProblemList::Builder out, const std::vector<AgentProblem>& value) {
     out[i].setKind(to_text(value[i].kind));
     out[i].setMessage(to_text(value[i].message));
     out[i].setBlocksLaunches(value[i].blocks_launches);
+    if (!value[i].peer.empty()) out[i].setPeer(to_text(value[i].peer));
   }
 }
 
@@ -130,7 +131,8 @@ std::vector<AgentProblem> read(Decoding&, ProblemList::Reader in) {
   for (auto problem : in) {
     problems.push_back({.kind = from_text(problem.getKind()),
                         .message = from_text(problem.getMessage()),
-                        .blocks_launches = problem.getBlocksLaunches()});
+                        .blocks_launches = problem.getBlocksLaunches(),
+                        .peer = from_text(problem.getPeer())});
   }
   return problems;
 }

@@ -8,6 +8,7 @@
 
 #include "client/doctor/agent_findings.hpp"
 #include "client/doctor/certificate_findings.hpp"
+#include "client/doctor/network_findings.hpp"
 #include "client/doctor/volume_findings.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
@@ -254,6 +255,7 @@ std::vector<Finding> diagnose(const Evidence& seen) {
   for (const SeenDirectory& directory : seen.directories) look_at_directory(directory, findings);
   look_at_certificates(seen, findings);
   look_at_absent_agents(seen, findings);
+  look_at_task_network(seen, findings);
   if (!seen.backup_problem.empty()) {
     findings.push_back({.severity = FindingSeverity::soon,
                         .what = "The latest scheduled backup of the masters has failed: " +
@@ -262,7 +264,7 @@ std::vector<Finding> diagnose(const Evidence& seen) {
                                  "backup-schedule set --wait PLACE`."}});
   }
   for (const auto& [agent, problem] : seen.agent_problems) {
-    if (is_about_absence(problem)) continue;
+    if (is_about_absence(problem) || problem.kind == wire::problem_network) continue;
     findings.push_back(
         {.severity = problem.blocks_launches ? FindingSeverity::broken : FindingSeverity::soon,
          .what =

@@ -187,6 +187,29 @@ Op<std::string> try_connection(Call call, TestConnection test) {
   co_return Error{Errc::timed_out, "the agent has not finished it"};
 }
 
+// Returns a failed probe between an agent of the client and one of the service, or an empty text.
+std::string find_broken_path(const wire::AgentRows& agents, const ServiceClient& client,
+                             const operators::ReachFacts& facts) {
+  const auto leads = [&](const std::string& from, const std::string& to) {
+    return std::ranges::any_of(facts.instances, [&](const wire::InstanceRow& instance) {
+      const bool is_from = from.empty()
+                               ? client.agents.size() > client.agents.count(AgentId(instance.agent))
+                               : client.agents.contains(AgentId(from));
+      return is_from && instance.agent != from && (to.empty() || instance.agent == to);
+    });
+  };
+  for (const wire::AgentRow& row : agents.rows) {
+    const std::string& id = row.record.id.value();
+    for (const AgentProblem& problem : row.problems) {
+      // A problem without a peer concerns all other agents.
+      if (problem.kind == wire::problem_network &&
+          (leads(id, problem.peer) || leads(problem.peer, id)))
+        return "on agent " + id + ", " + problem.message;
+    }
+  }
+  return {};
+}
+
 Explanation judge_reach(const std::string& from, const ServiceClient& tasks,
                         const operators::ReachFacts& facts) {
   const std::string& service = facts.service;
@@ -222,6 +245,14 @@ Op<Explanation> explain_reach(Call call, std::string from, std::string service) 
   if (from.empty()) co_return Explanation{.reasons = operators::describe_reach(*facts)};
   Explanation verdict = judge_reach(from, *tasks, *facts);
   if (!verdict.summary.starts_with(from + " reaches ")) co_return verdict;
+  if (facts->network.mode == NetworkMode::cluster) {
+    const auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+    const std::string broken = agents ? find_broken_path(*agents, *tasks, *facts) : "";
+    if (!broken.empty()) {
+      verdict.summary = from + " does not reach " + facts->service + " reliably: " + broken;
+      co_return verdict;
+    }
+  }
   const auto test = choose_connection(*tasks, *facts);
   Result<std::string> failure = Error{Errc::unsupported,
                                       "that needs a running client on an up-to-date agent, and a "

@@ -43,7 +43,8 @@ bool AgentHealth::is_blocked(Time now) const { return is_paused(now) || says_blo
 
 std::string AgentHealth::caution() const {
   if (failures_ > 0) return "the last launch on it failed: " + why_;
-  return reported_.empty() ? std::string() : reported_.front().message;
+  const auto own = std::ranges::find(reported_, std::string(), &wire::AgentProblem::peer);
+  return own == reported_.end() ? std::string() : own->message;
 }
 
 std::vector<wire::AgentProblem> AgentHealth::problems(Time now) const {

@@ -161,6 +161,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.removes_volumes = request.removes_volumes;
   agent.health.report(request.problems, at.now);
   agent.health.end_pause(at.now);
+  agent.registered_at = at.now;
   ++parts_.counters.agent_registrations;
   if (is_new_session) prepare_registration(at, agent, effects);
   if (!agent.losing && !changing_holders_.contains(request.agent) &&

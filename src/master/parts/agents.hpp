@@ -96,6 +96,7 @@ class Agents {
     std::optional<wire::RegisterAgentRequest> registering;  // Set while its command is in progress.
     Time heard{};         // When it was last heard, or when it went away.
     Time last_message{};  // Unlike `heard`, the end of its session does not change it.
+    Time registered_at{};
     bool losing = false;  // A LoseAgent command is in progress.
     AgentHealth health;
     AgentProcess process;
@@ -136,6 +137,7 @@ class Agents {
 
   // agents_silence.cpp
   bool is_silent(const Agent&, Time now) const;
+  bool should_answer_probes(const AgentId&, Time now) const;
   void take_census(Timestamp);
   void check_silence(Timestamp, Effects&);
   void check_suspended(Timestamp, Effects&);

@@ -32,6 +32,16 @@ bool Agents::is_silent(const Agent& link, Time now) const {
   return link.last_message + losses_.silent_after() <= now;
 }
 
+// Probes fail for nine seconds before an agent reports them, so a peer that has died is silent by
+// then. One that has just returned needs a few rounds of probes to clear the reports about it.
+bool Agents::should_answer_probes(const AgentId& id, Time now) const {
+  const Duration silence_max = parts_.options.ping_interval + std::chrono::seconds(4);
+  const auto link = agents_.find(id);
+  return link != agents_.end() && link->second.session &&
+         now < link->second.last_message + silence_max &&
+         now >= link->second.registered_at + std::chrono::seconds(10);
+}
+
 void Agents::take_census(Timestamp at) {
   LossPolicy::Census census;
   for (const auto& [id, link] : agents_) {
@@ -163,6 +173,9 @@ void Agents::check_returned(Timestamp at) {
 std::vector<wire::AgentProblem> Agents::problems_of(const AgentId& id, const Agent& link,
                                                     Time now) const {
   std::vector<wire::AgentProblem> problems = link.health.problems(now);
+  std::erase_if(problems, [&](const wire::AgentProblem& one) {
+    return !one.peer.empty() && !(link.session && should_answer_probes(AgentId(one.peer), now));
+  });
   claims_.add_problems(id, problems);
   if (link.is_awaiting && link.reconciled) {
     problems.push_back({.kind = wire::problem_returning,

@@ -13,6 +13,7 @@
 #include "cluster/text.hpp"
 #include "master/controllers/services/instances.hpp"
 #include "master/jobs/homes.hpp"
+#include "master/planner/network_reasons.hpp"
 #include "master/planner/quota_notes.hpp"
 #include "master/planner/remedies.hpp"
 #include "master/state/access_objects.hpp"
@@ -303,8 +304,10 @@ class Explainer {
   std::size_t add_tasks(const JobRecord& job, Explanation& answer) {
     std::size_t ready = 0;
     std::size_t unready = 0;
+    std::set<AgentId> networked;
     for_each_task(job.spec.id, [&](const TaskRecord& task, const TaskStatus& status) {
       const std::string problem = problem_of_running(job, task, status);
+      if (task.details->address != 0) networked.insert(task.agent);
       if (!registered_.contains(task.agent)) add_home(job, task.job->index, answer);
       if (problem.empty()) {
         ++ready;
@@ -317,6 +320,8 @@ class Explainer {
                                " further tasks are not ready either; `cluster tasks --job " +
                                job.spec.id.value() + "` lists them");
     }
+    for (const std::string& reason : network_reasons(facts_.live, networked))
+      add_once(answer.reasons, reason);
     // Tasks of a stage wait for few different reasons.
     std::map<std::pair<std::uint32_t, std::string>, std::vector<std::uint32_t>> reasons;
     std::map<std::uint32_t, std::vector<std::uint32_t>> listed;  // By stage.

@@ -17,6 +17,8 @@ inline constexpr const char* vxlan_device_prefix = "clv";
 inline constexpr const char* wireguard_device_prefix = "clw";
 
 inline std::uint32_t vxlan_id(std::uint32_t subnet) { return subnet >> 8; }
+// Peers limit their ICMP errors for each address, so probes do not share the gateway's.
+inline std::uint32_t probe_source(const SubnetAddress& subnet) { return subnet.first(); }
 bool is_metric_of(std::uint32_t subnet, std::uint32_t metric);
 std::string route_key(const SubnetAddress& destination, std::uint32_t metric);
 

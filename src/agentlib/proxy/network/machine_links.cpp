@@ -127,6 +127,20 @@ std::map<std::string, std::uint32_t> read_machine_addresses() {
   return addresses;
 }
 
+std::string source_address_for(const std::string& destination) {
+  const auto to = parse_ipv4(destination);
+  if (!to) return {};
+  const agentlib::OwnedFile socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{
+      .sin_family = AF_INET, .sin_port = 1, .sin_addr = {htonl(*to)}, .sin_zero = {}};
+  socklen_t size = sizeof address;
+  auto* any = reinterpret_cast<sockaddr*>(&address);
+  // Connecting a UDP socket sends nothing.
+  if (::connect(socket.get(), any, size) != 0 || ::getsockname(socket.get(), any, &size) != 0)
+    return {};
+  return ipv4_text(ntohl(address.sin_addr.s_addr));
+}
+
 std::string apply_links(const LinkPlan& plan, const std::string& directory) {
   std::string first_problem;
   const auto note = [&](std::string problem) {
@@ -138,6 +152,7 @@ std::string apply_links(const LinkPlan& plan, const std::string& directory) {
   // An address on lo keeps the gateway, and the routes that use it as their source, without tasks.
   std::string commands =
       "address replace " + ipv4_text(plan.subnet.gateway()) + "/32 scope link dev lo\n";
+  commands += "address replace " + ipv4_text(probe_source(plan.subnet)) + "/32 scope link dev lo\n";
   const std::string vxlan = agentlib::device_name(vxlan_device_prefix, plan.subnet.address);
   const std::string wireguard = agentlib::device_name(wireguard_device_prefix, plan.subnet.address);
   if (plan.vxlan.empty()) {
@@ -178,7 +193,8 @@ void remove_links(const SubnetAddress& subnet) {
   }
   std::string commands;
   for (const std::string& key : routes_of_agent(subnet)) commands += "route delete " + key + "\n";
-  commands += "address delete " + ipv4_text(subnet.gateway()) + "/32 dev lo\n";
+  for (const std::uint32_t address : {subnet.gateway(), probe_source(subnet)})
+    commands += "address delete " + ipv4_text(address) + "/32 dev lo\n";
   run_network_tool("ip", {"-force", "-batch", "-"}, commands);
 }
 

@@ -18,6 +18,9 @@ std::string run_network_tool(const std::string& program, std::vector<std::string
 // Returns the MTU of the interface of each IPv4 address, without those of tasks' veth pairs.
 std::map<std::string, std::uint32_t> read_machine_addresses();
 
+// Returns the address from which this machine would send to another one, or an empty text.
+std::string source_address_for(const std::string& destination);
+
 // Does not interrupt traffic on links that already fit. `directory` is `network_directory`.
 std::string apply_links(const LinkPlan&, const std::string& directory);
 // False if routes are missing, as after the loss of a device, or forwarding was switched off.

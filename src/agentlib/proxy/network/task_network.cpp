@@ -47,6 +47,31 @@ bool has_network_rules(const std::string& table) {
   return listing.find("goto") != listing.npos;
 }
 
+// Behind NAT no interface has the advertised address, so the route to a peer decides.
+std::uint32_t machine_mtu(const wire::NetworkRow& own, const std::vector<NetworkPeer>& peers,
+                          const std::map<std::string, std::uint32_t>& addresses) {
+  const auto mtu_of = [&](const std::string& address) {
+    const auto link = addresses.find(address);
+    return link == addresses.end() ? loopback_mtu : link->second;
+  };
+  if (const std::uint32_t mtu = mtu_of(own.machine); mtu < loopback_mtu) return mtu;
+  const auto remote = std::ranges::find_if(peers, [](const NetworkPeer& peer) {
+    return peer.path != PeerPath::same_machine && peer.path != PeerPath::none;
+  });
+  return std::min(
+      ethernet_mtu,
+      mtu_of(source_address_for(remote == peers.end() ? own.machine : remote->row->machine)));
+}
+
+std::string taken_port_text(const AgentNetwork& own, const LinkPlan& plan) {
+  std::string ports;
+  if (!plan.vxlan.empty()) ports = std::to_string(own.vxlan_port) + " (--vxlan-port)";
+  if (!plan.wireguard.empty())
+    ports +=
+        (ports.empty() ? "" : " or ") + std::to_string(own.wireguard_port) + " (--wireguard-port)";
+  return "another program uses UDP port " + ports + "; stop it, or choose another port";
+}
+
 }  // namespace
 
 TaskNetwork::TaskNetwork(TaskNetworkSetup setup, const Logger& logger)
@@ -101,7 +126,7 @@ void TaskNetwork::repair(bool is_thorough) {
     configure();
   }
   if (!is_thorough) return;
-  if (links_ && (has_link_problem_ || !has_links(*links_))) links_.reset();
+  if (links_ && (!link_problem_.empty() || !has_links(*links_))) links_.reset();
   if (has_failed_ || !links_) configure();
 }
 
@@ -145,17 +170,15 @@ void TaskNetwork::configure() {
     links_.reset();
     status_.clear();
   }
-  if (own == nullptr) return;
+  if (own == nullptr) return prober_.set_targets({});
 
   const auto addresses = read_machine_addresses();
   std::set<std::string> local;
   for (const auto& [address, mtu] : addresses) local.insert(address);
-  const auto link = addresses.find(own->machine);
-  const bool has_link = link != addresses.end() && link->second < loopback_mtu;
   const std::vector<NetworkPeer> peers = view_.peers_of(*own, local);
   agentlib::NetworkStatus status{.mtu = setup_.mtu, .problem = claim(subnet_of(own->network))};
   if (status.mtu == 0) {
-    status.mtu = default_task_mtu(own->network, has_link ? link->second : ethernet_mtu);
+    status.mtu = default_task_mtu(own->network, machine_mtu(*own, peers, addresses));
   }
   // The filter comes first, so nothing is reachable without it.
   if (status.problem.empty() && !is_inherited_) status.problem = configure_filter(*own, peers);
@@ -167,6 +190,10 @@ void TaskNetwork::configure() {
       status.tasks.insert(agentlib::status_entry(task.address, task.project));
     }
   }
+  prober_.set_targets({.own = own->network,
+                       .mtu = status.mtu,
+                       .problem = has_failed_ ? status.problem : link_problem_,
+                       .peers = choose_probed_peers(*own, peers)});
   std::string text = agentlib::encode(status);
   if (is_inherited_ || text == status_) return;
   if (agentlib::write_file(directory_, agentlib::network_status_file, text, {}) == 0) {
@@ -212,10 +239,11 @@ void TaskNetwork::configure_links(const wire::NetworkRow& own,
     if (!peer.problem.empty()) warn("no route to agent " + peer.row->agent + ": " + peer.problem);
   }
   if (!links_) warn(add_forward_exceptions(own.network, setup_.respects_firewall));
-  const std::string problem = apply_links(plan, directory_);
-  warn(problem);
+  link_problem_ = apply_links(plan, directory_);
+  if (link_problem_.find("Address already in use") != std::string::npos)
+    link_problem_ = taken_port_text(own.network, plan);
+  warn(link_problem_);
   links_ = std::move(plan);
-  has_link_problem_ = !problem.empty();
 }
 
 void TaskNetwork::store() {

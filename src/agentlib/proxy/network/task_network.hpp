@@ -16,6 +16,7 @@
 
 #include "agentlib/proxy/network/filter_rules.hpp"
 #include "agentlib/proxy/network/link_plan.hpp"
+#include "agentlib/proxy/network/network_prober.hpp"
 #include "agentlib/proxy/network/network_view.hpp"
 #include "api/wire/service_messages.hpp"
 #include "cluster/logger.hpp"
@@ -27,6 +28,7 @@ struct TaskNetworkSetup {
   std::string agent{};
   std::uint32_t mtu = 0;  // See `TaskNetworkOptions`.
   bool respects_firewall = false;
+  NetworkProber::Observer on_problems{};
 };
 
 // Only for root. Every call blocks, also the destructor.
@@ -37,6 +39,7 @@ class TaskNetwork {
   ~TaskNetwork();
 
   void apply(const wire::InstanceRows&);
+  ProbeReport probe_report() const { return prober_.report(); }  // This one does not block.
 
  private:
   void watch(const std::stop_token&);
@@ -52,6 +55,7 @@ class TaskNetwork {
   const TaskNetworkSetup setup_;
   const std::string directory_;
   const Logger logger_;
+  NetworkProber prober_{setup_.on_problems};
 
   std::mutex mutex_;  // Guards the rest, and the kernel's state.
   NetworkView view_;
@@ -60,7 +64,7 @@ class TaskNetwork {
   // True while the kernel has the table of the previous agent, which may be newer than `view_`.
   bool is_inherited_ = true;
   std::optional<LinkPlan> links_;  // The kernel has these.
-  bool has_link_problem_ = false;
+  std::string link_problem_;
   bool has_failed_ = false;  // Tasks cannot start.
   std::string status_;
   std::set<std::string> warned_;
