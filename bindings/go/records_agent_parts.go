@@ -33,13 +33,17 @@ type Reservation struct {
 
 // Says why an agent cannot run tasks at present, or should get fewer of them.
 type AgentProblem struct {
-	// "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.
+	// "disk", "supervisor", "memory", "scope", "shutdown", "network" or "launches". Readers must
+	// accept others.
 	Kind string `json:"kind"`
 	// A text for users: "2 MB are free in /var/lib/cluster".
 	Message string `json:"message"`
 	// True if launches would fail; the master then offers none of the agent's resources. Otherwise the
 	// agent still runs tasks, but jobs prefer other agents.
 	BlocksLaunches bool `json:"blocks_launches"`
+	// The agent at the other end of a broken network path. Either may be at fault, so such a problem
+	// does not affect placement.
+	Peer string `json:"peer"`
 }
 
 // Says whether an agent supports something that tasks may need.

@@ -38,6 +38,8 @@ type PoolSpec struct {
 	KeepOutputs *time.Duration `json:"keep_outputs"`
 	// False: only empty machines are removed. Nil: true.
 	Consolidate *bool `json:"consolidate"`
+	// False: files in host paths are deleted with a spare machine. Nil: true.
+	KeepHostPaths *bool `json:"keep_host_paths"`
 }
 
 type PoolState string

@@ -130,7 +130,7 @@ void PoolWorld::advance_cloud() {
 // Runs one step, and the calls that are due. Returns true if another step may do more.
 bool PoolWorld::control() {
   live.at = simulation_.now();
-  pools::PoolEffects effects = core_->step(state(), live, now_);
+  pools::PoolEffects effects = core_->step(state(), live, now_, state().tables().history);
   const bool dies =
       !(effects.commands.empty() && effects.calls.empty()) && has_fault() && random_.chance(1, 3);
   if (dies) effects.commands.resize(random_.below(effects.commands.size() + 1));

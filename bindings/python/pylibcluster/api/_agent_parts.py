@@ -39,14 +39,17 @@ class Reservation:
 @dataclass(slots=True, kw_only=True)
 class AgentProblem:
     """Says why an agent cannot run tasks at present, or should get fewer of them."""
-    #: "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept
-    #: others.
+    #: "disk", "supervisor", "memory", "scope", "shutdown", "network" or "launches". Readers must
+    #: accept others.
     kind: str = ""
     #: A text for users: "2 MB are free in /var/lib/cluster".
     message: str = ""
     #: True if launches would fail; the master then offers none of the agent's resources. Otherwise
     #: the agent still runs tasks, but jobs prefer other agents.
     blocks_launches: bool = False
+    #: The agent at the other end of a broken network path. Either may be at fault, so such a
+    #: problem does not affect placement.
+    peer: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -40,6 +40,8 @@ class PoolSpec:
     keep_outputs: Seconds = 3600
     #: False: only empty machines are removed.
     consolidate: bool = True
+    #: False: files in host paths are deleted with a spare machine.
+    keep_host_paths: bool = True
 
 
 class PoolState(OpenEnum):

@@ -30,12 +30,15 @@ static void describe(Type& type, const AgentProblem& plain) {
   set_record(type, "AgentProblem",
       "Says why an agent cannot run tasks at present, or should get fewer of them.");
   add(type, plain.kind, "kind",
-      "\"disk\", \"supervisor\", \"memory\", \"scope\", \"shutdown\" or \"launches\". Readers must accept"
-      " others.");
+      "\"disk\", \"supervisor\", \"memory\", \"scope\", \"shutdown\", \"network\" or \"launches\". Readers "
+      "must accept others.");
   add(type, plain.message, "message", "A text for users: \"2 MB are free in /var/lib/cluster\".");
   add(type, plain.blocks_launches, "blocks_launches",
       "True if launches would fail; the master then offers none of the agent's resources. "
       "Otherwise the agent still runs tasks, but jobs prefer other agents.");
+  add(type, plain.peer, "peer",
+      "The agent at the other end of a broken network path. Either may be at fault, so such a"
+      " problem does not affect placement.");
 }
 
 static void describe(Type& type, const AgentFeature& plain) {

@@ -24,6 +24,8 @@ static void describe(Type& type, const PoolSpec& plain) {
   add(type, plain.join_timeout, "join_timeout", "A machine that takes longer is deleted.");
   add(type, plain.keep_outputs, "keep_outputs", "Outputs of an ended batch keep their machine.");
   add(type, plain.consolidate, "consolidate", "False: only empty machines are removed.");
+  add(type, plain.keep_host_paths, "keep_host_paths",
+      "False: files in host paths are deleted with a spare machine.");
 }
 
 static void describe(Type& type, const PoolState&) {

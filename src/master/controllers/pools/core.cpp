@@ -169,10 +169,11 @@ bool has_pool_documents(const ClusterState& state) {
 PoolCore::PoolCore(ClusterUid log, Time now, std::uint64_t seed)
     : log_(to_hex(log)), begun_(now), random_(seed) {}
 
-PoolEffects PoolCore::step(const ClusterState& state, const master::LiveView& live, Time now) {
+PoolEffects PoolCore::step(const ClusterState& state, const master::LiveView& live, Time now,
+                           const TaskHistory& history) {
   load(state, now);
   PoolEffects effects;
-  const Workload workload(state, live);
+  const Workload workload(state, live, history);
   const Step round{pools_, workload, log_, random_, now, live.at, effects};
   for (auto& [name, pool] : pools_) {
     if (!pool.is_readable || pool.settings.revision == 0) continue;

@@ -24,7 +24,7 @@ class PoolCore {
   // `log` is the id of the masters' log, which changes when they are restored or copied.
   PoolCore(ClusterUid log, Time now, std::uint64_t seed);
 
-  PoolEffects step(const ClusterState&, const master::LiveView&, Time now);
+  PoolEffects step(const ClusterState&, const master::LiveView&, Time now, const TaskHistory& = {});
   // Call it once for each call that a step has returned.
   void on_result(const ProviderCall&, Result<ProviderOutput>, Time now);
 

@@ -67,7 +67,7 @@ void PoolManager::begin_step(const master::ControllerTurn& turn) {
   const auto effects = std::make_shared<PoolEffects>();
   context_.surroundings.compute(
       [effects, core = core_, view = context_.registry.view(), live = turn.master.view(turn.at),
-       now] { *effects = core->step(registry::copy_of(view), live, now); },
+       now] { *effects = core->step(registry::copy_of(view), live, now, view.history); },
       context_.guard([this, effects, now] { perform(*effects, now); }));
 }
 

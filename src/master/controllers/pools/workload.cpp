@@ -68,12 +68,13 @@ WallTime end_of_job(const JobRecord& job) {
 
 }  // namespace
 
-Workload::Workload(const ClusterState& state, const master::LiveView& live)
+Workload::Workload(const ClusterState& state, const master::LiveView& live,
+                   const TaskHistory& history)
     : state_(state), live_(live) {
   read_documents();
   for (const auto& [id, job] : state.jobs()) read_job(job);
   read_evacuations();
-  read_host_paths();
+  read_host_paths(history);
   uses_built_images_ |= needs_.contains(need_of_built_images);
   for (const ServiceVolumes& volumes : volumes_) {
     for (const VolumeHome& home : volumes.homes) {
@@ -125,7 +126,7 @@ void Workload::read_evacuations() {
 }
 
 // A short task may begin and end between two steps, so the history counts too.
-void Workload::read_host_paths() {
+void Workload::read_host_paths(const TaskHistory& history) {
   const auto writes = [](const StageSpec& stage) {
     return std::ranges::any_of(stage.settings.volumes, is_writable_host_path);
   };
@@ -145,7 +146,7 @@ void Workload::read_host_paths() {
     }
   };
   for (const auto& [key, task] : state_.tasks()) add(task);
-  for (const TaskRecord& task : state_.tables().history) add(task);
+  for (const TaskRecord& task : history) add(task);
 }
 
 void Workload::read_job(const JobRecord& job) {

@@ -29,8 +29,9 @@ struct AgentLoad {
 
 class Workload {
  public:
-  // Both must outlive this object, and must not change.
-  Workload(const ClusterState&, const master::LiveView&);
+  // The first two must outlive this object, and must not change.
+  // The history is read only here, because a copy of the state has none.
+  Workload(const ClusterState&, const master::LiveView&, const TaskHistory& = {});
 
   const ClusterState& state() const { return state_; }
   const master::LiveView& live() const { return live_; }
@@ -62,7 +63,7 @@ class Workload {
   void read_documents();
   void read_job(const JobRecord&);
   void read_evacuations();
-  void read_host_paths();
+  void read_host_paths(const TaskHistory&);
   void add_volumes(const AgentRecord&, AgentLoad&) const;
   void add_task(const TaskRecord&, const PoolSpec&, AgentLoad&) const;
 

@@ -6,11 +6,23 @@
 #include "api/model/job_network.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "cluster/project_names.hpp"
+#include "cluster/text.hpp"
+#include "master/controllers/pki/authority/documents.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_network.hpp"
 
 namespace cluster::operators {
 namespace {
+
+IndexTerms networked_machine_terms(const AgentRecord& agent) {
+  const bool is_ipv6 = agent.endpoint.host.find(':') != std::string::npos;
+  if (agent.network.subnet == 0 || is_local_network(agent.network) || is_loopback(agent.endpoint) ||
+      is_ipv6)
+    return {};
+  return {agent.endpoint.host};
+}
+constexpr TableIndex<AgentRecord> networked_machines{"machines of the task network",
+                                                     networked_machine_terms};
 
 wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& task,
                                   const JobRecord& job) {
@@ -36,6 +48,11 @@ wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& t
 
 }  // namespace
 
+bool is_network_probed(const ClusterState& state) {
+  return state.documents().contains(pki::authority_document) &&
+         state.agents().terms(networked_machines).size() > 1;
+}
+
 bool NetworkTable::mark(const ClusterEvent& event) {
   using Kind = ClusterEvent::Kind;
   if (event.kind == Kind::task_launched || event.kind == Kind::task_ended) {
@@ -58,6 +75,7 @@ bool NetworkTable::mark(const ClusterEvent& event) {
              event.kind != Kind::agent_changed) {
     return false;
   }
+  if (!is_used_ && is_network_probed(state_)) is_all_marked_ = true;
   mark(event.agent);
   return is_marked();
 }
@@ -67,6 +85,7 @@ void NetworkTable::mark(const AgentId& agent) {
 }
 
 void NetworkTable::mark_all() {
+  is_used_ = is_used_ || is_network_probed(state_);
   for (const auto& [id, agent] : state_.agents()) {
     if (is_used_) break;
     is_used_ = agent.network.subnet != 0 && !registry::addressed_tasks(state_, id).empty();

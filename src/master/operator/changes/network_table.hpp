@@ -1,7 +1,7 @@
 // The task network's part of `InstanceTable`: a row for each agent with a subnet, and for each
 // project that admits others. Pure.
 //
-// It stays empty until a task has an address, so clusters without such tasks pay nothing.
+// It stays empty until a task has an address or `is_network_probed`, so other clusters pay nothing.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +15,10 @@
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::operators {
+
+// True if a cluster with its own CA has agents on two machines. They then set the network up before
+// a task needs it, so that `cluster join` can probe it.
+bool is_network_probed(const ClusterState&);
 
 class NetworkTable {
  public:
