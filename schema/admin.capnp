@@ -1078,6 +1078,10 @@ struct LogMatches {
   problem @8 :Text;
 }
 
+struct DiscoveryTopic {
+  id @0 :UInt64;
+}
+
 struct DiscoveryBucket {
   topic @0 :UInt64;
   index @1 :UInt8;
@@ -1087,8 +1091,8 @@ struct DiscoveryBucket {
 
 struct DiscoveryUpdate {
   digest @0 :UInt64;
-  unknown @1 :List(UInt64);
-  dropped @2 :List(UInt64);
+  unknown @1 :List(DiscoveryTopic);
+  dropped @2 :List(DiscoveryTopic);
   buckets @3 :List(DiscoveryBucket);
   cluster @4 :Text;
 }

@@ -15,14 +15,14 @@ void DiscoveryCursor::describe(wire::GetInstances& request) const {
 
 Result<void> DiscoveryCursor::on(const wire::DiscoveryUpdate& update) {
   is_current_ = update.unknown.empty();
-  for (const std::uint64_t id : update.unknown) {
+  for (const auto [id] : update.unknown) {
     const auto topic = topics_.find(id);
     if (topic == topics_.end() || std::exchange(topic->second.is_unknown, true))
       return Error{Errc::protocol, "the leader asks for digests that it has, or that do not exist"};
   }
   if (!is_current_) return {};
 
-  for (const std::uint64_t id : update.dropped) topics_.erase(id);
+  for (const auto [id] : update.dropped) topics_.erase(id);
   for (const wire::DiscoveryBucket& bucket : update.buckets) {
     Topic& topic = topics_[bucket.topic];
     std::erase_if(topic.buckets, [&](const auto& one) { return one.first == bucket.index; });

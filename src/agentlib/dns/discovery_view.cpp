@@ -53,7 +53,7 @@ struct DiscoveryView::Contents {
 Result<wire::InstanceRows> DiscoveryView::apply(const wire::DiscoveryUpdate& update) {
   Contents before;
   Contents after;
-  for (const std::uint64_t topic : update.dropped) {
+  for (const auto [topic] : update.dropped) {
     for (const auto& [index, rows] : topics_[topic]) before.add(rows);
     topics_.erase(topic);
   }

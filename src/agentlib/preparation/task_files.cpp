@@ -53,14 +53,6 @@ std::uint64_t archive_limit(const TaskSpec& spec) {
   return limit != 0 ? limit : archive_bytes_max;
 }
 
-// True if the task finds services by their names or through templates.
-bool uses_discovery(const TaskSettings& settings) {
-  const NetworkSettings& network = settings.network;
-  if (network.mode == NetworkMode::none) return false;
-  return has_images(settings) || has_private_network(network) || network.names ||
-         !network.hosts.empty() || !settings.templates.empty();
-}
-
 // Containers of a task with images share a user namespace, so each must know the ids of all.
 void share_ids(const std::vector<LaunchOrder*>& orders) {
   for (auto ids : {&ContainerPlan::users, &ContainerPlan::groups}) {

@@ -149,6 +149,7 @@ std::set<std::string> RouteTable::update(const wire::InstanceRows& instances) {
     groups.insert(wire::group_of(row));
     add(row, touched);
   }
+  for (const wire::NetworkRow& row : instances.network) add_subnet(row.network);
   for (const std::string& group : groups) make_published(group);
   std::erase_if(touched, [this](const std::string& name) { return !make(name); });
   return touched;
@@ -208,6 +209,15 @@ void RouteTable::add(const wire::InstanceRow& listed, std::set<std::string>& tou
   if (dot == own.npos || own[dot + 1] != '_') add_names(own, Member::Kind::service, own_alias);
   const auto address = has_own_address(row) ? parse_ipv4(row.address) : std::nullopt;
   if (address && task_subnets_.insert(*address & ~0xffu).second) ++records_version_;
+}
+
+// Clients may be on agents of which this one knows no instance.
+void RouteTable::add_subnet(const AgentNetwork& network) {
+  if (network.subnet == 0 || is_local_network(network) || !cluster::problem_of(network).empty())
+    return;
+  for (std::uint32_t offset = 0; offset < subnet_of(network).size(); offset += 256) {
+    if (task_subnets_.insert(network.subnet + offset).second) ++records_version_;
+  }
 }
 
 void RouteTable::drop(const std::string& group, std::set<std::string>& touched) {

@@ -90,7 +90,7 @@ class RouteTable {
   std::vector<PublishedRoute> published() const;
 
   const std::map<std::string, NameRecords>& records() const { return records_; }  // The same keys.
-  // The first addresses of all /24 networks in which instances have had addresses of their own.
+  // The first addresses of all /24 networks in which tasks may have addresses of their own.
   const std::set<std::uint32_t>& task_subnets() const { return task_subnets_; }
   const std::map<std::string, std::string>& dns_scopes() const { return dns_scopes_; }  // By task.
   std::uint64_t records_version() const { return records_version_; }  // Grows when those change.
@@ -111,6 +111,7 @@ class RouteTable {
   };
 
   void add(const wire::InstanceRow&, std::set<std::string>& touched);
+  void add_subnet(const AgentNetwork&);
   void drop(const std::string& group, std::set<std::string>& touched);
   std::vector<const Member*> members_of(const std::string& name) const;
   bool make(const std::string& name);  // Returns whether its routes differ.

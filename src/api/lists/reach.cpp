@@ -105,7 +105,12 @@ std::map<std::string, std::vector<std::string>> names_missing_at(const ReachFact
       if (row.problem.empty() || spares_router(facts, agent, row)) continue;
       why += (why.empty() ? "" : "; ") + row.problem;
     }
-    if (why.empty() && !has_address && !facts.instances.empty()) {
+    // Only agents with possible clients learn of a project's service on the task network.
+    const bool should_know = std::ranges::any_of(facts.instances, [&](const auto& row) {
+      return row.machine.empty() || row.agent == agent.agent ||
+             project_of_name(row.service).empty();
+    });
+    if (why.empty() && !has_address && should_know) {
       why = "the agent has not given it an address yet";
     }
     if (!why.empty()) problems[why].push_back(agent.hostname);

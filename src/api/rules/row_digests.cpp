@@ -238,6 +238,12 @@ Digest row_of(const JobId& job, std::size_t stage, const StageRecord& record) {
   return hash.finish();
 }
 
+std::uint64_t hash_of_fields(const Shape& shape, const void* record) {
+  RowHash hash(RowKind::instance);
+  add_fields(hash, shape, record);
+  return hash.finish()[0];
+}
+
 Digest row_of(const AgentRecord& row) { return hash_of(RowKind::agent, row); }
 Digest row_of(const FrameworkRecord& row) { return hash_of(RowKind::framework, row); }
 Digest row_of(const RoleRecord& row) { return hash_of(RowKind::role, row); }

@@ -8,6 +8,7 @@
 #include "api/model/receipt_record.hpp"
 #include "api/model/records.hpp"
 #include "base/bytes/row_hash.hpp"
+#include "base/shape.hpp"
 
 namespace cluster::registry {
 
@@ -34,6 +35,13 @@ Digest row_of(const ReceiptRecord&);
 Digest frameworks_made_row_of(std::uint64_t count);
 // Returns the sum of all rows of a job.
 Digest rows_of(const JobRecord&);
+
+// Returns the hash of any record that consists of texts, numbers, lists and such records.
+std::uint64_t hash_of_fields(const Shape&, const void* record);
+template <class Record>
+std::uint64_t hash_of_fields(const Record& record) {
+  return hash_of_fields(shape_of<Record>(), &record);
+}
 
 // These records store no revision, so theirs is a hash of what operators can set. It is never 0,
 // and JavaScript's numbers hold it.

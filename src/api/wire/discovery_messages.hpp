@@ -32,6 +32,12 @@ struct DiscoveryRows {
 Bytes encode_bucket(const DiscoveryRows&);
 Result<DiscoveryRows> decode_bucket(ByteView);  // No bytes are no rows.
 
+struct DiscoveryTopic {
+  std::uint64_t id = 0;
+  CLUSTER_FIELDS(id)
+  friend bool operator==(const DiscoveryTopic&, const DiscoveryTopic&) = default;
+};
+
 struct DiscoveryBucket {
   std::uint64_t topic = 0;
   std::uint8_t index = 0;
@@ -45,8 +51,8 @@ struct DiscoveryBucket {
 struct DiscoveryUpdate {
   std::uint64_t digest = 0;  // The sum for all buckets that the agent should have.
   // The leader needs the digests of these topics' buckets. Until then it sends no changes.
-  std::vector<std::uint64_t> unknown{};
-  std::vector<std::uint64_t> dropped{};  // The agent no longer needs these topics.
+  std::vector<DiscoveryTopic> unknown{};
+  std::vector<DiscoveryTopic> dropped{};  // The agent no longer needs these topics.
   std::vector<DiscoveryBucket> buckets{};
   std::string cluster{};  // See `InstanceRows`.
   CLUSTER_FIELDS(digest, unknown, dropped, buckets, cluster)

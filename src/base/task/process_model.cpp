@@ -76,6 +76,14 @@ std::string problem_of_process_lists(const TaskSettings& settings) {
 
 }  // namespace
 
+bool uses_discovery(const TaskSettings& settings) {
+  const NetworkSettings& network = settings.network;
+  if (!settings.templates.empty()) return true;
+  if (network.mode == NetworkMode::none) return false;
+  return has_images(settings) || network.mode != NetworkMode::host || network.names ||
+         !network.hosts.empty();
+}
+
 bool has_images(const TaskSettings& settings) {
   return !settings.image.empty() ||
          std::any_of(settings.containers.begin(), settings.containers.end(),

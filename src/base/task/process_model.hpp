@@ -11,6 +11,9 @@ namespace cluster {
 // True if the task or one of its containers has an image.
 bool has_images(const TaskSettings& settings);
 
+// True if the task resolves the names of services, or its templates may list their instances.
+bool uses_discovery(const TaskSettings& settings);
+
 // True if the task has an image and asks for devices or capabilities that have no effect in a user
 // namespace. The machine's network is not considered, because it is the default.
 bool needs_host_users(const TaskSettings& settings);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "api/model/caller.hpp"
+#include "api/wire/member_messages.hpp"
 #include "api/wire/without_projects.hpp"
 
 namespace cluster::operators {
@@ -85,6 +86,8 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
     ++counts_.refused;
     return reply(failure(Errc::overloaded, "too many requests are open on this connection"));
   }
+  // Each waiting client pings, and ignores the contents of the response.
+  if (message->id == 0 && message->body.is<wire::GetStatus>()) return reply(wire::Done{});
   Caller caller = session->second.caller;
   caller.token = std::move(message->token);
   handler_({.body = std::move(message->body),

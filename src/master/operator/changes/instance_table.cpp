@@ -1,6 +1,8 @@
 #include "master/operator/changes/instance_table.hpp"
 
 #include <charconv>
+#include <limits>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -63,8 +65,8 @@ void InstanceTable::note_clients(const std::string& group,
   }
 }
 
-void InstanceTable::list(const std::string& group, const InstanceSources& sources,
-                         ClientMachines& clients) {
+std::size_t InstanceTable::list(const std::string& group, const InstanceSources& sources,
+                                ClientMachines& clients) {
   std::vector<const JobRecord*> jobs;
   if (const auto known = jobs_.find(group); known != jobs_.end()) {
     for (const JobId& id : known->second) {
@@ -78,31 +80,60 @@ void InstanceTable::list(const std::string& group, const InstanceSources& source
   } else {
     incomplete_.insert(group);
   }
+  awaiting_.erase(group);
+  if (found.awaits_agents) awaiting_.insert(group);
   std::vector<wire::InstanceRow>& rows = found.rows.rows;
+  const std::size_t visited = 1 + jobs.size() + rows.size();
   const auto known = groups_.find(group);
-  if (known == groups_.end() ? rows.empty() : known->second.rows == rows) return;
+  if (known == groups_.end() ? rows.empty() : known->second.rows->instances == rows) return visited;
   Group& changed = groups_[group];
   if (changed.revision != 0) {
     changes_.erase(changed.revision);
-    if (changed.rows.empty()) --empty_;
+    if (changed.rows->instances.empty()) --empty_;
   }
   if (rows.empty()) ++empty_;
   registry::subtract(digest_, changed.digest);
   registry::add(digest_, found.digest);
-  changed = {.rows = std::move(rows), .revision = ++revision_, .digest = found.digest};
+  const auto shared = std::make_shared<wire::DiscoveryRows>();
+  if (!rows.empty()) shared->instances = std::move(rows);
+  changed = {.rows = shared, .revision = ++revision_, .digest = found.digest};
   changes_[revision_] = group;
+  if (observer_) observer_(group, changed.rows, changed.digest[0]);
+  return visited;
+}
+
+bool InstanceTable::mark_first_jobs(std::ptrdiff_t& budget) {
+  is_listed_ = true;
+  for (auto one = state_.jobs().lower_bound(*next_job_); one != state_.jobs().end(); ++one) {
+    if (budget-- <= 0) {
+      next_job_ = one->first;
+      return false;
+    }
+    const JobRecord& job = one->second;
+    if (is_discoverable(job.spec) || changed_network(state_, job)) mark(one->first);
+  }
+  next_job_.reset();
+  return true;
+}
+
+bool InstanceTable::work(const InstanceSources& sources, std::ptrdiff_t& budget) {
+  if (next_job_ && !mark_first_jobs(budget)) return false;
+  if (left_.empty()) left_.swap(marked_);
+  ClientMachines clients(sources);
+  while (!left_.empty() && budget > 0) {
+    const auto group = left_.extract(left_.begin());
+    marked_.erase(group.value());
+    budget -= static_cast<std::ptrdiff_t>(list(group.value(), sources, clients));
+  }
+  if (empty_ > empty_groups_max) forget_empty_groups();
+  return left_.empty();
 }
 
 void InstanceTable::refresh(const InstanceSources& sources) {
-  if (!std::exchange(is_listed_, true)) {
-    for (const auto& [id, job] : state_.jobs()) mark(id);
-  } else if (marked_.empty() && !network_.is_marked()) {
-    return;
-  }
-  ClientMachines clients(sources);
-  for (const std::string& group : std::exchange(marked_, {})) list(group, sources, clients);
+  std::ptrdiff_t unlimited = std::numeric_limits<std::ptrdiff_t>::max();
+  marked_.merge(std::exchange(left_, {}));
+  work(sources, unlimited);
   if (network_.refresh(sources, revision_ + 1)) ++revision_;
-  if (empty_ > empty_groups_max) forget_empty_groups();
   registry::Digest all = digest_;
   registry::add(all, network_.digest());
   cursor_ = std::to_string(term_) + "-" + std::to_string(revision_) + "-" + cursor_of(all);
@@ -111,7 +142,7 @@ void InstanceTable::refresh(const InstanceSources& sources) {
 // Clients that do not know the latest changes get the whole list then.
 void InstanceTable::forget_empty_groups() {
   std::erase_if(groups_, [this](const auto& one) {
-    return one.second.rows.empty() && changes_.erase(one.second.revision) > 0;
+    return one.second.rows->instances.empty() && changes_.erase(one.second.revision) > 0;
   });
   empty_ = 0;
   oldest_ = revision_;
@@ -128,7 +159,8 @@ wire::InstanceRows InstanceTable::since(const std::string& cursor) const {
   answer.is_change = known >= oldest_ && known <= revision_;
   answer.network = network_.since(answer.is_change ? known : 0);
   const auto add = [&](const Group& group) {
-    answer.rows.insert(answer.rows.end(), group.rows.begin(), group.rows.end());
+    answer.rows.insert(answer.rows.end(), group.rows->instances.begin(),
+                       group.rows->instances.end());
   };
   if (!answer.is_change) {
     for (const auto& [name, group] : groups_) add(group);

@@ -1,20 +1,24 @@
 // Remembers the instances that agents lead their tasks to, so that a change costs the masters and
 // the agents time for that change only. Pure.
 //
-// It belongs to one term of the leading master. A client says with its cursor what it knows. One of
-// another term gets the whole list, unless it has the present one: most changes of the leader
-// change no instances, and thousands of agents may ask then.
+// It belongs to one term of the leading master, and feeds the `DiscoveryTable`. It also answers
+// clients that name no agent, whose cursor says what they know. One of another term gets the whole
+// list, unless it has the present one.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "master/operator/changes/network_table.hpp"
+#include "master/operator/changes/topic_table.hpp"
 #include "master/operator/queries/instance_rows.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -29,12 +33,25 @@ class InstanceTable {
   // These note what may have changed.
   void mark(const JobId&);
   void mark(const AgentId&);
-  void mark(const std::string& group) { marked_.insert(group); }
+  void mark(const std::string& group) {
+    if (is_listed_) marked_.insert(group);
+  }
   bool mark_network(const ClusterEvent& event) { return network_.mark(event); }
   // True if instances accept connections from the machines of this job's tasks.
   bool is_client(const JobRecord& job) const { return allowing_.contains(group_of(job)); }
 
-  // Lists again what was marked. The first call lists everything.
+  // It is called for each group whose rows have changed.
+  using Observer =
+      std::function<void(const std::string& group, const SharedRows&, std::uint64_t digest)>;
+  void observe(Observer observer) { observer_ = std::move(observer); }
+
+  // Begins or continues to list what was marked before, and at first everything. Subtracts the
+  // visited objects from `budget`, and returns true when it is done.
+  bool work(const InstanceSources&, std::ptrdiff_t& budget);
+  bool is_marked() const { return !marked_.empty(); }
+  bool awaits_agents() const { return !awaiting_.empty(); }  // See `InstanceList`.
+
+  // Does all of that at once, and updates the cursor.
   void refresh(const InstanceSources&);
   bool is_listed() const { return is_listed_; }             // Until then, marks have no effect.
   bool is_complete() const { return incomplete_.empty(); }  // See `InstanceList`.
@@ -48,18 +65,21 @@ class InstanceTable {
 
  private:
   struct Group {
-    std::vector<wire::InstanceRow> rows{};
+    SharedRows rows{};
     std::uint64_t revision = 0;  // It changed last at this one.
     registry::Digest digest{};
   };
-  void list(const std::string& group, const InstanceSources&, ClientMachines&);
+  bool mark_first_jobs(std::ptrdiff_t& budget);
+  std::size_t list(const std::string& group, const InstanceSources&, ClientMachines&);
   void note_clients(const std::string& group, const std::vector<const JobRecord*>&);
   void forget_empty_groups();
 
   const ClusterState& state_;
   const std::uint64_t term_;
   NetworkTable network_;
+  Observer observer_;
   bool is_listed_ = false;
+  std::optional<JobId> next_job_ = JobId();  // The first pass has marked the jobs before this one.
   std::uint64_t revision_ = 1;
   registry::Digest digest_{};                     // The sum of those of all groups.
   std::string cursor_ = "0-0";                    // The term, the revision, and the digest.
@@ -69,6 +89,8 @@ class InstanceTable {
   std::size_t empty_ = 0;                         // Groups without rows.
   std::set<std::string> marked_;
   std::set<std::string> incomplete_;
+  std::set<std::string> awaiting_;
+  std::set<std::string> left_;  // The current pass has yet to list these.
   // The jobs of kind `service`, and the group of each.
   std::map<std::string, std::set<JobId>> jobs_;
   std::map<JobId, std::string> group_of_job_;

@@ -34,16 +34,25 @@ bool is_for_ingress(const ClusterState& state, const Caller& caller,
 
 InstanceWaits::InstanceWaits(const ClusterState& state, Time now, InstanceLimits limits,
                              std::uint64_t term)
-    : state_(state), limits_(limits), began_at_(now), table_(state, term) {}
+    : state_(state),
+      limits_(limits),
+      began_at_(now),
+      table_(state, term),
+      agents_(state, table_, now, limits) {}
 
 void InstanceWaits::on(Time now, Request request, Reply reply) {
+  auto& get = request.body.get<wire::GetInstances>();
+  if (!get.agent.empty() && has_changes(get) &&
+      (is_for_agent(request.caller, get) ||
+       registry::AccessControl(state_).allows(request.caller, Right::view, {}))) {
+    return agents_.on(now, get, std::move(request.cancel), std::move(reply));
+  }
   if (waits_.size() >= limits_.waiting_max) {
     std::erase_if(waits_, [](const Wait& wait) { return wait.cancel.stop_requested(); });
   }
   if (waits_.size() >= limits_.waiting_max) {
     return reply(failure(Errc::overloaded, "too many clients wait for instances; try again later"));
   }
-  auto& get = request.body.get<wire::GetInstances>();
   const Duration wait = std::clamp(get.wait, Duration::zero(), limits_.wait_max);
   waits_.push_back({.request = std::move(get),
                     .caller = std::move(request.caller),
@@ -55,6 +64,7 @@ void InstanceWaits::on(Time now, Request request, Reply reply) {
 void InstanceWaits::on(const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
+    agents_.on(event);
     if (table_.mark_network(event)) {
       for (Wait& wait : waits_) wait.has_changed = wait.has_changed || has_changes(wait.request);
     }
@@ -82,10 +92,18 @@ void InstanceWaits::on_report(const TaskKey& key) {
   mark(task->job->job);
 }
 
+void InstanceWaits::on_connection(const AgentId& agent) {
+  table_.mark(agent);
+  agents_.on_connection(agent);
+}
+
 void InstanceWaits::mark(const JobId& id) {
   if (waits_.empty()) return;
   const JobRecord* job = state_.find(id);
-  if (job == nullptr || table_.is_client(*job)) return mark_all();
+  if (job == nullptr || table_.is_client(*job)) {
+    for (Wait& wait : waits_) wait.has_changed = wait.has_changed || !wait.request.exposed;
+  }
+  if (job == nullptr) return mark(id.value().substr(0, id.value().rfind('.')));
   if (!is_discoverable(job->spec) && !changed_network(state_, *job)) return;
   if (!job->spec.service.empty()) return mark(job->spec.service);
   mark(job->spec.name);
@@ -93,11 +111,23 @@ void InstanceWaits::mark(const JobId& id) {
 }
 
 void InstanceWaits::mark(const std::string& service) {
+  if (waits_.empty()) return;
+  const bool had_routes = routed_.erase(service) > 0;
+  if (has_routes(service)) routed_.insert(service);
+  const bool affects_routes = had_routes || routed_.contains(service);
   for (Wait& wait : waits_) {
+    if (wait.request.exposed && !affects_routes) continue;
     // The name in the list may have a suffix.
     const std::string& wanted = wait.request.service;
     if (wanted.empty() || wanted.starts_with(service)) wait.has_changed = true;
   }
+}
+
+bool InstanceWaits::has_routes(const std::string& service) const {
+  const auto record = documents::services.find(state_, service);
+  return record && std::ranges::any_of(record->versions, [](const ServiceVersion& version) {
+           return !ingress_routes(version.settings).empty();
+         });
 }
 
 void InstanceWaits::mark_all() {
@@ -143,6 +173,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
     auto known = is_shared ? lists.find(key) : lists.end();
     if (known == lists.end()) {
       Listed made{.list = list_instances(sources, wait.request, rights), .replies = {}};
+      routed_.insert(made.list.routed.begin(), made.list.routed.end());
       if (is_shared) {
         known = lists.emplace(key, std::move(made)).first;
       } else {
@@ -182,6 +213,7 @@ Time InstanceWaits::deadline() const {
 }
 
 void InstanceWaits::stop(const std::optional<Endpoint>& leader) {
+  agents_.stop(wire::AdminRedirect{leader});
   for (const Wait& wait : std::exchange(waits_, {})) wait.reply(wire::AdminRedirect{leader});
 }
 

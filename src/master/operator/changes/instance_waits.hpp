@@ -10,26 +10,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
 
+#include "master/operator/changes/discovery_waits.hpp"
+#include "master/operator/changes/instance_limits.hpp"
 #include "master/operator/changes/instance_table.hpp"
 #include "master/operator/queries/instance_rows.hpp"
 #include "master/operator/request.hpp"
 
 namespace cluster::operators {
-
-struct InstanceLimits {
-  std::size_t waiting_max = 10'000;  // Requests that wait; more are refused.
-  Duration wait_max = std::chrono::seconds(60);
-  Duration settle_max = std::chrono::seconds(2);
-  // All living agents are back after this time: they give up a master that has been silent for five
-  // seconds, and find the next one in up to two.
-  Duration return_max = std::chrono::seconds(8);
-  // Changes are collected for this long, so that a busy service causes few answers.
-  Duration pause = std::chrono::milliseconds(50);
-};
 
 // One answer for all clients that asked for the same.
 struct InstanceAnswer {
@@ -57,7 +49,10 @@ class InstanceWaits {
   void on_report(const TaskKey&);             // An agent has reported a task's status.
   // The agent may have connected from another address. Clients hear of it with the next change, or
   // when they ask again.
-  void on_connection(const AgentId& agent) { table_.mark(agent); }
+  void on_connection(const AgentId&);
+
+  // Requests with an `agent` wait there, and have their own `answer_due` and `deadline`.
+  DiscoveryWaits& agents() { return agents_; }
 
   // Call it when `deadline` is reached.
   std::vector<InstanceAnswer> answer_due(Time now, const InstanceSources&);
@@ -84,6 +79,7 @@ class InstanceWaits {
   void mark(const JobId&);
   void mark(const std::string& service);
   void mark_all();
+  bool has_routes(const std::string& service) const;
   // Until then the agents of the client's instances may take to report.
   Time settled_at(const Wait& wait) const {
     return std::clamp(wait.until, began_at_ + limits_.settle_max, began_at_ + limits_.return_max);
@@ -95,6 +91,8 @@ class InstanceWaits {
   const Time began_at_;
   std::vector<Wait> waits_;
   InstanceTable table_;
+  DiscoveryWaits agents_;
+  std::set<std::string> routed_;  // Lists of routes depend on these services, and on new routes.
   Time next_round_ = Time::min();
 };
 

@@ -1,5 +1,7 @@
 #include "master/operator/changes/instances.hpp"
 
+#include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -30,11 +32,32 @@ std::string host_of(std::string_view endpoint) {
   return std::string(host);
 }
 
-void send(const std::vector<InstanceAnswer>& answers) {
-  for (const InstanceAnswer& answer : answers) {
-    for (const Reply& reply : answer.replies) reply(answer.rows);
+struct DueInstances {
+  std::vector<InstanceAnswer> lists;
+  std::vector<DiscoveryAnswer> updates;
+
+  std::size_t rows_to_encode() const {
+    std::size_t rows = 0;
+    for (const InstanceAnswer& list : lists) {
+      rows += (list.rows.rows.size() + list.rows.exposed.size() + list.rows.network.size()) *
+              list.replies.size();
+    }
+    std::set<const BucketContents*> seen;
+    for (const DiscoveryAnswer& update : updates) {
+      for (const auto& one : update.pending.contents) {
+        if (!one->is_encoded() && seen.insert(one.get()).second) rows += one->size();
+      }
+    }
+    return rows;
   }
-}
+
+  void send() const {
+    for (const DiscoveryAnswer& update : updates) update.reply(update.pending.encode());
+    for (const InstanceAnswer& list : lists) {
+      for (const Reply& reply : list.replies) reply(list.rows);
+    }
+  }
+};
 
 }  // namespace
 
@@ -64,15 +87,16 @@ void Instances::lead(bool leading) {
 
 void Instances::on(Request request, Reply reply) {
   if (!waits_) return reply(wire::AdminRedirect{master_.leader()});
+  const bool is_from_agent = !request.body.get<wire::GetInstances>().agent.empty();
   waits_->on(host_.now(), std::move(request), std::move(reply));
+  if (is_from_agent) return set_alarm();  // Thousands may arrive in one turn.
   answer_due();
 }
 
 void Instances::on_live(const master::LiveChange& change) {
   if (!waits_) return;
   if (change.agent) waits_->on_connection(change.agent);
-  if (!change.task.task) return;
-  waits_->on_report(change.task);
+  if (change.task.task) waits_->on_report(change.task);
   set_alarm();
 }
 
@@ -80,23 +104,24 @@ void Instances::answer_due() {
   if (is_sending_) return;  // It calls this again.
   master_.act(lifeline_.guard([this](master::Timestamp at, master::Core* core, master::Effects&) {
     if (is_sending_ || core == nullptr || !waits_) return;
-    std::vector<InstanceAnswer> answers = waits_->answer_due(
-        at.now, {.state = registry_.state(),
-                 .status_of = [core](const TaskRecord& task) { return core->status_of(task); },
-                 .has_reported = [core](const AgentId& agent) { return core->is_connected(agent); },
-                 .address_of = [&](const AgentRecord& agent) { return address_of(*core, agent); },
-                 .limits_clients =
-                     [core](const AgentId& agent) {
-                       return unmet_need({"allow_from"}, core->features(agent).get()).empty();
-                     }});
-    const Time now = host_.now();
-    waits_->rest(now + (now - at.now) * share);
-    std::size_t rows = 0;
-    for (const InstanceAnswer& answer : answers) {
-      rows += answer.rows.rows.size() * answer.replies.size();
+    const InstanceSources sources{
+        .state = registry_.state(),
+        .status_of = [core](const TaskRecord& task) { return core->status_of(task); },
+        .has_reported = [core](const AgentId& agent) { return core->is_connected(agent); },
+        .address_of = [&](const AgentRecord& agent) { return address_of(*core, agent); },
+        .limits_clients =
+            [core](const AgentId& agent) {
+              return unmet_need({"allow_from"}, core->features(agent).get()).empty();
+            }};
+    DueInstances answers;
+    if (waits_->deadline() <= at.now) {
+      answers.lists = waits_->answer_due(at.now, sources);
+      const Time now = host_.now();
+      waits_->rest(now + (now - at.now) * share);
     }
-    if (rows <= rows_sent_at_once) {
-      send(answers);
+    answers.updates = waits_->agents().answer_due(at.now, sources);
+    if (answers.rows_to_encode() <= rows_sent_at_once) {
+      answers.send();
       return set_alarm();
     }
     is_sending_ = true;
@@ -105,8 +130,8 @@ void Instances::answer_due() {
       answer_due();
     });
     thread_.run([&host = host_, answers = std::move(answers), done = std::move(done)]() mutable {
-      send(answers);
-      answers.clear();
+      answers.send();
+      answers = {};
       host.post(std::move(done));
     });
   }));
@@ -122,6 +147,8 @@ std::string Instances::address_of(const master::Core& core, const AgentRecord& a
   return known == addresses_.end() ? agent.endpoint.host : known->second;
 }
 
-void Instances::set_alarm() { alarm_->set(waits_ ? waits_->deadline() : time_never); }
+void Instances::set_alarm() {
+  alarm_->set(waits_ ? std::min(waits_->deadline(), waits_->agents().deadline()) : time_never);
+}
 
 }  // namespace cluster::operators

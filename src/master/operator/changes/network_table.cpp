@@ -12,6 +12,7 @@
 #include "master/state/task_network.hpp"
 
 namespace cluster::operators {
+
 namespace {
 
 IndexTerms networked_machine_terms(const AgentRecord& agent) {
@@ -45,6 +46,8 @@ wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& t
   }
   return row;
 }
+
+namespace {
 
 }  // namespace
 
@@ -100,7 +103,7 @@ bool NetworkTable::refresh(const InstanceSources& sources, std::uint64_t revisio
   if (std::exchange(is_all_marked_, false)) mark_all();
   bool has_changed = false;
   for (const AgentId& id : std::exchange(agents_, {})) {
-    has_changed |= set(row_of_agent(id, sources), revision);
+    has_changed |= set(network_row_of(id, sources, true), revision);
   }
   for (const std::string& name : std::exchange(projects_, {})) {
     wire::NetworkRow row{.project = name};
@@ -112,18 +115,21 @@ bool NetworkTable::refresh(const InstanceSources& sources, std::uint64_t revisio
   return has_changed;
 }
 
-wire::NetworkRow NetworkTable::row_of_agent(const AgentId& id,
-                                            const InstanceSources& sources) const {
+wire::NetworkRow network_row_of(const AgentId& id, const InstanceSources& sources,
+                                bool with_tasks) {
+  const ClusterState& state = sources.state;
   wire::NetworkRow row{.agent = id.value()};
-  const AgentRecord* agent = state_.find(id);
+  const AgentRecord* agent = state.find(id);
   if (agent == nullptr || agent->network.subnet == 0) return row;
   row.machine = sources.address_of(*agent);
   row.network = agent->network;
   row.is_unreachable = agent->state != AgentRecord::State::registered;
-  for (const TaskRecord* task : registry::addressed_tasks(state_, id)) {
-    const JobRecord* job = task->job ? state_.find(task->job->job) : nullptr;
+  if (!with_tasks && !row.is_unreachable) return row;
+  for (const TaskRecord* task : registry::addressed_tasks(state, id)) {
+    const JobRecord* job = task->job ? state.find(task->job->job) : nullptr;
     if (job == nullptr || task->job->stage >= job->spec.stages.size()) continue;
-    row.tasks.push_back(network_task_of(state_, *task, *job));
+    row.tasks.push_back(network_task_of(state, *job, task->job->stage));
+    row.tasks.back().address = task->details->address;
   }
   std::ranges::sort(row.tasks, {}, &wire::NetworkTask::address);
   return row;

@@ -41,7 +41,6 @@ class NetworkTable {
     registry::Digest digest{};
   };
   void mark_all();
-  wire::NetworkRow row_of_agent(const AgentId&, const InstanceSources&) const;
   bool set(wire::NetworkRow, std::uint64_t revision);
 
   const ClusterState& state_;
@@ -52,5 +51,10 @@ class NetworkTable {
   std::map<std::string, Entry> entries_;
   registry::Digest digest_{};
 };
+
+// Describes the tasks of a stage, without their addresses.
+wire::NetworkTask network_task_of(const ClusterState&, const JobRecord&, std::uint32_t stage);
+// The row of an unreachable agent always has its tasks.
+wire::NetworkRow network_row_of(const AgentId&, const InstanceSources&, bool with_tasks);
 
 }  // namespace cluster::operators

@@ -23,15 +23,9 @@ const ClientMachines::Found& ClientMachines::with_tasks_of(const std::string& na
   Found& found = known->second;
   if (!is_new) return found;
   const ClusterState& state = sources_.state;
-  if (!jobs_) {
-    jobs_.emplace();
-    for (const auto& [id, job] : state.jobs()) {
-      if (!is_terminal(job.state)) jobs_->emplace(group_of(job), &job);
-    }
-  }
   std::set<AgentId> agents;
-  for (auto [one, end] = jobs_->equal_range(name); one != end; ++one) {
-    for (const JobTasks& tasks : one->second->tasks) {
+  for (const JobRecord* job : jobs_of_group(state, name)) {
+    for (const JobTasks& tasks : job->tasks) {
       tasks.for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
         if (task.state != JobTask::State::launched) return;
         const TaskRecord* record = state.find(TaskKey{jobs_framework(), task.task});

@@ -2,10 +2,8 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "master/operator/queries/instance_rows.hpp"
@@ -29,7 +27,6 @@ class ClientMachines {
   const Found& with_tasks_of(const std::string& name);
 
   const InstanceSources& sources_;
-  std::optional<std::multimap<std::string_view, const JobRecord*>> jobs_;  // By `group_of`.
   std::map<std::string, Found> found_;
 };
 

@@ -9,6 +9,7 @@
 
 #include "api/model/job_network.hpp"
 #include "api/model/project_scope.hpp"
+#include "api/rules/row_digests.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
@@ -169,7 +170,7 @@ registry::Digest digest_of(const wire::InstanceRows& instances) {
       hash.add(row.group).add(row.network).add(row.is_near).add(row.rack).add(row.zone);
     }
     if (!row.dns_scope.empty()) hash.add(row.dns_scope);
-    if (!row.aliases.empty() || !row.publish.empty()) hash.add(wire::to_json(row));
+    if (!row.aliases.empty() || !row.publish.empty()) hash.add(registry::hash_of_fields(row));
     for (const std::string& name : row.allow_from) hash.add(name);
     for (const std::string& machine : row.client_machines) hash.add(true).add(machine);
     for (const wire::InstancePort& port : row.ports) {
@@ -181,6 +182,19 @@ registry::Digest digest_of(const wire::InstanceRows& instances) {
   }
   return hash.finish();
 }
+
+IndexTerms discovery_group_terms(const JobRecord& job) {
+  if (is_terminal(job.state)) return {};
+  bool may_run = is_discoverable(job.spec) || std::ranges::any_of(job.spec.stages, is_array);
+  for (std::size_t stage = 0; stage < job.tasks.size() && !may_run; ++stage) {
+    job.tasks[stage].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      may_run = may_run || task.state == JobTask::State::launched;
+    });
+  }
+  return may_run ? IndexTerms{group_of(job)} : IndexTerms();
+}
+constexpr TableIndex<JobRecord> jobs_by_discovery_group{"jobs by discovery group",
+                                                        discovery_group_terms};
 
 class Lister {
  public:
@@ -197,10 +211,10 @@ class Lister {
         rights_(rights) {}
 
   InstanceList list() {
-    for (const auto& [id, job] : state_.jobs()) take(job);
     if (exposed_only_) {
       add_routes();
     } else {
+      take_wanted();
       add_services();
     }
     list_.digest = digest_of(list_.rows);
@@ -209,6 +223,9 @@ class Lister {
     return std::move(list_);
   }
   InstanceList list(const std::vector<const JobRecord*>& jobs) {
+    std::size_t launched = 0;
+    for (const JobRecord* job : jobs) launched += state_.launched_tasks(job->spec.id);
+    list_.rows.rows.reserve(launched);
     for (const JobRecord* job : jobs) take(*job);
     add_services();
     if (!list_.rows.rows.empty()) list_.digest = digest_of(list_.rows);
@@ -216,6 +233,21 @@ class Lister {
   }
 
  private:
+  void take_wanted() {
+    if (wanted_.empty()) {
+      for (const auto& [id, job] : state_.jobs()) take(job);
+      return;
+    }
+    std::map<JobId, const JobRecord*> jobs;
+    std::string_view plain = wanted_;
+    if (plain.ends_with(next_suffix)) plain.remove_suffix(next_suffix.size());
+    for (const std::string_view group : {plain, std::string_view(wanted_)}) {
+      for (const JobRecord* job : jobs_of_group(state_, group)) jobs[job->spec.id] = job;
+    }
+    const JobRecord* named = state_.find(JobId(wanted_));
+    if (named != nullptr) jobs[named->spec.id] = named;
+    for (const auto& [id, job] : jobs) take(*job);
+  }
   void take(const JobRecord& job) {
     if (job.state != JobState::active) return;
     if (!is_discoverable(job.spec) && !changed_network(state_, job)) return;
@@ -245,7 +277,9 @@ class Lister {
     const std::vector<services::RoutedService> all = services::routed_services(state_);
     const LostClaims lost = find_lost_claims(services::route_claims(all));
     for (const auto& [service, owner] : all) {
+      list_.routed.push_back(service.name);
       if (!wanted_.empty() && wanted_ != service.name) continue;
+      for (const JobRecord* job : jobs_of_group(state_, service.name)) take(*job);
       if (!rights_.allows(Right::view, registry::object_of(state_.tables(), service))) continue;
       const std::vector<ExposeSettings> routes = ingress_routes(service);
       if (!all_routes_ && !suits_older_ingress(routes)) continue;
@@ -347,8 +381,11 @@ class Lister {
       const AgentRecord* agent = state_.find(record->agent);
       const bool is_unknown = status.state == TaskState::staging && agent != nullptr;
       // Nobody waits for an unreachable agent, but those of its tasks that are not lost go on.
-      if (is_unknown && agent->state == AgentRecord::State::registered) list_.is_complete = false;
       const bool is_silent = is_unknown && !sources_.has_reported(record->agent);
+      if (is_unknown && agent->state == AgentRecord::State::registered) {
+        list_.is_complete = false;
+        list_.awaits_agents = list_.awaits_agents || is_silent;
+      }
       if (status.state != TaskState::running && !is_silent) continue;
       list_.rows.rows.push_back({.service = name,
                                  .version = job.spec.version,
@@ -376,6 +413,7 @@ class Lister {
     const ClientMachines::Found machines = clients_.of(job);
     list_.rows.rows[first].client_machines = {machines.addresses.begin(), machines.addresses.end()};
     list_.is_complete = list_.is_complete && machines.is_complete;
+    list_.awaits_agents = list_.awaits_agents || !machines.is_complete;
   }
 
   const InstanceSources& sources_;
@@ -404,6 +442,10 @@ std::string cursor_of(const registry::Digest& digest) { return hex_of(digest[0])
 const std::string& group_of(const JobRecord& job) {
   if (!job.spec.service.empty()) return job.spec.service;
   return lookup_name_of(job.spec);
+}
+
+std::vector<const JobRecord*> jobs_of_group(const ClusterState& state, std::string_view group) {
+  return state.jobs().lookup(jobs_by_discovery_group, group);
 }
 
 InstanceList list_group(const InstanceSources& sources, const std::vector<const JobRecord*>& jobs,

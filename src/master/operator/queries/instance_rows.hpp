@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/lists/service_lists.hpp"
@@ -35,7 +36,9 @@ struct InstanceList {
   // since this leader began are listed as ready, because most of them are: only the masters have
   // changed.
   bool is_complete = true;
-  registry::Digest digest{};  // Describes the rows; zeros: a group without instances.
+  registry::Digest digest{};          // Describes the rows; zeros: a group without instances.
+  bool awaits_agents = false;         // It is incomplete because of silent agents.
+  std::vector<std::string> routed{};  // For `exposed`: all services that claim routes.
 };
 
 // Returns the text that stands for rows in cursors.
@@ -55,6 +58,8 @@ InstanceList list_instances(const InstanceSources&, const wire::GetInstances&,
 // Returns the group of a job's instances: names in the list depend on the other jobs of a group,
 // and on no others.
 const std::string& group_of(const JobRecord&);
+// Returns the jobs of a group that may have instances or launched tasks.
+std::vector<const JobRecord*> jobs_of_group(const ClusterState&, std::string_view group);
 // Lists the instances of jobs that are all those of their groups, for requests for `changes`. Only
 // the first instance of each job has its `client_machines`.
 InstanceList list_group(const InstanceSources&, const std::vector<const JobRecord*>&,

@@ -1,0 +1,105 @@
+// Sorts the rows that agents follow into topics and buckets (api/wire/discovery_messages.hpp).
+// Pure.
+//
+// Ids and digests depend only on the rows, so every leader arrives at the same ones.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "api/wire/discovery_messages.hpp"
+
+namespace cluster::operators {
+
+// The projects whose followers get a topic. Empty: all agents get it.
+using Audience = std::set<std::string>;
+// An agent that follows this gets all topics.
+inline constexpr const char* every_project = "*";
+
+using SharedRows = std::shared_ptr<const wire::DiscoveryRows>;
+
+// One version of a bucket. It is encoded once for all agents, by one thread at a time.
+class BucketContents {
+ public:
+  explicit BucketContents(std::vector<SharedRows> parts);
+
+  std::size_t size() const { return size_; }  // The number of rows.
+  bool is_encoded() const { return parts_.empty(); }
+  const Bytes& encode();
+
+ private:
+  std::vector<SharedRows> parts_;
+  std::size_t size_ = 0;
+  Bytes bytes_;
+};
+
+// An update whose buckets have no rows yet.
+struct PendingUpdate {
+  wire::DiscoveryUpdate update{};
+  std::vector<std::shared_ptr<BucketContents>> contents{};  // One for each bucket.
+
+  wire::DiscoveryUpdate encode() const;
+};
+
+class TopicTable {
+ public:
+  struct Entry {
+    Audience audience{};
+    std::string_view name{};  // Entries with the same name share a bucket.
+    SharedRows rows{};
+    std::uint64_t digest = 0;  // Describes the rows.
+  };
+  void set(const std::string& key, const Entry&);
+  void erase(const std::string& key);
+
+  bool has_changes() const { return !changed_.empty(); }
+  // Returns the audiences of the topics that have changed since the last call.
+  std::set<Audience> take_changes() { return std::exchange(changed_, {}); }
+
+  const Audience* audience_of(std::uint64_t topic) const;  // Null: the topic is empty.
+  // Returns the sorted topics for an agent that follows these projects.
+  std::vector<std::uint64_t> topics_for(const std::vector<const std::string*>& projects) const;
+  std::uint64_t digest_of(const std::vector<std::uint64_t>& topics) const;
+  // Returns what leads from `known` to the present contents of `topics`.
+  PendingUpdate update_for(const std::vector<std::uint64_t>& topics,
+                           const std::vector<wire::KnownTopic>& known);
+
+ private:
+  struct Place {
+    std::uint64_t topic = 0;
+    std::uint8_t index = 0;
+    std::uint64_t digest = 0;
+  };
+  struct Bucket {
+    std::map<std::string, SharedRows> entries{};
+    std::uint64_t digest = 0;
+    std::shared_ptr<BucketContents> contents{};  // Made when an agent needs it.
+  };
+  struct Topic {
+    Audience audience{};
+    std::uint64_t digest = 0;
+    std::map<std::uint8_t, Bucket> buckets{};
+    // Earlier digests, oldest first, each with the bucket that changed next.
+    std::deque<std::pair<std::uint64_t, std::uint8_t>> history{};
+  };
+  Bucket& change(Topic&, std::uint8_t index, std::uint64_t added_digest);
+  static std::optional<std::set<std::uint8_t>> differing_buckets(const Topic&,
+                                                                 const wire::KnownTopic&);
+
+  std::unordered_map<std::string, Place> places_;
+  std::unordered_map<std::uint64_t, Topic> topics_;
+  std::unordered_map<std::string, std::set<std::uint64_t>> topics_by_project_;
+  std::set<Audience> changed_;
+};
+
+}  // namespace cluster::operators
