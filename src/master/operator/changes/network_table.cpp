@@ -12,7 +12,6 @@
 #include "master/state/task_network.hpp"
 
 namespace cluster::operators {
-
 namespace {
 
 IndexTerms networked_machine_terms(const AgentRecord& agent) {
@@ -25,11 +24,12 @@ IndexTerms networked_machine_terms(const AgentRecord& agent) {
 constexpr TableIndex<AgentRecord> networked_machines{"machines of the task network",
                                                      networked_machine_terms};
 
-wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& task,
-                                  const JobRecord& job) {
-  const TaskSettings& settings = job.spec.stages[task.job->stage].settings;
-  wire::NetworkTask row{.address = task.details->address,
-                        .project = settings.project,
+}  // namespace
+
+wire::NetworkTask network_task_of(const ClusterState& state, const JobRecord& job,
+                                  std::uint32_t stage) {
+  const TaskSettings& settings = job.spec.stages[stage].settings;
+  wire::NetworkTask row{.project = settings.project,
                         .name = group_of(job),
                         .segments = settings.network.segments,
                         .allow_from = settings.allow_from,
@@ -46,10 +46,6 @@ wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& t
   }
   return row;
 }
-
-namespace {
-
-}  // namespace
 
 bool is_network_probed(const ClusterState& state) {
   return state.documents().contains(pki::authority_document) &&
