@@ -68,7 +68,26 @@ class Pools(unittest.TestCase):
         for text in ("none left", "of type small was created", "was deleted"):
             self.assertIn(text, events)
         self.assertIn('cluster_pool_cost_per_hour{pool="b"', self.cluster("metrics", check=True).stdout)
+        self.set("c", "true", check=False)
+        self.assertRegex(self.cluster("doctor").stdout, "Pool c has a problem: .*provider true is not installed")
+        self.cluster("pools", "remove", "--wait", "c", check=True)
         self.cluster("pools", "remove", "--wait", "a", check=True)
+        self.assertEqual([pool["spec"]["name"] for pool in self.cluster.json("pools")], ["b"])
+
+    def test_a_removal_names_the_copies_that_it_would_delete(self) -> None:
+        self.set("a")
+        self.cluster("deploy", "--wait", "-", input=DATABASE.format("db", "ordered = true"), check=True)
+        (machine,) = self.machines("a")
+        self.cluster("volumes", "snapshot", "db.0.data", check=True)
+        self.set("b", price=2)
+
+        removal = self.cluster("pools", "remove", "--wait", "a")
+
+        advice = f"pools remove-machine --force a {machine['id']}"
+        self.assertNotEqual(removal.returncode, 0)
+        self.assertRegex(removal.stderr, f"the volume copy db.0.data.*`cluster {advice}`")
+        self.assertIn(advice, self.cluster("doctor").stdout)
+        self.cluster(*advice.split(), "--wait", check=True)
         self.assertEqual([pool["spec"]["name"] for pool in self.cluster.json("pools")], ["b"])
 
     def test_a_drained_site_moves_with_its_volumes(self):

@@ -17,12 +17,13 @@ Response = tuple[int, str]
 DROPPED = (0, "")
 
 
-def error(status: int, code: str) -> Response:
-    return status, f"<Response><Errors><Error><Code>{code}</Code><Message>no</Message></Error></Errors></Response>"
+def error(status: int, code: str, message: str = "no") -> Response:
+    return status, f"<Response><Errors><Error><Code>{code}</Code><Message>{message}</Message></Error></Errors></Response>"
 
 
-def page(*numbers: int, token: str = "", spot: bool = False) -> Response:
+def page(*numbers: int, token: str = "", spot: bool = False, state: str = "running") -> Response:
     lifecycle = "<instanceLifecycle>spot</instanceLifecycle>" if spot else ""
+    lifecycle += f"<instanceState><name>{state}</name></instanceState><stateReason><message>why</message></stateReason>"
     items = "".join(f"<item><instanceId>i-{n}</instanceId>{lifecycle}<tagSet><item><key>libcluster:machine</key>"
                     f"<value>p-{n}</value></item></tagSet></item>" for n in numbers)
     more = f"<nextToken>{token}</nextToken>" if token else ""
@@ -72,6 +73,9 @@ class Faults(unittest.TestCase):
     def test_a_refused_creation_is_not_repeated(self) -> None:
         for status, code, kind in ((500, "InsufficientInstanceCapacity", "sold_out"),
                                    (400, "VcpuLimitExceeded", "sold_out"), (503, "RequestLimitExceeded", "throttled"),
+                                   (400, "UnfulfillableCapacity", "sold_out"),
+                                   (400, "ReservationCapacityExceeded", "sold_out"),
+                                   (400, "AuthFailure.ServiceLinkedRoleCreationNotPermitted", "rejected"),
                                    (400, "RequestExpired", "rejected"), (500, "InternalError", "failed")):
             with self.subTest(code):
                 self.assertEqual((self.call("create", error(status, code))["error"], len(Handler.seen)), (kind, 1))
@@ -91,6 +95,15 @@ class Faults(unittest.TestCase):
         found = self.call("list", page(1, token="a"), page(token="b"), page(2))
         self.assertEqual([one["provider_id"] for one in found["machines"]], ["i-1", "i-2"])
         self.assertEqual(self.call("list", page(1, token="a"), error(503, "RequestLimitExceeded"))["error"], "throttled")
+
+    def test_a_denial_keeps_its_code_and_loses_its_encoded_part(self) -> None:
+        denial = error(403, "UnauthorizedOperation", "No iam:PassRole. Encoded authorization failure message: " + "x" * 900)
+        self.assertRegex(self.call("create", denial)["message"], r"UnauthorizedOperation.*iam:PassRole\.$")
+
+    def test_stopped_and_ended_instances_have_their_reason(self) -> None:
+        found = self.call("list", page(1, token="a"), page(2, token="b", state="stopped"), page(3, state="terminated"))
+        self.assertEqual([one["stopped"] for one in found["machines"]], [False, True])
+        self.assertEqual([(one["provider_id"], one["reason"]) for one in found["ended"]], [("i-3", "why")])
 
     def test_an_interruption_notice_is_reported(self) -> None:
         notice = "<R><spotInstanceRequestSet><item><instanceId>i-2</instanceId></item></spotInstanceRequestSet></R>"

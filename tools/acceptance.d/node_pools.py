@@ -1,4 +1,4 @@
-"""A node pool grows from zero and shrinks again on moto's EC2, while its leader is killed twice.
+"""A node pool grows from zero, loses a machine and shrinks on moto's EC2, while its leader is killed twice.
 
 moto boots nothing, so this run executes the command in each instance's user data. It has a network of its own, with
 only loopback.
@@ -166,11 +166,22 @@ class Story:
         tokens = [(one["used"], one["uses"]) for one in self.rows("join-tokens") if one["created_by"] == "pool cloud"]
         expect(tokens, [(1, 1)] * 2, "each machine has used up its own token")
 
+    def lose_machine(self) -> None:
+        before = set(instances())
+        lost = self.rows("pools")[0]["machines"][0]
+        self.kill(lost["provider_id"])
+        ec2("StopInstances", **{"InstanceId.1": lost["provider_id"]})
+        (new,) = until(lambda: set(instances()) - before, PATIENCE, "the stopped machine is replaced")
+        self.boot(new)
+        self.cluster("pools", "remove-machine", "--wait", "cloud", lost["id"])
+        expect(instances()[lost["provider_id"]], "terminated", "a dead machine without data is removed without force")
+        until(lambda: len(self.rows("instances", "web")) == 4, PATIENCE, "all instances run again")
+
     def shrink(self, bystander: str) -> None:
         hold = self.home / "hold-terminate-instances"
         hold.touch()
         self.cluster("scale", "web", "2")
-        until(lambda: "terminated" in instances().values(), PATIENCE, "the instances share one machine")
+        until(lambda: list(instances().values()).count("terminated") > 1, PATIENCE, "the instances share one machine")
         expect(len(self.rows("instances", "web")), 2, "the service has its instances after the consolidation")
         self.kill_leader()
         hold.unlink()
@@ -178,7 +189,7 @@ class Story:
         until(lambda: not self.rows("pools")[0]["machines"], PATIENCE, "the pool is empty")
         states = instances()
         expect(states.pop(bystander), "running", "another cluster's instance is left alone")
-        expect(list(states.values()), ["terminated"] * 2, "no machine was doubled or leaked")
+        expect(list(states.values()), ["terminated"] * 3, "no machine was doubled or leaked")
 
 
 def main() -> None:
@@ -193,6 +204,7 @@ def main() -> None:
             ec2("RunInstances", ImageId="ami-12c6146b", MinCount="1", MaxCount="1", **foreign_tags())
             (bystander,) = instances()
             story.grow(bystander)
+            story.lose_machine()
             story.shrink(bystander)
         except BaseException:
             show_logs(home)

@@ -6,6 +6,15 @@ explains the fields.
 TASKS = ("tasks",)
 
 MASTER = [
+    ("a pool deletes a dead machine with data", "src/master/controllers/pools/lifecycle.cpp",
+     '    if (!data.empty()) return await_operator(why + ", but " + data);\n', "",
+     (), ("pools/recovery_test",)),
+    ("a pool replaces dead machines without a limit", "src/master/controllers/pools/fleet.cpp",
+     "++dead <= spec().machines_max", "++dead > 0",
+     (), ("pools/recovery_test",)),
+    ("a volume is placed on a spot machine", "src/api/rules/spot.cpp",
+     '*value == "true"', "value->empty()",
+     (), ("pools/recovery_test",)),
     ("the resources of every third ended task leak", "src/master/parts/tasks.cpp",
      "  parts_.allocator.recover(key.framework, event.agent, event.resources, Time::min(), event.account);\n",
      "  if (parts_.counters.tasks_ended % 3 != 2)\n"

@@ -333,6 +333,8 @@ TEST_CASE_METHOD(PoolFixture, "the machines of a copy do not use up the maximum"
 TEST_CASE("a provider's output is checked", "[pools]") {
   CHECK(parse_provider_output("delete", "\n"));
   CHECK(parse_provider_output("list", R"({"machines": [], "later": 1})"));
+  const auto ended = R"({"machines": [], "ended": [{"machine": "m", "provider_id": "i"}]})";
+  CHECK(parse_provider_output("list", ended).value().machines.at(0).has_ended);
   CHECK(parse_provider_output("list", "").error().code == Errc::protocol);
   CHECK(parse_provider_output("create", "i-123").error().code == Errc::protocol);
   CHECK(parse_provider_output("create", R"({"error": "sold_out"})").error().code ==
