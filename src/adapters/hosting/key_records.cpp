@@ -49,11 +49,13 @@ Result<Answer> ask_through_failover(const calls::Call& call, const wire::AdminBo
 
 }  // namespace
 
-KeyRecords::KeyRecords(calls::Call keys, std::string space, Require require, std::stop_token stop)
+KeyRecords::KeyRecords(calls::Call keys, std::string space, Require require, std::stop_token stop,
+                       Confirm confirm)
     : keys_(std::move(keys)),
       space_(std::move(space)),
       require_(std::move(require)),
-      stop_(std::move(stop)) {}
+      stop_(std::move(stop)),
+      confirm_(std::move(confirm)) {}
 
 Result<std::optional<Record>> KeyRecords::get(const std::string& key) {
   if (auto allowed = require_(Right::view); !allowed) return allowed.error();
@@ -99,6 +101,8 @@ Result<std::uint64_t> KeyRecords::write(std::vector<RecordWrite> writes) {
   }
   const auto answer = transact(change);
   if (!answer) return answer.error();
+  if (const auto confirmed = confirm_ ? confirm_() : Result<void>(); !confirmed)
+    return Error{confirmed.error().code, confirmed.error().context, Outcome::maybe};
   if (answer->succeeded) return answer->revision.value();
   const auto& receipts = std::get<RangeResult>(answer->results.front()).keys;
   if (!receipts.empty()) return receipts.front().created.value();

@@ -18,10 +18,13 @@ namespace cluster::hosting {
 class KeyRecords final : public Records {
  public:
   using Require = std::function<Result<void>(Right)>;
+  using Confirm = std::function<Result<void>()>;
 
   // `keys` has all permissions, so each method calls `require` first. `stop` ends only `changes`:
   // a handler may still record what it has done after its client has left.
-  KeyRecords(calls::Call keys, std::string space, Require require, std::stop_token stop);
+  // A committed write is acknowledged only if `confirm` succeeds afterwards.
+  KeyRecords(calls::Call keys, std::string space, Require require, std::stop_token stop,
+             Confirm confirm = {});
 
   Result<std::optional<Record>> get(const std::string& key) override;
   Result<RecordList> list(const std::string& prefix) override;
@@ -43,6 +46,7 @@ class KeyRecords final : public Records {
   const std::string space_;
   const Require require_;
   const std::stop_token stop_;
+  const Confirm confirm_;
 };
 
 Result<std::vector<NamespaceInfo>> list_namespaces(const calls::Call& keys);

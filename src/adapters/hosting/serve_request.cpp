@@ -149,12 +149,23 @@ class ServedRequest final : public Exchange {
       if (!caller) return caller.error();
       const auto allowed = check_project_right(parts.registry.state(), *caller, right, project);
       if (!allowed) return audited(parts, *caller, allowed.error());
-      // A record that is written after a migration's last copy would be lost.
-      if (right == Right::run && registry::project_gate(parts.registry.state().tables(),
-                                                        project.name) == ProjectGate::fenced)
-        return Error{Errc::permission, registry::migration_notice(project.name)};
-      return {};
+      return right == Right::run ? check_unfenced(parts, project.name) : Result<void>();
     });
+  }
+
+  // A record that is written after a migration's last copy would be lost.
+  static Result<void> check_unfenced(const MasterParts& parts, const std::string& project) {
+    if (registry::project_gate(parts.registry.state().tables(), project) != ProjectGate::fenced)
+      return {};
+    return Error{Errc::permission, registry::migration_notice(project)};
+  }
+
+  // The last copy follows the fence, so it has a write after which there is no fence yet.
+  Result<void> confirm_write(const std::string& project) const {
+    if (project == default_project) return {};
+    if (auto current = master_.catch_up({}); !current) return current;
+    return master_.with_master(
+        [&](const MasterParts& parts) { return check_unfenced(parts, project); });
   }
 
   Error audited(const MasterParts& parts, const Caller& caller, Error error) const {
@@ -169,7 +180,8 @@ class ServedRequest final : public Exchange {
   std::shared_ptr<Records> open_records(const ProjectRecord& project) const {
     return std::make_shared<KeyRecords>(
         master_.keys(), records_namespace(enabled_.name, project),
-        [this, project](Right right) { return require_for(project, right); }, stop_.get_token());
+        [this, project](Right right) { return require_for(project, right); }, stop_.get_token(),
+        [this, name = project.name] { return confirm_write(name); });
   }
 
   void begin(http::HttpResponse head, bool is_raw) {
