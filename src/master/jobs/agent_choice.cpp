@@ -134,6 +134,15 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
     }
   }
   const auto choose_without = [&](std::vector<AgentRoom*> kept) {
+    std::string why_stale;
+    for (const auto& [agent, volume] : find_stale_holders(round.market, spec.settings)) {
+      AgentRoom* room = rooms_.find(agent);
+      if (room == nullptr || room->is_closed || !has_room_for(spec, room->free)) continue;
+      kept.push_back(room);
+      why_stale = "the copy of its volume on agent " + agent.value() +
+                  " is stale; `cluster volumes remove " + volume + " --agent " + agent.value() +
+                  "` lets it start there without data";
+    }
     std::ranges::copy(rooms_of_absent(job, progress, index, homes_, rooms_),
                       std::back_inserter(kept));
     kept.insert(kept.end(), excluded.begin(), excluded.end());
@@ -142,6 +151,10 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
     if (best == nullptr)
       best = choose_apart_from(progress.instances[index].avoided, now, stage, round);
     for (AgentRoom* room : kept) open_again(*room, stage, round);
+    if (best == nullptr && !why_stale.empty()) {
+      refused_[stage] = std::move(why_stale);
+      round.next = std::min(round.next, now + std::chrono::seconds(2));
+    }
     return best;
   };
   if (std::string why = round.group_rooms.why_waiting(spec); !why.empty()) {

@@ -120,6 +120,21 @@ VolumeLocations locate_volumes(const VolumeSearch& search) {
   return result;
 }
 
+std::map<AgentId, std::string> find_stale_holders(const Market& market,
+                                                  const TaskSettings& settings) {
+  std::map<AgentId, std::string> holders;
+  for (const VolumeMount& mount : settings.volumes) {
+    // The volume of an ordered instance has another name, and its home decides.
+    if (market.volumes == nullptr || !is_on_agent_disk(mount) ||
+        (settings.ordered && is_lone(mount)))
+      continue;
+    for (const auto& [agent, copy] : market.volumes->copies_of(mount.source)) {
+      if (copy->identity.superseded_by != 0) holders.emplace(agent, mount.source);
+    }
+  }
+  return holders;
+}
+
 AgentId preferred_volume_agent(const ClusterState& state, const TaskSettings& settings) {
   if (!settings.colocate.starts_with(volume_group_prefix) || !settings.placement.empty()) return {};
   return find_main_volume_agent(state, settings.project);
