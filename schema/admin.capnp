@@ -309,6 +309,7 @@ struct StepVolumeOperation {
   step @1 :UInt8;                 # wire::VolumeStep
   phase @2 :UInt8;                # wire::VolumePhase
   data @3 :Data;
+  number @4 :UInt64;
 }
 
 struct VolumeOperationStatus {
@@ -317,6 +318,7 @@ struct VolumeOperationStatus {
   diskBytes @2 :UInt64;
   output @3 :Data;
   error @4 :Data;
+  window @5 :UInt32;
 }
 
 struct VolumeProgress {

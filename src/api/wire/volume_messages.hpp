@@ -101,7 +101,10 @@ struct StepVolumeOperation {
   VolumeStep step = VolumeStep::keep_alive;
   VolumePhase phase = VolumePhase::started;
   Bytes data{};
-  CLUSTER_FIELDS(operation, step, phase, data)
+  // Not 0: the position among the numbered reads, or among the numbered writes, of which several
+  // may be open. If one is not done, neither are the later ones, so all must be sent again.
+  std::uint64_t number = 0;
+  CLUSTER_FIELDS(operation, step, phase, data, number)
   friend bool operator==(const StepVolumeOperation&, const StepVolumeOperation&) = default;
 };
 
@@ -111,7 +114,8 @@ struct VolumeOperationStatus {
   std::uint64_t disk_bytes = 0;  // At the end of an archive: its files' space; 0: there are none.
   Bytes output{};                // New text for the user.
   Bytes error{};
-  CLUSTER_FIELDS(is_done, data, disk_bytes, output, error)
+  std::uint32_t window = 0;  // So many numbered reads may be open, and as many writes.
+  CLUSTER_FIELDS(is_done, data, disk_bytes, output, error, window)
   friend bool operator==(const VolumeOperationStatus&, const VolumeOperationStatus&) = default;
 };
 

@@ -1,16 +1,19 @@
 #include "client/volume_backups/agents.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/wire/exec_messages.hpp"
 #include "base/random.hpp"
 #include "client/volume_backups/exec_operation.hpp"
+#include "client/volume_backups/step_window.hpp"
 
 namespace cluster::backups {
 namespace {
 
 constexpr Duration step_time_max = std::chrono::seconds(60);
+constexpr Duration queued_step_time_max = std::chrono::minutes(3);
 constexpr Duration close_time_max = std::chrono::seconds(5);
 
 class StagedOperation final : public Operation {
@@ -31,26 +34,57 @@ class StagedOperation final : public Operation {
   }
   Result<void> await() override {
     for (;; send(step_)) {
-      auto status = admin::expect<wire::VolumeOperationStatus>(response_());
-      if (!status)
-        return Error{status.error().code, "on " + part_.hostname + ": " + status.error().context};
-      status_ = *std::move(status);
-      agents_.observer().on_output(status_.output.view(), status_.error.view());
-      if (status_.is_done) return {};
+      auto taken = take(admin::expect<wire::VolumeOperationStatus>(response_()));
+      if (!taken || status_.is_done) return taken;
     }
   }
   Result<Bytes> read() override {
-    send({.step = wire::VolumeStep::read});
-    if (auto done = await(); !done) return done.error();
+    if (!reads_) send({.step = wire::VolumeStep::read});
+    if (auto done = reads_ ? read_ahead() : await(); !done) return done.error();
     return status_.data;
   }
   Result<void> write(Bytes data) override {
-    send({.step = wire::VolumeStep::write, .data = std::move(data)});
-    return await();
+    const wire::StepVolumeOperation step{
+        .operation = id_, .step = wire::VolumeStep::write, .data = std::move(data)};
+    if (!writes_) {
+      send(step);
+      return await();
+    }
+    while (writes_->is_full()) {
+      if (auto taken = take(writes_->await_oldest()); !taken) return taken;
+    }
+    writes_->send(step);
+    return {};
   }
   std::optional<std::uint64_t> disk_bytes() const override { return status_.disk_bytes; }
+  void set_window(std::size_t messages) override {
+    const std::size_t size = std::min<std::size_t>(messages, status_.window);
+    if (size == 0 || reads_) return;
+    const auto send_step = [this](const wire::StepVolumeOperation& step) {
+      return agents_.send(part_.agent, step, queued_step_time_max);
+    };
+    reads_.emplace(send_step, size);
+    writes_.emplace(send_step, size);
+  }
 
  private:
+  Result<void> read_ahead() {
+    while (!reads_->is_full()) reads_->send({.operation = id_, .step = wire::VolumeStep::read});
+    for (;;) {
+      const bool is_written = writes_->is_empty();
+      auto taken = take((is_written ? reads_ : writes_)->await_oldest());
+      if (!taken || (is_written && status_.is_done)) return taken;
+    }
+  }
+
+  Result<void> take(Result<wire::VolumeOperationStatus> status) {
+    if (!status)
+      return Error{status.error().code, "on " + part_.hostname + ": " + status.error().context};
+    status_ = *std::move(status);
+    agents_.observer().on_output(status_.output.view(), status_.error.view());
+    return {};
+  }
+
   void send(wire::StepVolumeOperation step) {
     step_ = std::move(step);
     step_.operation = id_;
@@ -64,6 +98,8 @@ class StagedOperation final : public Operation {
   wire::StepVolumeOperation step_;
   PendingResponse response_;
   wire::VolumeOperationStatus status_;
+  std::optional<StepWindow> reads_;
+  std::optional<StepWindow> writes_;
 };
 
 }  // namespace
@@ -149,6 +185,9 @@ Result<wire::AdminBody> Agents::clean_up(const admin::AgentTarget& agent, wire::
 
 Result<void> Agents::commit() {
   if (link_.stop.stop_requested()) return Error{Errc::cancelled, "the call was cancelled"};
+  if (commit_guard_) {
+    if (auto allowed = commit_guard_(); !allowed) return allowed;
+  }
   is_committed_ = true;
   return {};
 }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/admin/agent_target.hpp"
@@ -49,6 +50,9 @@ class Operation : public Source {
   virtual Result<void> write(Bytes) = 0;      // Empty data ends a part.
   // Returns the space of the volume that was read last, if it is known; 0: it has no files.
   virtual std::optional<std::uint64_t> disk_bytes() const = 0;
+  // From now on, reads ahead and writes behind by up to so many messages, if the agent supports it.
+  // `read` then completes all earlier writes. No further phase may be allowed.
+  virtual void set_window(std::size_t /*messages*/) {}
 };
 
 // An operation, and the indexes of its parts.
@@ -93,6 +97,8 @@ class Agents {
   // Begins the last steps, which must not be done by halves: a later cancellation is ignored. Fails
   // if the work is cancelled already.
   Result<void> commit();
+  // `commit` fails if this check does.
+  void guard_commit(std::function<Result<void>()> check) { commit_guard_ = std::move(check); }
 
   Store store() const { return is_committed_ ? Store() : Store(link_.stop); }
   const Observer& observer() const { return observer_; }
@@ -103,6 +109,7 @@ class Agents {
   const AgentLink link_;
   std::atomic<bool> is_committed_{false};
   const Observer observer_;
+  std::function<Result<void>()> commit_guard_;
 };
 
 }  // namespace cluster::backups

@@ -11,6 +11,7 @@
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/arrivals.hpp"
+#include "agentlib/volumes/operations/numbered_steps.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -54,6 +55,8 @@ struct VolumeOperations::Operation {
   wire::StepVolumeOperation step;  // It waits for its response while `answer` is set.
   Answer answer;
   Time answer_at{};
+  NumberedSteps reads;
+  NumberedSteps writes;
   std::jthread thread;  // The last member, because it uses the channel.
 };
 
@@ -92,6 +95,7 @@ void VolumeOperations::on_close(runtime::SessionId session) {
     if (key.first != session) continue;
     operation->is_closed = true;
     operation->answer = nullptr;
+    operation->reads = operation->writes = {};
     operation->channel.cancel();
   }
 }
@@ -156,6 +160,14 @@ void VolumeOperations::step(runtime::SessionId session, const wire::StepVolumeOp
   if (request.step == wire::VolumeStep::keep_alive) {
     return answer(wire::AdminBody(wire::VolumeOperationStatus{.is_done = true}));
   }
+  const bool is_read = request.step == wire::VolumeStep::read;
+  if (request.number != 0 && (is_read || request.step == wire::VolumeStep::write)) {
+    // On a slow link, the heartbeats of the client's other transfers wait behind its data.
+    for (const auto& [key, other] : operations_) {
+      if (key.first == session) other->heard_at = operation.heard_at;
+    }
+    return (is_read ? operation.reads : operation.writes).add(host_.now(), request, answer);
+  }
   if (request.step == wire::VolumeStep::close) operation.is_closed = true;
   operation.step = request;
   operation.answer_at = host_.now() + volume_step_wait;
@@ -171,10 +183,13 @@ void VolumeOperations::update() {
       operation->is_closed = true;
       operation->channel.cancel();
     }
+    for (NumberedSteps* steps : {&operation->writes, &operation->reads})
+      operation->is_closed ? steps->decline_all() : steps->serve(now, operation->channel);
     if (!operation->answer) continue;
     auto status = operation->channel.serve(operation->step);
     if (!status && now < operation->answer_at) continue;
     if (!status) status = wire::VolumeOperationStatus{};
+    if (*status) (*status)->window = NumberedSteps::window;
     std::exchange(operation->answer,
                   {})(*status ? Result<wire::AdminBody>(**status) : status->error());
   }

@@ -60,6 +60,7 @@ Result<void> VolumeProcedure::send_changes() {
     ByteWriter totals;
     totals.number(sender.read_bytes());
     totals.number(sender.changed_bytes());
+    totals.text(sender.losses());
     return done ? channel_.send(Bytes(totals.view())) : done;
   });
 }

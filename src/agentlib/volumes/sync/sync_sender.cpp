@@ -86,6 +86,13 @@ Result<void> SyncSender::pass(bool is_last) {
   return done ? out_.finish() : done;
 }
 
+std::string SyncSender::losses() const {
+  std::string text;
+  for (const auto& [kind, path] : losses_)
+    text += (text.empty() ? "" : ", ") + kind + " (" + (path.empty() ? "/" : path) + ")";
+  return text;
+}
+
 Result<void> SyncSender::send_entry(WalkedEntry& found) {
   if (auto wanted = check_(); !wanted) return wanted;
   const struct stat& info = found.info;
@@ -95,8 +102,12 @@ Result<void> SyncSender::send_entry(WalkedEntry& found) {
     known->second.pass = pass_;
     return {};
   }
-  if ((S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) && !found.open())
-    return on_unreadable(found.path);
+  if (S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) {
+    if (!found.open()) return on_unreadable(found.path);
+    for (const std::string& kind : uncopied_properties(found.file.get(), info))
+      losses_.try_emplace(kind, found.path);
+  }
+  if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) losses_.try_emplace("devices", found.path);
   if (S_ISDIR(info.st_mode)) return send_directory(found);
   // Each pass links a further name again, because its file may have become another one.
   if (const std::string* first = find_first_name(info))

@@ -28,6 +28,8 @@ class SyncSender {
   // These count the latest pass.
   std::uint64_t read_bytes() const { return read_bytes_; }
   std::uint64_t changed_bytes() const { return changed_bytes_; }
+  // Says what the passes have left out, with an example of each: "devices (/dev/null)".
+  std::string losses() const;
 
  private:
   using Inode = std::pair<dev_t, ino_t>;
@@ -76,8 +78,9 @@ class SyncSender {
   std::size_t block_size_ = 0;
   bool sends_specials_ = false;
   std::map<std::string, Entry> entries_;
-  std::map<Inode, std::string> paths_;  // The latest path of each file.
-  std::vector<std::string> buffers_;    // Each thread has one.
+  std::map<Inode, std::string> paths_;         // The latest path of each file.
+  std::vector<std::string> buffers_;           // Each thread has one.
+  std::map<std::string, std::string> losses_;  // The first path for each kind.
   std::string listed_file_;
   std::uint64_t pass_ = 0;
   bool is_last_ = false;

@@ -7,6 +7,10 @@ namespace cluster::agentlib {
 SyncWriter::SyncWriter(Send send) : send_(std::move(send)) {}
 
 Result<void> SyncWriter::add(const SyncRecord& record) {
+  // The messages that are in flight together must fit into the queue of a connection.
+  if (records_.size() + record.data.size() > sync_chunk_size + sync_chunk_size / 4) {
+    if (auto sent = flush(); !sent) return sent;
+  }
   records_.byte(static_cast<std::uint8_t>(record.kind));
   records_.text(record.path);
   records_.number(record.number);

@@ -72,6 +72,22 @@ bool set_portable_attributes(const std::string& path, const FileAttributes& want
   });
 }
 
+std::vector<std::string> uncopied_properties(int file, const struct stat& info) {
+  std::vector<std::string> lost;
+  if (S_ISREG(info.st_mode) && (info.st_mode & (S_ISUID | S_ISGID)) != 0)
+    lost.emplace_back("setuid and setgid bits");
+  if (::flistxattr(file, nullptr, 0) <= 0) return lost;
+  std::string names(XATTR_LIST_MAX, '\0');
+  const ssize_t end = ::flistxattr(file, names.data(), names.size());
+  for (ssize_t at = 0; at < end;) {
+    const std::string_view name = names.c_str() + at;
+    at += std::ssize(name) + 1;
+    if (name == "security.capability") lost.emplace_back("file capabilities");
+    if (name.starts_with("trusted.")) lost.emplace_back("trusted.* attributes");
+  }
+  return lost;
+}
+
 bool mirror_metadata(const struct stat& info, const std::string& to) {
   if (!mirror_owner(info, to)) return false;
   const mode_t mode = info.st_mode & (S_ISDIR(info.st_mode) ? 07777U : 01777U);

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace cluster::agentlib {
 
@@ -15,6 +16,8 @@ using FileAttributes = std::map<std::string, std::string>;
 FileAttributes portable_attributes(int file);
 FileAttributes portable_attributes(const std::string& path);
 bool set_portable_attributes(const std::string& path, const FileAttributes& wanted);
+// Names what a copy of this open file lacks: "file capabilities".
+std::vector<std::string> uncopied_properties(int file, const struct stat& info);
 
 // Sets owner, mode and times, but no setuid or setgid bit of a program.
 bool mirror_metadata(const struct stat& info, const std::string& to);
