@@ -4,6 +4,7 @@
 #include "base/files/volume_names.hpp"
 #include "client/volume_backups/backups.hpp"
 #include "client/volumes/keyed_volumes.hpp"
+#include "client/volumes/migration_guard.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "cluster/rules.hpp"
 
@@ -120,10 +121,13 @@ Result<void> copy_volume_work(const std::string& volume, const std::string& copy
   if (auto same = pin_volumes(call, context.key, meant); !same) return same;
   const backups::Part to{
       .name = copy, .agent = {agent->id, agent->endpoint}, .hostname = agent->hostname};
-  auto done = backups::copy_volume(context.agents, {.from = part_of(*from),
-                                                    .to = to,
-                                                    .is_in_use = from->row.tasks > 0,
-                                                    .replaces = options.force});
+  const auto write = [&] {
+    return backups::copy_volume(context.agents, {.from = part_of(*from),
+                                                 .to = to,
+                                                 .is_in_use = from->row.tasks > 0,
+                                                 .replaces = options.force});
+  };
+  auto done = exists ? unless_migrating(context, copy, write) : write();
   if (done) context.report({.volumes = {exists ? ref_of(*replaced) : ref_of(to)}});
   return done;
 }

@@ -12,6 +12,7 @@
 #include "client/volume_backups/backups.hpp"
 #include "client/volumes/backup_records.hpp"
 #include "client/volumes/keyed_volumes.hpp"
+#include "client/volumes/migration_guard.hpp"
 #include "client/volumes/volume_work.hpp"
 
 namespace cluster::calls {
@@ -176,7 +177,8 @@ Result<void> restore_work(const std::string& name, const std::string& place,
   auto parts = find_backup_parts(context, name, options.agent, request, "");
   if (!parts) return parts.error();
   request.parts = *std::move(parts);
-  if (auto done = backups::restore(context.steps, context.agents, request); !done) return done;
+  const auto restore = [&] { return backups::restore(context.steps, context.agents, request); };
+  if (auto done = unless_migrating(context, name, restore); !done) return done;
   const backups::Observer& observer = context.agents.observer();
   if (options.command.empty()) {
     for (const backups::Part& part : request.parts) context.report({.volumes = {ref_of(part)}});
