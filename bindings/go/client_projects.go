@@ -107,6 +107,17 @@ func (c *Client) AbortMigration(
 	return openStream[MigrationEvent](ctx, c, "abort_migration", given)
 }
 
+// TakeOverMigration starts a project that has been copied to this cluster completely, without
+// asking its source. The caller guarantees that the source is lost, and runs nothing of the
+// project.
+func (c *Client) TakeOverMigration(
+	ctx context.Context,
+	name string,
+) (*Stream[MigrationEvent], error) {
+	given := arguments{"name": name}
+	return openStream[MigrationEvent](ctx, c, "take_over_migration", given)
+}
+
 // Migrations lists the latest migration of each project from or to this cluster.
 func (c *Client) Migrations(ctx context.Context) ([]MigrationInfo, error) {
 	given := arguments{}

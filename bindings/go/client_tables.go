@@ -13,6 +13,7 @@ var methods = map[string]methodTraits{
 	"export_project":                {kind: readMethod},
 	"migrate":                       {kind: onceMethod},
 	"abort_migration":               {kind: onceMethod},
+	"take_over_migration":           {kind: onceMethod},
 	"migrations":                    {kind: readMethod},
 	"submit":                        {kind: keyedMethod},
 	"build_image":                   {kind: onceMethod},

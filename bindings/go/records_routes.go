@@ -29,6 +29,8 @@ type IngressRouteInfo struct {
 	Ready int `json:"ready"`
 	// Why the route is not served. Empty: it is.
 	Problem string `json:"problem"`
+	// Not empty: ACME fails to issue or renew its certificate.
+	CertificateProblem string `json:"certificate_problem"`
 }
 
 type IngressRoutesOptions struct {

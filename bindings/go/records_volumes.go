@@ -15,12 +15,16 @@ const (
 	VolumeStateReserved VolumeState = "reserved"
 	// An instance will return to it.
 	VolumeStateNeeded VolumeState = "needed"
-	// Its instance is gone, or uses another copy.
+	// Its instance uses another copy, or it is stale.
 	VolumeStateLeftOver VolumeState = "left_over"
 	// It is not known which copy is the newest; see `Client::use_volume`.
 	VolumeStateConflict VolumeState = "conflict"
 	// Its agent has not responded, so only its name, agent and instance are known.
 	VolumeStateNoAnswer VolumeState = "no_answer"
+	// The current copy of an instance that is not wanted at present.
+	VolumeStateKept VolumeState = "kept"
+	// A move or a migration has brought it, and has not finished.
+	VolumeStateIncoming VolumeState = "incoming"
 )
 
 // One copy of a volume on one agent.

@@ -122,6 +122,9 @@ class Client {
   Stream<MigrationEvent> abort_migration(
       std::string name, std::string to,
       AbortMigrationOptions options = defaults_of<AbortMigrationOptions>()) const;
+  // Starts a project that has been copied to this cluster completely, without asking its source.
+  // The caller guarantees that the source is lost, and runs nothing of the project.
+  Stream<MigrationEvent> take_over_migration(std::string name) const;
   // Lists the latest migration of each project from or to this cluster.
   Op<std::vector<MigrationInfo>> migrations() const;
 

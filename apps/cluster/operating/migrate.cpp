@@ -26,6 +26,7 @@ struct MigrateCommand {
   WaitOption wait;
   bool plan = false;
   bool abort = false;
+  bool take_over = false;
   bool force = false;
   bool json = false;
 };
@@ -33,7 +34,7 @@ struct MigrateCommand {
 // The source's token, certificates and address never apply to the target.
 Result<std::unique_ptr<CliClient>> open_migration_target(const MigrateCommand& options) {
   if (options.to.empty()) {
-    if (options.abort) return std::unique_ptr<CliClient>();
+    if (options.abort || options.take_over) return std::unique_ptr<CliClient>();
     return Error{Errc::invalid_argument,
                  "--to is required; `cluster context list` shows the targets"};
   }
@@ -47,6 +48,7 @@ Result<std::unique_ptr<CliClient>> open_migration_target(const MigrateCommand& o
 
 Stream<MigrationEvent> start_migration(const Client& source, const Client* target,
                                        const MigrateCommand& options) {
+  if (options.take_over) return source.take_over_migration(options.project);
   if (target == nullptr) return source.abort_migration(options.project, "", {options.force});
   if (options.abort)
     return abort_project_migration(source, *target, options.project, {options.force});
@@ -57,6 +59,13 @@ Stream<MigrationEvent> start_migration(const Client& source, const Client* targe
                          {static_cast<MigrationStep>(until), options.force});
 }
 
+// An interrupted step may have begun the next one.
+std::string whereabouts_after(MigrationStep step, bool is_interrupted) {
+  if (step >= MigrationStep::stop && step <= MigrationStep::release) return "the project is down; ";
+  const bool is_at_edge = step == MigrationStep::drain || step == MigrationStep::start;
+  return is_interrupted && is_at_edge ? "the project may be down; " : "";
+}
+
 int cmd_migrate(const MigrateCommand& options) {
   const auto target = open_migration_target(options);
   if (!target) return fail(target.error());
@@ -64,20 +73,23 @@ int cmd_migrate(const MigrateCommand& options) {
   if (!source) return fail(source.error());
   const WaitLimit limited(**source, options.wait.limit);
   auto events = start_migration(limited.client(), target->get(), options);
+  MigrationStep step = MigrationStep::plan;
   for (;;) {
     const auto next = events.next().get();
-    if (!next && next.error().code == Errc::cancelled)
-      complain("the migration rests until you repeat the command");
+    if (!next && (next.error().code == Errc::cancelled || next.error().code == Errc::timed_out))
+      complain(whereabouts_after(step, true) + "the migration rests until you repeat the command");
     if (!next) return limited.fail(next.error());
     if (!*next) break;
     const MigrationEvent& event = **next;
+    step = event.step;
     const std::string line = fmt::format("{}: {}{}", options.abort ? "abort" : word_of(event.step),
                                          event.is_warning ? "warning: " : "", event.text);
     fmt::print("{}\n", options.json ? record_to_json(event) : for_terminal(line));
     std::fflush(stdout);
   }
   if (options.until != "plan" && options.until != "finish")
-    complain("repeat the command without --until to continue, or with --abort");
+    complain(whereabouts_after(step, false) +
+             "repeat the command without --until to continue, or with --abort");
   return 0;
 }
 
@@ -129,20 +141,29 @@ void add_migrate(CliCommand program) {
       program.add("migrate", "Move a project with its data to another cluster",
                   [options] { return cmd_migrate(*options); });
   command.option("name", options->project, "The project's name").not_empty().required();
-  command
-      .option("--to", options->to,
-              "The target's context, or with a slash the directory of its `cluster up`")
-      .not_empty()
-      .completes({Names::contexts});
+  const CliOption to =
+      command
+          .option("--to", options->to,
+                  "The target's context, or with a slash the directory of its `cluster up`")
+          .not_empty()
+          .completes({Names::contexts});
   const auto& steps = Words<MigrationStep>::all;
   const CliOption until = command.option("--until", options->until, "End after this step")
                               .one_of(std::vector<std::string>(steps.begin(), steps.end()));
   const CliOption plan =
       command.flag("--plan", options->plan, "Only check both clusters and show the plan")
           .excludes(until);
-  command.flag("--abort", options->abort, "Let the project run in the source again")
+  const CliOption abort =
+      command.flag("--abort", options->abort, "Let the project run in the source again")
+          .excludes(until)
+          .excludes(plan);
+  command
+      .flag("--take-over", options->take_over,
+            "In the target: start the copied project, because its source is lost")
+      .excludes(to)
       .excludes(until)
-      .excludes(plan);
+      .excludes(plan)
+      .excludes(abort);
   command.flag("--force", options->force,
                "Accept the plan's risks; with --abort, give up the target's writes");
   command.wait(options->wait, "It always waits; a duration limits that");
@@ -153,7 +174,8 @@ void add_migrate(CliCommand program) {
       "  cluster migrate shop --to us --plan\n"
       "  cluster migrate shop --to us --until copy   # the project keeps running\n"
       "  cluster migrate shop --to us\n"
-      "  cluster migrate shop --to us --abort\n\n"
+      "  cluster migrate shop --to us --abort\n"
+      "  cluster migrate shop --context us --take-over\n\n"
       "Repeat an interrupted command on any machine. docs/migration.md describes the steps.");
 }
 

@@ -43,6 +43,7 @@ METHOD_KINDS = {
     "export_project": "read",
     "migrate": "once",
     "abort_migration": "once",
+    "take_over_migration": "once",
     "migrations": "read",
     "submit": "keyed",
     "build_image": "once",

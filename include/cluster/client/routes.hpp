@@ -28,8 +28,9 @@ struct IngressRouteInfo {
   std::vector<std::string> allow_addresses{};  // Empty: clients may have any address.
   std::uint32_t ready = 0;                     // The number of instances that get requests.
   std::string problem{};                       // Why the route is not served. Empty: it is.
+  std::string certificate_problem{};  // Not empty: ACME fails to issue or renew its certificate.
   CLUSTER_FIELDS(service, host, path, tcp, port, protocol, groups, owner, share_with, weight,
-                 shared_by, needs_password, allow_addresses, ready, problem)
+                 shared_by, needs_password, allow_addresses, ready, problem, certificate_problem)
 };
 
 struct IngressRoutesOptions {

@@ -20,14 +20,17 @@ enum class VolumeState : std::uint8_t {
   in_use,
   reserved,   // It belongs to a framework's reservation.
   needed,     // An instance will return to it.
-  left_over,  // Its instance is gone, or uses another copy.
+  left_over,  // Its instance uses another copy, or it is stale.
   conflict,   // It is not known which copy is the newest; see `Client::use_volume`.
   no_answer,  // Its agent has not responded, so only its name, agent and instance are known.
+  kept,       // The current copy of an instance that is not wanted at present.
+  incoming,   // A move or a migration has brought it, and has not finished.
 };
 template <>
 struct Words<VolumeState> {
-  static constexpr std::array<std::string_view, 7> all{
-      "unused", "in_use", "reserved", "needed", "left_over", "conflict", "no_answer"};
+  static constexpr std::array<std::string_view, 9> all{"unused",    "in_use",    "reserved",
+                                                       "needed",    "left_over", "conflict",
+                                                       "no_answer", "kept",      "incoming"};
 };
 
 // One copy of a volume on one agent.

@@ -233,6 +233,16 @@ Result<void> identify_volume(const std::string& directory, const std::string& na
                          [&](VolumeIdentity& identity) { identify(identity, next); });
 }
 
+Result<void> set_volume_departed(const std::string& directory, const std::string& name,
+                                 const std::string& id, bool has_departed) {
+  return change_identity(directory, name, [&](VolumeIdentity& identity) {
+    if (identity.id != id) return;
+    const std::uint64_t next = identity.generation + 1;
+    if (has_departed) supersede(identity, next);
+    if (!has_departed && identity.superseded_by == next) identity.superseded_by = 0;
+  });
+}
+
 Result<void> reset_identity(const std::string& directory, const std::string& name) {
   return change_identity(directory, name, [](VolumeIdentity& identity) {
     identity = {.superseded_by = identity.superseded_by};

@@ -47,4 +47,9 @@ Result<void> assign_role(const std::string& directory, const std::string& name,
 Result<void> inherit_role(const std::string& directory, const std::string& from,
                           const std::string& to);
 
+// Marks the copy as stale because its project has migrated, or undoes that. Has no effect unless
+// the copy has this id.
+Result<void> set_volume_departed(const std::string& directory, const std::string& name,
+                                 const std::string& id, bool has_departed);
+
 }  // namespace cluster::agentlib

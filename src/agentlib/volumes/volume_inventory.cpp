@@ -70,6 +70,14 @@ Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
       rules::is_scoped_id(name) && (::access((directory_ + "/" + name).c_str(), F_OK) == 0 ||
                                     (external_ && external_->has(name)));
   if (!exists) return Error{Errc::not_found, "this agent has no volume " + name};
+  if (request.move == 0 && request.action != wire::VolumeAction::assign) {
+    const auto meant = parse_volume_identity(request.other);
+    if (!meant) return meant.error();
+    auto marked = set_volume_departed(directory_, name, meant->id,
+                                      request.action == wire::VolumeAction::supersede);
+    refresh();
+    return marked;
+  }
   if (request.action == wire::VolumeAction::identify) {
     auto identified = identify_arrival(directory_, request);
     refresh();

@@ -168,6 +168,8 @@ void describe_routes(const ReachFacts& facts, std::vector<std::string>& lines) {
       lines.push_back("its route " + route_text(route) + " is not served: " + route.problem);
       continue;
     }
+    if (!route.certificate_problem.empty())
+      lines.push_back("its route " + route_text(route) + ": " + route.certificate_problem);
     served.push_back(route_text(route));
     if (route.groups != ingress_groups({}))
       served.back() += " (group " + first_names(route.groups, hosts_named_max) + ")";

@@ -11,6 +11,7 @@ namespace {
 std::string route_status(const IngressRouteInfo& route) {
   if (!route.problem.empty()) return "not served: " + route.problem;
   if (route.ready == 0) return "no ready instance";
+  if (!route.certificate_problem.empty()) return route.certificate_problem;
   return route.shared_by.empty() ? "ready"
                                  : fmt::format("shared with {}", fmt::join(route.shared_by, ", "));
 }
@@ -35,7 +36,8 @@ const FieldTable<IngressRouteInfo>& ingress_route_table() {
       {"needs_password", &Row::needs_password},
       {"allow_addresses", &Row::allow_addresses},
       {"groups", &Row::groups},
-      {"problem", &Row::problem}};
+      {"problem", &Row::problem},
+      {"certificate_problem", &Row::certificate_problem}};
   return table;
 }
 

@@ -19,6 +19,9 @@ namespace cluster {
 
 inline constexpr const char* migration_documents = "migration/";  // The project's name follows.
 
+// From this format on, a record may have `has_stopped`, `old_copies`, and volumes without a target.
+inline constexpr std::uint32_t format_of_migration_details = 11;
+
 enum class ProjectGate : std::uint8_t {
   open,
   draining,  // No scheduled run begins, and operators' changes are rejected.
@@ -50,6 +53,16 @@ struct MigratedVolume {
   friend bool operator==(const MigratedVolume&, const MigratedVolume&) = default;
 };
 
+// A copy that stays in this cluster while its project is away, and to which no instance returns. It
+// has no generation that could protect its successor from a late request, so requests name its id.
+struct OldVolumeCopy {
+  std::string name{};
+  std::string agent{};
+  std::string id{};
+  CLUSTER_FIELDS(name, agent, id)
+  friend bool operator==(const OldVolumeCopy&, const OldVolumeCopy&) = default;
+};
+
 struct MigrationRecord {
   MigrationInfo info{};
   // The id of the project's first migration. It tells a returning project from one of equal name.
@@ -61,13 +74,15 @@ struct MigrationRecord {
   // Identifies the contents that the source has released, or the target has installed completely.
   std::string checksum{};
   std::vector<MigratedVolume> volumes{};
+  bool has_stopped = false;  // The fenced source has seen all agents without a task of the project.
+  std::vector<OldVolumeCopy> old_copies{};
   // The rest is for the target.
   std::uint64_t move = 0;  // Agents receive the volumes as those of a move with this number.
   bool is_new = false;     // The cluster had no such project before.
   bool is_purged = false;  // An abort has removed that project again.
   std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
   CLUSTER_FIELDS(info, lineage, arrived_by, is_return, has_started, has_data, checksum, volumes,
-                 move, is_new, is_purged)
+                 move, is_new, is_purged, has_stopped, old_copies)
   friend bool operator==(const MigrationRecord&, const MigrationRecord&) = default;
 };
 

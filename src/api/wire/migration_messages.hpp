@@ -70,7 +70,8 @@ struct PlanMigration {
   std::string project{};
   std::string lineage{};
   ProjectContents contents{};
-  CLUSTER_FIELDS(project, lineage, contents)
+  bool awaits_pools = false;  // The client understands `ProjectReport::growth`.
+  CLUSTER_FIELDS(project, lineage, contents, awaits_pools)
   friend bool operator==(const PlanMigration&, const PlanMigration&) = default;
 };
 struct PlannedImage {
@@ -89,7 +90,11 @@ struct ProjectReport {
   std::string absent{};  // Names an agent whose tasks and volumes are unknown.
   std::string batch{};   // Names a job that has to end before the services stop.
   std::string task{};    // Names a task that has not ended.
-  CLUSTER_FIELDS(migration, contents, images, problems, risks, warnings, absent, batch, task)
+  // Only in a plan: what lacks room until pools add machines, which they do for an installed
+  // project. Volumes whose copy has not begun then have no agent.
+  std::string growth{};
+  CLUSTER_FIELDS(migration, contents, images, problems, risks, warnings, absent, batch, task,
+                 growth)
   friend bool operator==(const ProjectReport&, const ProjectReport&) = default;
 };
 
@@ -105,7 +110,7 @@ struct ChangeMigration {
   bool is_return = false;
   ProjectContents contents{};  // `receiving` installs them, and `released` has their checksum.
   bool purges = false;         // `discarded` also removes a project that the migration has created.
-  bool is_forced = false;      // Aborts although the target may have written.
+  bool is_forced = false;      // Aborts or starts without the other cluster's consent.
   CLUSTER_FIELDS(project, revision, state, id, peer, lineage, is_return, contents, purges,
                  is_forced)
   friend bool operator==(const ChangeMigration&, const ChangeMigration&) = default;

@@ -68,6 +68,7 @@ enum class VolumeAction : std::uint8_t {
   supersede = 5,  // Marks the copy as stale, unless it has reached the generation `move`.
   assign = 6,     // Gives the volume to the role `other`.
   identify = 7,   // Gives the copy that this move has adopted the `VolumeIdentity` in `other`.
+  // With `move` 0, `supersede` marks the copy that has the id in `other`, and `identify` undoes it.
 };
 constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::identify; }
 // True for the actions that change only a volume's `VolumeIdentity`, and none of its files.

@@ -221,7 +221,10 @@ struct ExposedService {
   std::string owner{};
   std::string problem{};  // Its host, path or port has another owner, so it must not be served.
   std::vector<RouteTarget> targets{};  // The ready instances.
-  CLUSTER_FIELDS(service, expose, index, owner, problem, targets)
+  bool is_fenced = false;  // Its project runs in another cluster, to which its hosts lead.
+  // The hosts whose latest order of a certificate has failed, each with the prefix of its CA.
+  std::map<std::string, std::string> failed_orders{};
+  CLUSTER_FIELDS(service, expose, index, owner, problem, targets, is_fenced, failed_orders)
   friend bool operator==(const ExposedService&, const ExposedService&) = default;
 };
 struct InstanceRows {

@@ -8,7 +8,9 @@
 #include "api/wire/service_messages.hpp"
 #include "client/access/host_privileges.hpp"
 #include "client/backups/backup_schedule.hpp"
+#include "client/doctor/acme_findings.hpp"
 #include "client/doctor/directories.hpp"
+#include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
 #include "client/history/size_advice.hpp"
 #include "client/jobs/outputs.hpp"
@@ -26,9 +28,7 @@ constexpr Duration lag_poll_interval = std::chrono::milliseconds(100);
 // masters may be older, or the caller may lack its permission.
 using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
 constexpr ClusterCheck cluster_checks[] = {
-    advise_host_enforcement,
-    advise_sizes,
-    check_pools,
+    check_acme_orders, check_migrations, advise_host_enforcement, advise_sizes, check_pools,
 };
 
 // True if this member reports that it reaches too few voters.

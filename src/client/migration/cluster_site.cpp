@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <utility>
@@ -11,6 +12,8 @@
 #include "api/model/job.hpp"
 #include "api/model/uploads.hpp"
 #include "api/rules/workloads.hpp"
+#include "api/wire/access_messages.hpp"
+#include "api/wire/exec_messages.hpp"
 #include "api/wire/file_messages.hpp"
 #include "api/wire/input_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -18,6 +21,7 @@
 #include "base/task/task_needs.hpp"
 #include "client/images/build.hpp"
 #include "client/migration/api_records.hpp"
+#include "client/steps/in_parallel.hpp"
 #include "client/volumes/volume_work.hpp"
 
 namespace cluster::calls {
@@ -70,8 +74,8 @@ ClusterSite::ClusterSite(MigrationHost& host, const Call& own, const Call& other
 
 Result<wire::AdminBody> ClusterSite::ask(wire::AdminBody request, bool is_urgent) {
   // A plan precedes each transfer of secrets.
-  if (const auto* plan = request.get_if<wire::PlanMigration>();
-      plan != nullptr && !plan->contents.secrets.empty()) {
+  const auto* plan = request.get_if<wire::PlanMigration>();
+  if ((plan != nullptr && !plan->contents.secrets.empty()) || request.is<wire::GetAcmeSecret>()) {
     for (const Call* call : {&own_, &other_}) {
       if (auto safe = call->check_privacy("the project's secrets"); !safe) return safe.error();
     }
@@ -85,6 +89,7 @@ Result<wire::AdminBody> ClusterSite::ask(wire::AdminBody request, bool is_urgent
 Result<wire::AdminBody> ClusterSite::ask_agent(const std::string& agent, wire::AdminBody request) {
   const auto found = find_target_agent(own_, agent);
   if (!found) return found.error();
+  if (found->state == AgentRecord::State::gone) return Error{Errc::not_found, "the agent is gone"};
   const Duration timeout = request.is<wire::ResolveImage>() ? image_pull_max : Duration();
   return own_.ask_agent<wire::AdminBody>({found->id, found->endpoint}, std::move(request), timeout)
       .get();
@@ -105,9 +110,9 @@ std::vector<MigrationEvent> ClusterSite::describe_volumes(
   for (const MigratedVolume& volume : volumes) {
     const auto size =
         sizes.try_emplace({volume.name, volume.from}, "the data on " + volume.from).first;
-    lines.push_back({.text = fmt::format(
-                         "volume {}: {} {}", volume.name, size->second,
-                         volume.to.empty() ? "fits on no agent" : "goes to agent " + volume.to)});
+    lines.push_back({.text = fmt::format("volume {}: {} {}", volume.name, size->second,
+                                         volume.to.empty() ? "has no agent in the target yet"
+                                                           : "goes to agent " + volume.to)});
   }
   for (const MigratedVolume& volume : volumes) sizes.erase({volume.name, volume.from});
   for (const auto& [copy, size] : sizes) {
@@ -126,7 +131,7 @@ std::vector<MigrationEvent> ClusterSite::describe_volumes(
   return lines;
 }
 
-Result<void> ClusterSite::send_inputs(const wire::ProjectContents& contents) {
+Result<void> ClusterSite::send_built_images(const wire::ProjectContents& contents) {
   const auto workloads = operators::decode_workloads(own_.project(), contents);
   if (!workloads) return workloads.error();
   auto images = held_images_of(*this, workloads->project);
@@ -141,6 +146,12 @@ Result<void> ClusterSite::send_inputs(const wire::ProjectContents& contents) {
       return Error{copied.error().code, "cannot copy " + image + ": " + copied.error().context};
     sent_inputs_.insert(image);
   }
+  return {};
+}
+
+Result<void> ClusterSite::send_uploads(const wire::ProjectContents& contents) {
+  const auto workloads = operators::decode_workloads(own_.project(), contents);
+  if (!workloads) return workloads.error();
   for (const operators::Workload& one : workloads->all) {
     for (const StageSpec& stage : one.job.stages) {
       for (const Upload& upload : stage.settings.uploads) {
@@ -169,32 +180,44 @@ Result<void> ClusterSite::open_volumes(const MigrationRecord& target) {
   if (sync_ && opened_.move == target.move && opened_.volumes == target.volumes) return {};
   opened_ = target;
   sync_.emplace();
-  for (const MigratedVolume& volume : target.volumes) {
-    const auto from = volume_on_agent(own_, volume.name, volume.from);
-    if (!from) return from.error();
+  std::vector<backups::SyncedVolume> volumes(target.volumes.size());
+  const auto found = in_parallel(volumes.size(), [&](std::size_t i) -> Result<void> {
+    const MigratedVolume& volume = target.volumes[i];
     const auto to = volume_on_agent(other_, volume.name, volume.to);
     if (!to) return to.error();
-    auto added =
-        sync_->add(own_agents_, *from, other_agents_, *to, target.move, volume.generation != 0);
-    if (!added) return added;
-  }
-  return {};
+    // This opens the connection while the sender measures the volume.
+    static_cast<void>(other_.ask_agent<void>(to->agent, wire::ControlExec{.probe = true}));
+    const auto from = volume_on_agent(own_, volume.name, volume.from);
+    if (!from) return from.error();
+    volumes[i] = {*from, *to, volume.generation != 0};
+    return {};
+  });
+  return found ? sync_->open(own_agents_, other_agents_, volumes, target.move) : found;
 }
 
 Result<backups::SyncTotals> ClusterSite::send_volumes(const MigrationRecord& target, bool is_last) {
-  std::uint64_t carried = 0;
+  std::atomic<std::uint64_t> carried{0};
+  std::atomic<bool> is_reporting{false};
   Time reported = host_.now();
   const auto on_carried = [&](std::uint64_t bytes) {
     carried += bytes;
-    if (host_.now() < reported + copy_progress_interval) return;
-    reported = host_.now();
-    host_.report({.step = is_last ? MigrationStep::sync : MigrationStep::copy,
-                  .text = "sent " + mebibytes_text(carried) + " so far, compressed"});
+    if (is_reporting.exchange(true)) return;
+    if (host_.now() >= reported + copy_progress_interval) {
+      reported = host_.now();
+      host_.report({.step = is_last ? MigrationStep::sync : MigrationStep::copy,
+                    .text = "sent " + mebibytes_text(carried) + " so far, compressed"});
+    }
+    is_reporting = false;
   };
   const Result<void> opened = open_volumes(target);
   auto totals = opened ? sync_->pass(is_last, on_carried) : opened.error();
   if (!totals || is_last) sync_.reset();
   return totals;
+}
+
+Result<void> ClusterSite::in_parallel(std::size_t count,
+                                      const std::function<Result<void>(std::size_t)>& work) {
+  return run_in_parallel(count, work);
 }
 
 Result<std::string> ClusterSite::find_unready_service() {

@@ -24,9 +24,12 @@ class ClusterSite final : public MigrationSite {
   Result<wire::AdminBody> ask(wire::AdminBody, bool is_urgent) override;
   Result<wire::AdminBody> ask_agent(const std::string& agent, wire::AdminBody) override;
   std::vector<MigrationEvent> describe_volumes(const std::vector<MigratedVolume>&) override;
-  Result<void> send_inputs(const wire::ProjectContents&) override;
+  Result<void> send_uploads(const wire::ProjectContents&) override;
+  Result<void> send_built_images(const wire::ProjectContents&) override;
   Result<backups::SyncTotals> send_volumes(const MigrationRecord& target, bool is_last) override;
   Result<std::string> find_unready_service() override;
+  Result<void> in_parallel(std::size_t count,
+                           const std::function<Result<void>(std::size_t)>& work) override;
 
  private:
   Result<void> send_upload(const JobSpec&, const Upload&);

@@ -6,11 +6,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "api/admin/moves/move.hpp"
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "client/steps/step_runner.hpp"
@@ -28,10 +30,14 @@ class MigrationSite {
   virtual Result<wire::AdminBody> ask_agent(const std::string& agent, wire::AdminBody) = 0;
   // Returns the plan's lines about the volumes of this cluster, which is the source.
   virtual std::vector<MigrationEvent> describe_volumes(const std::vector<MigratedVolume>&) = 0;
-  // These two copy to the other cluster: uploads and built images, and one pass over the volumes.
-  virtual Result<void> send_inputs(const wire::ProjectContents&) = 0;
+  // These three copy to the other cluster. `send_volumes` makes one pass.
+  virtual Result<void> send_uploads(const wire::ProjectContents&) = 0;
+  virtual Result<void> send_built_images(const wire::ProjectContents&) = 0;
   virtual Result<backups::SyncTotals> send_volumes(const MigrationRecord& target, bool is_last) = 0;
   virtual Result<std::string> find_unready_service() = 0;  // Empty: all are ready.
+  // See `run_in_parallel`. The work may call `ask_agent`.
+  virtual Result<void> in_parallel(std::size_t count,
+                                   const std::function<Result<void>(std::size_t)>& work) = 0;
 };
 
 class MigrationHost : public StepHost {
@@ -44,7 +50,8 @@ struct MigrationOrder {
   std::string project{};
   MigrationOptions options{};
   bool is_abort = false;
-  bool has_target = true;  // False: an abort treats the target as unreachable.
+  bool has_target = true;    // False: an abort treats the target as unreachable.
+  bool is_takeover = false;  // The target starts the project, and the source is never asked.
 };
 
 class MigrationCoordinator {
@@ -63,6 +70,7 @@ class MigrationCoordinator {
     std::string cluster{};
     MigrationRecord record{};
     std::uint64_t revision = 0;
+    std::uint32_t format = 0;
     MigrationState state() const { return record.info.state; }
   };
 
@@ -70,7 +78,10 @@ class MigrationCoordinator {
   OperationStep rounds();
   Result<bool> advance();
   Result<bool> begin();
-  Result<void> install(const wire::ProjectReport&);
+  Result<bool> take_over();
+  std::string advice() const;
+  Result<bool> install(const wire::ProjectReport&);  // False: the target waits for machines.
+  Result<void> store_contents(const wire::ProjectReport&, std::vector<MigratedVolume> placed);
   Result<void> pull_images(const std::vector<wire::PlannedImage>&);
 
   // coordinator_move.cpp
@@ -86,7 +97,8 @@ class MigrationCoordinator {
 
   // coordinator_plan.cpp
   Result<void> check_permissions(const wire::ProjectContents&);
-  Result<void> show_plan(const wire::ProjectContents&, const std::vector<MigratedVolume>&);
+  Result<void> show_plan(const wire::ProjectContents&, const wire::ProjectReport& planned);
+  Result<void> send_certificates(const wire::ProjectContents&, bool is_plan);
 
   // coordinator_requests.cpp
   Result<void> read(Side&, bool is_urgent = false);
@@ -96,6 +108,10 @@ class MigrationCoordinator {
   Result<void> accept(const wire::ProjectReport&);
   Result<bool> enter(Side&, MigrationState, wire::ChangeMigration details = {});
   Result<void> change_volume(Side&, const std::string& agent, const wire::ChangeVolume&);
+  // Sends the requests together, and returns a result for each.
+  std::vector<Result<void>> change_volumes(Side&, const std::vector<admin::MoveRequest>&);
+  // Marks the side's `old_copies` as stale, or undoes that. Returns one of the failures.
+  Result<void> mark_old_copies(Side&, bool is_stale);
   Result<std::uint64_t> pass(bool is_last);  // Returns the number of changed bytes.
   // A discarded target loses its records instead.
   Result<void> copy_records(const wire::ProjectContents&);
@@ -104,8 +120,9 @@ class MigrationCoordinator {
   void say(const std::string& text, bool is_warning = false);
   bool is_paired() const { return source_.record.info.id == target_.record.info.id; }
   bool has_target_started() const;
+  // The names stay those of the user's command when an abort migrates back.
   std::string name_of(const Side& side) const {
-    return &side == &source_ ? "the source" : "the target";
+    return (&side == &source_) != is_return_ ? "the source" : "the target";
   }
 
   MigrationHost& host_;
@@ -115,6 +132,8 @@ class MigrationCoordinator {
   std::string id_;  // The migration that this object works on; empty: it has not seen one yet.
   bool is_return_ = false;
   bool is_permitted_ = false;
+  bool has_sent_certificates_ = false;
+  MigrationState source_state_ = MigrationState::none;  // It outlasts a failure to read it.
   std::set<std::string> pulled_;
   MigrationStep step_ = MigrationStep::plan;
   std::set<std::string> said_;

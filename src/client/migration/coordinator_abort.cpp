@@ -69,7 +69,17 @@ Result<bool> MigrationCoordinator::abort_by_force() {
     if (report && !report->task.empty())
       return wait("task " + report->task + " has not ended in the target");
   }
-  return source_.state() == aborted ? clean_up() : enter(source_, aborted, {.is_forced = true});
+  if (source_.state() == aborted) return clean_up();
+  if (target_.cluster.empty()) {
+    say("cluster " + source_.record.info.peer + " is not stopped: unless it is down, it " +
+            (source_.state() == migrated ? "keeps running" : "may run") +
+            " the project as a second writer; repeat this command with --to to stop it there",
+        true);
+  }
+  if (source_.state() > released) {
+    if (auto revived = mark_old_copies(source_, false); !revived) return revived.error();
+  }
+  return enter(source_, aborted, {.is_forced = true});
 }
 
 Result<bool> MigrationCoordinator::clean_up() {
@@ -101,6 +111,7 @@ Result<bool> MigrationCoordinator::turn_back() {
   std::swap(source_, target_);
   order_ = {.project = order_.project, .options = {.force = true}};
   is_return_ = true;
+  source_state_ = source_.state();
   id_.clear();
   return false;
 }

@@ -48,6 +48,7 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
   admin::Move describe() const override {
     admin::Move move{.number = target_.record.move, .phase = phase_};
     for (const MigratedVolume& volume : asked_side().record.volumes) {
+      if (phase_ == Phase::discarding && volume.to.empty()) continue;
       // Tracked volumes get their roles from their instances' claims. Once stale, they refuse tasks
       // even if the source's masters are restored from an older backup.
       const bool is_tracked = volume.generation != 0;
@@ -72,7 +73,7 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
 
   bool prepare_copy() {
     coordinator_.reaches(MigrationStep::copy, "copying while the project runs");
-    return read_report() && succeeds(coordinator_.install(report_));
+    return read_report() && install();
   }
 
   bool prepare_drain() {
@@ -81,8 +82,7 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
     if (!report_.batch.empty())
       return end_round(
           coordinator_.wait("job " + report_.batch + " has not ended; `cluster kill` stops it"));
-    return succeeds(coordinator_.install(report_)) &&
-           succeeds(coordinator_.copy_records(report_.contents)) &&
+    return install() && succeeds(coordinator_.copy_records(report_.contents)) &&
            goes_beyond(MigrationStep::drain);
   }
 
@@ -94,7 +94,7 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
         return end_round(
             Error{Errc::invalid_argument, "the source has lost the volume " + volume.name});
     }
-    return succeeds(coordinator_.install(report_));
+    return install();
   }
 
   bool prepare_adoption() {
@@ -104,12 +104,16 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
                              "the target has no record of this migration; a forced abort restarts "
                              "the source on its own data"});
     }
-    if (target_.record.checksum == source_.record.checksum) return true;
+    if (target_.record.checksum == source_.record.checksum) {
+      // The migration that took the project away from the target may not have finished.
+      warn_if_unmarked(coordinator_.mark_old_copies(target_, true));
+      return true;
+    }
     if (!read_report()) return false;  // A late installation was interrupted.
     if (report_.contents.checksum != source_.record.checksum)
       return end_round(
           Error{Errc::fenced, "the project has changed since its release; abort the migration"});
-    return succeeds(coordinator_.install(report_)) && end_round(false);
+    return install() && end_round(false);
   }
 
   bool await_services() {
@@ -120,14 +124,28 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
       const auto unready =
           coordinator_.is_paired() ? target_.site->find_unready_service() : std::string();
       if (!succeeds(unready)) return false;
-      return unready->empty() ? store(source_, State::migrated)
-                              : end_round(coordinator_.wait(*unready, migration_readiness_max));
+      if (!unready->empty()) return end_round(coordinator_.wait(*unready, migration_readiness_max));
+      return coordinator_.order_.is_takeover || store(source_, State::migrated);
     }
-    if (coordinator_.is_paired() && target_.state() != State::arrived) return true;
+    warn_if_unmarked(coordinator_.mark_old_copies(source_, true));
+    return true;
+  }
+
+  bool finish() {
+    if (coordinator_.is_paired() && target_.state() != State::arrived &&
+        !succeeds(coordinator_.enter(target_, State::arrived)))
+      return false;
     const std::string& project = coordinator_.order_.project;
-    coordinator_.say("project " + project + " has migrated to cluster " + target_.cluster +
-                     "; `cluster projects remove --volumes " + project + "` in cluster " +
-                     source_.cluster + " deletes the old data");
+    if (coordinator_.order_.is_takeover) {
+      coordinator_.say("project " + project + " runs in this cluster; if cluster " +
+                       target_.record.info.peer +
+                       " returns, repeat the migration there, which "
+                       "marks its data as old");
+    } else {
+      coordinator_.say("project " + project + " has migrated to cluster " + target_.cluster +
+                       "; `cluster projects remove --volumes " + project + "` in cluster " +
+                       source_.cluster + " deletes the old data");
+    }
     return end_round(true);
   }
 
@@ -135,11 +153,23 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
 
   // The source's gate stops them, and none is left once it has released the project.
   bool stop_tasks() override {
-    return report_.task.empty() ||
-           end_round(coordinator_.wait("task " + report_.task + " has not ended"));
+    if (!report_.task.empty())
+      return end_round(coordinator_.wait("task " + report_.task + " has not ended"));
+    const bool is_news = source_.state() == State::stopping && !source_.record.has_stopped &&
+                         source_.format >= format_of_migration_details;
+    return !is_news || record_stop();
   }
 
-  bool switch_homes() override { return store(target_, State::starting); }
+  // From then on, an agent without volumes that falls silent holds up nothing.
+  bool record_stop() {
+    return succeeds(coordinator_.enter(source_, State::stopping)) &&
+           succeeds(coordinator_.read(source_)) && source_.state() == State::stopping &&
+           source_.record.info.id == coordinator_.id_;
+  }
+
+  bool switch_homes() override {
+    return store(target_, State::starting, {.is_forced = coordinator_.order_.is_takeover});
+  }
 
   bool enter(Phase phase) override {
     if (phase == Phase::stopping) {
@@ -154,7 +184,7 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
              reaches(MigrationStep::release, "the source gives up the project") &&
              store(source_, State::released, {.contents = {.checksum = report_.contents.checksum}});
     }
-    return phase_ != Phase::retiring || store(target_, State::arrived);
+    return phase_ != Phase::retiring || finish();
   }
 
   void give_up(std::string why) override { end_round(Error{Errc::failed, std::move(why)}); }
@@ -167,24 +197,36 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
       const auto changed = coordinator_.pass(is_last);
       if (!succeeds(changed)) return;
       machine_.on_pass(*changed);
+    } else {
+      for (const Result<void>& result : coordinator_.change_volumes(asked_side(), requests)) {
+        if (!result && !tolerates(result.error())) return;
+      }
     }
-    for (const admin::MoveRequest& request : requests) {
-      if (!is_pass && !succeeds(ask_agent(request))) return;
+    for (const admin::MoveRequest& request : requests)
       machine_.on_response({}, request, wire::VolumeProgress{.is_done = true});
-    }
   }
 
   // An agent that is away does not hold up the cleanup.
-  Result<void> ask_agent(const admin::MoveRequest& request) {
-    Result<void> done =
-        coordinator_.change_volume(asked_side(), request.agent.value(), request.change);
-    if (done || phase_ == Phase::adopting ||
-        (phase_ == Phase::discarding && done.error().code == Errc::already_exists))
-      return done;
-    const char* what = phase_ == Phase::retiring ? "the old copy is not marked as stale: "
-                                                 : "an unfinished copy stays in the target: ";
-    coordinator_.say(what + done.error().context, true);
-    return {};
+  bool tolerates(const Error& error) {
+    if (coordinator_.order_.is_takeover && error.code == Errc::not_found) {
+      return end_round(Error{Errc::invalid_argument,
+                             error.context + "; a takeover needs the step `sync`, so remove the "
+                                             "project here, deploy it, and restore a backup"});
+    }
+    if (phase_ == Phase::adopting ||
+        (phase_ == Phase::discarding && error.code == Errc::already_exists))
+      return end_round(error);
+    if (phase_ == Phase::discarding) {
+      coordinator_.say("an unfinished copy stays in the target: " + error.context, true);
+    } else if (error.code != Errc::not_found) {
+      warn_if_unmarked(error);
+    }
+    return true;
+  }
+
+  void warn_if_unmarked(const Result<void>& marked) {
+    if (!marked)
+      coordinator_.say("the old copy is not marked as stale: " + marked.error().context, true);
   }
 
   Side& asked_side() const { return phase_ == Phase::retiring ? source_ : target_; }
@@ -206,6 +248,10 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
   }
   bool goes_beyond(MigrationStep step) {
     return coordinator_.order_.options.until != step || end_round(true);
+  }
+  bool install() {
+    const auto is_ready = coordinator_.install(report_);
+    return succeeds(is_ready) && *is_ready;
   }
   bool read_report() {
     const auto report = coordinator_.describe(source_);

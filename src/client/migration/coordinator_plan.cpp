@@ -11,6 +11,7 @@
 #include "api/rules/migration_permissions.hpp"
 #include "api/wire/access_messages.hpp"
 #include "client/migration/api_records.hpp"
+#include "client/migration/certificates.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
 
@@ -42,7 +43,7 @@ Result<void> MigrationCoordinator::check_permissions(const wire::ProjectContents
 }
 
 Result<void> MigrationCoordinator::show_plan(const wire::ProjectContents& contents,
-                                             const std::vector<MigratedVolume>& volumes) {
+                                             const wire::ProjectReport& planned) {
   say(fmt::format("project {} moves from cluster {} to cluster {}", order_.project, source_.cluster,
                   target_.cluster));
   const auto workloads = operators::decode_workloads(order_.project, contents);
@@ -55,12 +56,14 @@ Result<void> MigrationCoordinator::show_plan(const wire::ProjectContents& conten
       if (parse_built_image(image)) say("image " + image);
     }
     if (one.settings.expose)
-      say("DNS records and ACME certificates stay behind; point the names of " + one.job.name +
+      say("DNS records stay behind; point the names of " + one.job.name +
               " to the target's ingress",
           true);
   }
   for (const wire::MigratedSecret& secret : contents.secrets) say("secret " + secret.name);
-  for (const MigrationEvent& line : source_.site->describe_volumes(volumes))
+  if (auto shown = send_certificates(contents, true); !shown) return shown;
+  if (!planned.growth.empty()) say("the target's pools add machines during the step `copy`");
+  for (const MigrationEvent& line : source_.site->describe_volumes(planned.contents.volumes))
     say(line.text, line.is_warning);
   const auto records = describe_api_records(*source_.site, *workloads);
   if (!records) return records.error();
@@ -72,6 +75,18 @@ Result<void> MigrationCoordinator::show_plan(const wire::ProjectContents& conten
                     fmt::join(workloads->project.allow_from, ", ")),
         true);
   }
+  return {};
+}
+
+Result<void> MigrationCoordinator::send_certificates(const wire::ProjectContents& contents,
+                                                     bool is_plan) {
+  if (has_sent_certificates_) return {};
+  const auto workloads = operators::decode_workloads(order_.project, contents);
+  if (!workloads) return workloads.error();
+  const auto lines = copy_certificates(*source_.site, *target_.site, *workloads, is_plan);
+  if (!lines) return lines.error();
+  for (const MigrationEvent& line : *lines) say(line.text, line.is_warning);
+  has_sent_certificates_ = !is_plan;
   return {};
 }
 

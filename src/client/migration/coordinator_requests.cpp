@@ -35,6 +35,7 @@ Result<void> MigrationCoordinator::read(Side& side, bool is_urgent) {
       return failure(
           {status->format == 0 ? Errc::unsupported : Errc::conflict, wire::format_is_too_old});
     side.cluster = to_hex(status->cluster);
+    side.format = status->format;
   }
   auto found = admin::expect<wire::MigrationRows>(
       side.site->ask(wire::GetMigrations{order_.project}, is_urgent));
@@ -42,6 +43,7 @@ Result<void> MigrationCoordinator::read(Side& side, bool is_urgent) {
   found->rows.resize(1);
   side.record = std::move(found->rows.front().record);
   side.revision = found->rows.front().revision;
+  if (&side == &source_) source_state_ = side.state();
   return {};
 }
 
@@ -82,8 +84,9 @@ Result<wire::ProjectReport> MigrationCoordinator::describe(Side& side, bool with
 Result<wire::ProjectReport> MigrationCoordinator::plan(const wire::ProjectContents& contents) {
   if (auto permitted = check_permissions(contents); !permitted) return permitted.error();
   const std::string lineage = source_.record.is_purged ? "" : source_.record.lineage;
-  auto planned = admin::expect<wire::ProjectReport>(
-      target_.site->ask(wire::PlanMigration{order_.project, lineage, contents}, false));
+  const bool awaits_pools = target_.format >= format_of_migration_details;
+  auto planned = admin::expect<wire::ProjectReport>(target_.site->ask(
+      wire::PlanMigration{order_.project, lineage, contents, awaits_pools}, false));
   if (!planned) {
     // The target also rejects a project that another operator has just started there.
     const std::uint64_t revision = target_.revision;
@@ -113,6 +116,9 @@ Result<bool> MigrationCoordinator::enter(Side& side, MigrationState state,
   details.revision = side.revision;
   details.state = state;
   const auto done = side.site->ask(std::move(details), false);
+  if (&side == &source_ &&
+      (done || (state == MigrationState::stopping && done.error().outcome == Outcome::maybe)))
+    source_state_ = state;
   if (!done) return done.error();
   return false;
 }
@@ -130,10 +136,35 @@ Result<void> MigrationCoordinator::change_volume(Side& side, const std::string& 
   }
 }
 
+std::vector<Result<void>> MigrationCoordinator::change_volumes(
+    Side& side, const std::vector<admin::MoveRequest>& requests) {
+  std::vector<Result<void>> results(requests.size());
+  static_cast<void>(side.site->in_parallel(requests.size(), [&](std::size_t i) {
+    results[i] = change_volume(side, requests[i].agent.value(), requests[i].change);
+    return Result<void>();
+  }));
+  return results;
+}
+
+Result<void> MigrationCoordinator::mark_old_copies(Side& side, bool is_stale) {
+  const auto action = is_stale ? wire::VolumeAction::supersede : wire::VolumeAction::identify;
+  std::vector<admin::MoveRequest> requests;
+  for (const OldVolumeCopy& copy : side.record.old_copies) {
+    requests.push_back(
+        {AgentId(copy.agent),
+         {.name = copy.name, .action = action, .other = to_json(VolumeIdentity{.id = copy.id})}});
+  }
+  for (const Result<void>& result : change_volumes(side, requests)) {
+    if (!result && result.error().code != Errc::not_found) return result;
+  }
+  return {};
+}
+
 Result<std::uint64_t> MigrationCoordinator::pass(bool is_last) {
   const Time began = host_.now();
   const auto totals = source_.site->send_volumes(target_.record, is_last);
   if (!totals) return totals.error();
+  for (const std::string& warning : totals->warnings) say(warning, true);
   host_.report(
       {.step = step_,
        .text = fmt::format("read {} and copied {} in {}", mebibytes_text(totals->read_bytes),

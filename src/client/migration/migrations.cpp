@@ -125,6 +125,14 @@ Stream<MigrationEvent> Client::abort_migration(std::string name, std::string to,
                                      calls::order_to_abort(std::move(name), options));
 }
 
+Stream<MigrationEvent> Client::take_over_migration(std::string name) const {
+  const calls::MigrationOrder order{.project = std::move(name), .is_takeover = true};
+  return calls::stream_work<MigrationEvent>(
+      *this, [order](const calls::MigrationSource::Context& context) {
+        return calls::coordinate_migration(context, context.client, order);
+      });
+}
+
 Op<std::vector<MigrationInfo>> Client::migrations() const {
   return calls::start_on_thread(*this, calls::list_migrations);
 }

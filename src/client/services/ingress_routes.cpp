@@ -56,7 +56,10 @@ std::vector<IngressRouteInfo> route_infos(const wire::InstanceRows& response) {
            .needs_password = !route.auth.empty(),
            .allow_addresses = route.allow_addresses,
            .ready = static_cast<std::uint32_t>(one.targets.size() + ready[one.service]),
-           .problem = one.problem});
+           .problem = one.problem,
+           .certificate_problem = one.failed_orders.contains(lower_case(host))
+                                      ? "ordering its certificate fails; see `cluster doctor`"
+                                      : ""});
     }
   }
   std::ranges::sort(routes, {}, [](const IngressRouteInfo& route) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/wire/service_messages.hpp"
+#include "base/files/volume_names.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/external_volumes.hpp"
 #include "client/volumes/keyed_volumes.hpp"
@@ -22,12 +23,15 @@ VolumeState volume_state_of(const wire::VolumeRow& row, const VolumeUser* user,
                             const AgentRecord& agent) {
   if (row.tasks > 0) return VolumeState::in_use;
   if (find_reserved(agent, row.name) != nullptr) return VolumeState::reserved;
+  if (user == nullptr && row.name.ends_with(agentlib::name_of_incoming("")))
+    return VolumeState::incoming;
   if (user == nullptr) return row.is_stale ? VolumeState::left_over : VolumeState::unused;
   const bool may_be_newest = user->home.agent != agent.id.value() && !row.is_stale &&
                              user->home.generation != 0 && row.generation >= user->home.generation;
   if (may_be_newest || is_disputed(user->home)) return VolumeState::conflict;
-  return user->is_needed && user->home.agent == agent.id.value() ? VolumeState::needed
-                                                                 : VolumeState::left_over;
+  if (user->home.agent != agent.id.value()) return VolumeState::left_over;
+  if (user->is_needed) return VolumeState::needed;
+  return row.is_stale ? VolumeState::left_over : VolumeState::kept;
 }
 
 VolumeInfo volume_info_of(const wire::VolumeRow& row, const VolumeUser* user,

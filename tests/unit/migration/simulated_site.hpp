@@ -54,7 +54,14 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
   std::vector<MigrationEvent> describe_volumes(const std::vector<MigratedVolume>&) override {
     return {};
   }
-  Result<void> send_inputs(const wire::ProjectContents&) override { return {}; }
+  Result<void> send_uploads(const wire::ProjectContents&) override { return {}; }
+  Result<void> send_built_images(const wire::ProjectContents&) override { return {}; }
+  Result<void> in_parallel(std::size_t count,
+                           const std::function<Result<void>(std::size_t)>& work) override {
+    Result<void> done;
+    for (std::size_t i = 0; done && i < count; ++i) done = work(i);
+    return done;
+  }
   Result<std::string> find_unready_service() override {
     return std::string(services::find_service(state, "shop~db") && ready("shop~db") == 1 ? ""
                                                                                          : "db");

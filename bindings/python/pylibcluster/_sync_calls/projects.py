@@ -224,6 +224,17 @@ class ProjectsCalls(SyncCaller):
             "force": force,
         })
 
+    def take_over_migration(
+        self,
+        name: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> SyncStream[api.MigrationEvent]:
+        """Starts a project that has been copied to this cluster completely, without asking its
+        source. The caller guarantees that the source is lost, and runs nothing of the project.
+        """
+        return self._stream(api.MigrationEvent, "take_over_migration", timeout, {"name": name})
+
     def migrations(self, *, timeout: Seconds | None = None) -> list[api.MigrationInfo]:
         """Lists the latest migration of each project from or to this cluster."""
         return self._call(list[api.MigrationInfo], "migrations", timeout, {})

@@ -34,3 +34,5 @@ class IngressRouteInfo:
     ready: int = 0
     #: Why the route is not served. Empty: it is.
     problem: str = ""
+    #: Not empty: ACME fails to issue or renew its certificate.
+    certificate_problem: str = ""

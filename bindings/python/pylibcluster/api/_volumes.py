@@ -15,12 +15,16 @@ class VolumeState(OpenEnum):
     RESERVED = "reserved"
     #: An instance will return to it.
     NEEDED = "needed"
-    #: Its instance is gone, or uses another copy.
+    #: Its instance uses another copy, or it is stale.
     LEFT_OVER = "left_over"
     #: It is not known which copy is the newest; see `Client::use_volume`.
     CONFLICT = "conflict"
     #: Its agent has not responded, so only its name, agent and instance are known.
     NO_ANSWER = "no_answer"
+    #: The current copy of an instance that is not wanted at present.
+    KEPT = "kept"
+    #: A move or a migration has brought it, and has not finished.
+    INCOMING = "incoming"
 
 
 @dataclass(slots=True, kw_only=True)

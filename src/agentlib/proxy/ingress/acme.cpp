@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agentlib/proxy/ingress/lego.hpp"
+#include "api/wire/acme_names.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/files/worker.hpp"
@@ -23,6 +24,7 @@ constexpr std::chrono::seconds acme_refusal_pause{60};
 constexpr std::chrono::seconds acme_account_delay{3};
 constexpr std::chrono::days stale_order_age{2};
 constexpr std::chrono::days stale_certificate_age{400};
+constexpr std::size_t acme_failure_size_max = 2000;
 constexpr std::size_t acme_entries_max = 4000;  // Leaves room for the users' secrets.
 
 WallTime acme_now() {
@@ -45,9 +47,11 @@ Acme::~Acme() {
   store_->cancel();
 }
 
-void Acme::want(std::set<std::string> hosts, std::string served_thumbprint) {
+void Acme::want(std::set<std::string> hosts, std::string served_thumbprint,
+                std::set<std::string> absent) {
   const std::lock_guard lock(mutex_);
   hosts_ = std::move(hosts);
+  absent_ = std::move(absent);
   served_thumbprint_ = std::move(served_thumbprint);
 }
 
@@ -88,6 +92,7 @@ Result<void> Acme::reconcile(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   if (!hosts_) return {};
   const std::set<std::string> wanted = *hosts_;
+  const std::set<std::string> absent = absent_;
   const bool answers_challenges = !thumbprint_.empty() && served_thumbprint_ == thumbprint_;
   lock.unlock();
 
@@ -95,7 +100,7 @@ Result<void> Acme::reconcile(const std::stop_token& stop) {
   for (const std::string& name : wanted) {
     auto host = load_host(name);
     if (!host) return host.error();
-    hosts.push_back(*std::move(host));
+    if (!absent.contains(name)) hosts.push_back(*std::move(host));
   }
   remove_unwanted(wanted);
   if (!stored) return stored;
@@ -136,7 +141,7 @@ Result<void> Acme::load_account() {
 }
 
 Result<AcmeHost> Acme::load_host(const std::string& name) {
-  const auto stored = fetch("certificates/" + name);
+  const auto stored = fetch(wire::acme_certificates + name);
   if (!stored) return stored.error();
   Cached& certificate = **stored;
   if (certificate.revision != 0 && !certificate.installed) {
@@ -150,12 +155,12 @@ Result<AcmeHost> Acme::load_host(const std::string& name) {
     }
   }
   AcmeHost host{.name = name, .certificate = certificate.installed};
-  const auto attempts = fetch("orders/" + name);
+  const auto attempts = fetch(wire::acme_orders + name);
   if (!attempts) return attempts.error();
   if ((*attempts)->revision == 0) return host;
   const std::string& count = (*attempts)->value;
   std::from_chars(count.data(), count.data() + count.size(), host.attempts);
-  host.attempted_at = entries_[prefix_ + "orders/" + name].set_at;
+  host.attempted_at = entries_[prefix_ + wire::acme_orders + name].set_at;
   return host;
 }
 
@@ -164,7 +169,7 @@ Result<void> Acme::order(const AcmeHost& host, const std::stop_token& stop) {
     return Error{Errc::overloaded, "there are 4000 ACME secrets; remove unused ones"};
   }
   has_written_ = true;
-  const std::string name = "orders/" + host.name;
+  const std::string name = wire::acme_orders + host.name;
   if (auto won =
           store_->write(prefix_ + name, std::to_string(host.attempts + 1), cache_[name].revision);
       !won)
@@ -179,7 +184,8 @@ Result<void> Acme::order(const AcmeHost& host, const std::stop_token& stop) {
     logger_.error("cannot get a certificate; check that port 80 of the host leads to an ingress",
                   "host", host.name, "attempt", host.attempts + 1, "why",
                   certificate.error().context);
-    return {};
+    return store_->write(prefix_ + wire::acme_failures + host.name,
+                         certificate.error().context.substr(0, acme_failure_size_max), {});
   }
   logger_.info("got a certificate", "host", host.name);
   issued_[host.name] = *std::move(certificate);
@@ -189,12 +195,15 @@ Result<void> Acme::order(const AcmeHost& host, const std::stop_token& stop) {
 Result<void> Acme::store_issued() {
   for (; !issued_.empty(); issued_.erase(issued_.begin())) {
     const auto& [host, certificate] = *issued_.begin();
-    if (auto done = store_->write(prefix_ + "certificates/" + host, certificate, {}); !done)
+    if (auto done = store_->write(prefix_ + wire::acme_certificates + host, certificate, {}); !done)
       return done;
+    if (const std::string failure = prefix_ + wire::acme_failures + host;
+        entries_.contains(failure))
+      static_cast<void>(store_->remove(failure));
     // With a wrong clock, every new certificate seems to be due. Then the backoff must continue.
     const auto facts = net::describe_certificate(certificate);
     if (facts && !needs_renewal(facts->validity, acme_now()))
-      static_cast<void>(store_->remove(prefix_ + "orders/" + host));
+      static_cast<void>(store_->remove(prefix_ + wire::acme_orders + host));
   }
   return {};
 }
@@ -206,14 +215,15 @@ void Acme::remove_unwanted(const std::set<std::string>& hosts) {
     const std::string host = file->path().stem().string();
     if (file->path().extension() != ".pem" || hosts.contains(host)) continue;
     if (std::filesystem::remove(file->path(), error)) has_changed_ = true;
-    cache_.erase("certificates/" + host);
+    cache_.erase(wire::acme_certificates + host);
   }
   // Ingresses of other groups want other hosts, but they rewrite their entries sooner than this.
   for (const auto& [name, entry] : entries_) {
     const auto age = acme_now() - entry.set_at;
     const bool is_stale =
-        (name.starts_with(prefix_ + "orders/") && age > stale_order_age) ||
-        (name.starts_with(prefix_ + "certificates/") && age > stale_certificate_age);
+        (name.starts_with(prefix_ + wire::acme_orders) && age > stale_order_age) ||
+        (name.starts_with(prefix_ + wire::acme_failures) && age > stale_order_age) ||
+        (name.starts_with(prefix_ + wire::acme_certificates) && age > stale_certificate_age);
     if (is_stale && !hosts.contains(name.substr(name.rfind('/') + 1)))
       static_cast<void>(store_->remove(name));
   }

@@ -50,7 +50,9 @@ class Acme {
   ~Acme();
 
   // Says which hosts need certificates, and which thumbprint HAProxy now answers challenges with.
-  void want(std::set<std::string> hosts, std::string served_thumbprint);
+  // The `absent` ones get stored certificates, but no orders.
+  void want(std::set<std::string> hosts, std::string served_thumbprint,
+            std::set<std::string> absent);
   std::string thumbprint() const;  // Empty until the account key is known.
   // True once after the files or the thumbprint have changed.
   bool take_change() { return has_changed_.exchange(false); }
@@ -85,6 +87,7 @@ class Acme {
   mutable std::mutex mutex_;  // Guards the following.
   std::condition_variable_any pause_;
   std::optional<std::set<std::string>> hosts_;
+  std::set<std::string> absent_;
   std::string thumbprint_;
   std::string served_thumbprint_;
   std::jthread thread_;

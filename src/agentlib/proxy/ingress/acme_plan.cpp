@@ -41,6 +41,17 @@ std::set<std::string> acme_hosts(const std::vector<IngressService>& routes,
   return hosts;
 }
 
+std::set<std::string> absent_hosts(const std::vector<IngressService>& routes) {
+  std::set<std::string> absent;
+  std::set<std::string> present;
+  for (const IngressService& route : routes) {
+    for (const std::string& host : route.expose.hosts)
+      (route.is_fenced ? absent : present).insert(lower_case(host));
+  }
+  std::erase_if(absent, [&](const std::string& host) { return present.contains(host); });
+  return absent;
+}
+
 bool needs_renewal(const net::Validity& validity, WallTime now) {
   return now >= validity.end - (validity.end - validity.begin) / 3;
 }

@@ -17,6 +17,10 @@ namespace cluster::proxy {
 std::set<std::string> acme_hosts(const std::vector<IngressService>&,
                                  const std::vector<std::string>& certified);
 
+// Returns the hosts that only fenced projects have. They lead to another cluster, so orders would
+// fail, and the backoff would delay the certificate after the migration.
+std::set<std::string> absent_hosts(const std::vector<IngressService>&);
+
 struct AcmeHost {
   std::string name{};
   std::optional<net::Validity> certificate{};

@@ -238,7 +238,9 @@ void Ingress::publish() {
     done = tell_haproxy(services, options);
   }
   if (done) {
-    if (acme_) acme_->want(acme_hosts(services, certificates_.hosts()), options.acme_thumbprint);
+    if (acme_)
+      acme_->want(acme_hosts(services, certificates_.hosts()), options.acme_thumbprint,
+                  absent_hosts(services));
     return;
   }
   complain("a change of the published services fails", "haproxy", done.error().context);

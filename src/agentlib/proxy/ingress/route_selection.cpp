@@ -53,7 +53,8 @@ IngressService route_with_targets(const wire::ExposedService& one, std::vector<T
           .expose = one.expose,
           .targets = std::move(targets),
           .index = one.index,
-          .owner = one.owner};
+          .owner = one.owner,
+          .is_fenced = one.is_fenced};
 }
 
 }  // namespace

@@ -41,6 +41,7 @@ struct IngressService {
   std::uint32_t index = 0;
   std::string owner{};
   RouteState state = RouteState::served;
+  bool is_fenced = false;  // See `wire::ExposedService`.
 };
 
 struct IngressServices {

@@ -10,6 +10,7 @@
 {.name = "export_project", .local_options = "directory"},
 {.name = "migrate", .refusal = "it needs the credentials of two clusters"},
 {.name = "abort_migration", .refusal = "it needs the credentials of two clusters"},
+{.name = "take_over_migration"},
 {.name = "migrations"},
 {.name = "submit", .job_argument = "spec"},
 {.name = "build_image", .refusal = "it uses files of the caller's machine"},

@@ -104,6 +104,16 @@ static void add_projects_calls(std::vector<Method>& table) {
     return encode_values(client.abort_migration(take<std::string>(given, 0), take<std::string>(given, 1), take<AbortMigrationOptions>(given, 2)));
   };
 
+  method = &add_method(table, "take_over_migration", subject,
+      "Starts a project that has been copied to this cluster completely, without asking its "
+      "source. The caller guarantees that the source is lost, and runs nothing of the "
+      "project.");
+  add_parameter<std::string>(*method, "name");
+  method->result = &type_of<MigrationEvent>();
+  method->open = [](const Client& client, Arguments& given) {
+    return encode_values(client.take_over_migration(take<std::string>(given, 0)));
+  };
+
   method = &add_method(table, "migrations", subject,
       "Lists the latest migration of each project from or to this cluster.");
   method->result = &type_of<std::vector<MigrationInfo>>();

@@ -20,6 +20,8 @@ static void describe(Type& type, const IngressRouteInfo& plain) {
   add(type, plain.allow_addresses, "allow_addresses", "Empty: clients may have any address.");
   add(type, plain.ready, "ready", "The number of instances that get requests.");
   add(type, plain.problem, "problem", "Why the route is not served. Empty: it is.");
+  add(type, plain.certificate_problem, "certificate_problem",
+      "Not empty: ACME fails to issue or renew its certificate.");
 }
 
 static void describe(Type& type, const IngressRoutesOptions& plain) {

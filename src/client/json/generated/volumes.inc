@@ -9,12 +9,16 @@ static void describe(Type& type, const VolumeState&) {
       "left_over",
       "conflict",
       "no_answer",
+      "kept",
+      "incoming",
   };
   set_enum(type, words, "VolumeState",
       "`reserved`: It belongs to a framework's reservation. `needed`: An instance will return"
-      " to it. `left_over`: Its instance is gone, or uses another copy. `conflict`: It is not"
-      " known which copy is the newest; see `Client::use_volume`. `no_answer`: Its agent has "
-      "not responded, so only its name, agent and instance are known.");
+      " to it. `left_over`: Its instance uses another copy, or it is stale. `conflict`: It is"
+      " not known which copy is the newest; see `Client::use_volume`. `no_answer`: Its agent "
+      "has not responded, so only its name, agent and instance are known. `kept`: The current"
+      " copy of an instance that is not wanted at present. `incoming`: A move or a migration "
+      "has brought it, and has not finished.");
 }
 
 static void describe(Type& type, const VolumeInfo& plain) {

@@ -9,6 +9,7 @@
 #include "api/model/restart_policy.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/text.hpp"
+#include "master/controllers/pools/arrivals.hpp"
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/homes.hpp"
 #include "master/jobs/instances.hpp"
@@ -67,6 +68,7 @@ std::uint32_t count_homeless(const JobRecord& job, std::size_t stage,
 
 Forecast::Forecast(const Workload& workload)
     : workload_(workload), simulation_(workload.state(), workload.live(), workload.live().at) {
+  start_arriving_projects(workload.state(), simulation_);
   for (const auto& [id, set] : workload.moving_sets()) submit(set);
 }
 

@@ -12,6 +12,8 @@ namespace {
 
 constexpr double reclaimed_price_factor = 1e4;
 
+}  // namespace
+
 // Until a machine of the type has joined, it is assumed to have all that the pool leaves open.
 Offer expected_offer(const Workload& workload, const PoolSpec& pool, const PoolMachineType& type,
                      const PoolTypeStatus& learned) {
@@ -32,8 +34,6 @@ Offer expected_offer(const Workload& workload, const PoolSpec& pool, const PoolM
   offer.features = std::move(features);
   return offer;
 }
-
-}  // namespace
 
 Market::Market(const Step& step) : step_(step) {
   for (const auto& [name, pool] : step.pools) {

@@ -15,6 +15,10 @@ namespace cluster::pools {
 // Consolidating that machine could repeat the mistake without end.
 inline constexpr const char* reason_displaced = "a failed consolidation: ";
 
+// Returns the agent that a new machine of this type would have.
+Offer expected_offer(const Workload&, const PoolSpec&, const PoolMachineType&,
+                     const PoolTypeStatus& learned);
+
 class Market {
  public:
   explicit Market(const Step&);

@@ -10,6 +10,7 @@
 #include "api/wire/spec_codec.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/text/base64.hpp"
+#include "master/controllers/pools/arrivals.hpp"
 #include "master/jobs/bookings/bookings.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/stage_agents.hpp"
@@ -93,6 +94,13 @@ Workload::Workload(const ClusterState& state, const master::LiveView& live,
   }
 }
 
+void Workload::expect(const JobSpec& job) {
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    for (std::string& need : jobs::needs_of_stage(job, i)) needs_.insert(std::move(need));
+    uses_task_network_ |= job.stages[i].settings.network.mode == NetworkMode::cluster;
+  }
+}
+
 void Workload::read_documents() {
   for (const auto& service : documents::services.all(state_)) services_[service.key()] = *service;
   for (const auto& volumes : documents::volumes.all(state_)) volumes_.push_back(*volumes);
@@ -119,7 +127,9 @@ void Workload::read_evacuations() {
         homes_[AgentId(set.to)].insert(set.volumes.begin(), set.volumes.end());
     }
   }
-  for (const jobs::SetDemand& set : jobs::demand_of_sets(state_)) {
+  std::vector<jobs::SetDemand> sets = jobs::demand_of_sets(state_);
+  for (jobs::SetDemand& set : demand_of_arriving_volumes(state_)) sets.push_back(std::move(set));
+  for (const jobs::SetDemand& set : sets) {
     needs_.insert(set.needs.begin(), set.needs.end());
     moving_sets_.emplace(set.job.id, set);
   }
@@ -152,15 +162,14 @@ void Workload::read_host_paths(const TaskHistory& history) {
 void Workload::read_job(const JobRecord& job) {
   if (!is_terminal(job.state) && std::ranges::any_of(job.spec.stages, keeps_apart))
     apart_.push_back(&job.spec);
+  if (job.state == JobState::active) expect(job.spec);
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     const TaskSettings& settings = job.spec.stages[i].settings;
     if (job.state == JobState::active) {
-      for (std::string& need : jobs::needs_of_stage(job.spec, i)) needs_.insert(std::move(need));
       for (const VolumeMount& mount : settings.volumes) {
         if (mount.kind == VolumeKind::persistent)
           stays_.try_emplace(mount.source, true).first->second &= runs_everywhere(job.spec);
       }
-      uses_task_network_ |= settings.network.mode == NetworkMode::cluster;
     }
     if (settings.outputs.empty()) continue;
     job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {

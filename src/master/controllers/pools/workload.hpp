@@ -33,6 +33,8 @@ class Workload {
   // The history is read only here, because a copy of the state has none.
   Workload(const ClusterState&, const master::LiveView&, const TaskHistory& = {});
 
+  void expect(const JobSpec&);  // New machines also have to support this job.
+
   const ClusterState& state() const { return state_; }
   const master::LiveView& live() const { return live_; }
   bool is_connected(const AgentRecord*) const;  // False for null.

@@ -8,9 +8,12 @@
 #include <vector>
 
 #include "api/model/host_privileges.hpp"
+#include "api/model/pool.hpp"
 #include "api/rules/placement_rules.hpp"
+#include "api/rules/spot.hpp"
 #include "api/rules/workloads.hpp"
 #include "base/task/task_needs.hpp"
+#include "master/operator/migration/grown_cluster.hpp"
 #include "master/operator/migration/installation.hpp"
 #include "master/planner/simulation.hpp"
 #include "master/state/host_policy.hpp"
@@ -60,10 +63,12 @@ class ArrivalPlanner {
       for (Workload& one : workloads_) confine_job(one.job);
     }
     auto report = simulate({});
+    unplaced_ = waiting_;
     if (!report || request_.contents.volumes.empty()) return report;
     std::vector<MigratedVolume> volumes = request_.contents.volumes;
     for (const TiedVolumes& set : sets_of_volumes(volumes)) {
       if (place(set)) continue;
+      unplaced_.push_back("volume " + set.front()->name);
       report->problems.push_back("no agent of the target can take the volume " + set.front()->name +
                                  " of agent " + set.front()->from +
                                  " (it needs an active one that can run its tasks, and gets no "
@@ -79,6 +84,34 @@ class ArrivalPlanner {
     }
     report->contents.volumes = std::move(volumes);
     return report;
+  }
+
+  // Plans again with the machines that pools could add. `report` is the result of `plan`.
+  Result<wire::ProjectReport> count_on_pools(wire::ProjectReport report) const {
+    if (unplaced_.empty() && unfit_schedules_.empty()) return report;
+    GrownCluster cluster =
+        with_pool_machines(view_, live_, workloads_, request_.contents.volumes.size());
+    const ClusterView larger = cluster.state.view();
+    ArrivalPlanner other(larger, cluster.live, request_, now_);
+    auto grown = other.plan();
+    if (!grown) return grown;
+    if (other.unplaced_.size() >= unplaced_.size()) {
+      // A run of a schedule gets its machine when it is due.
+      for (const std::string& risk : unfit_schedules_) {
+        if (!other.unfit_schedules_.contains(risk)) std::erase(report.risks, risk);
+      }
+      return report;
+    }
+    grown->growth = unplaced_.front();
+    grown->images.clear();
+    grown->warnings.insert(grown->warnings.end(), cluster.problems.begin(), cluster.problems.end());
+    for (MigratedVolume& volume : grown->contents.volumes) {
+      const auto has_begun = [&](const MigratedVolume& begun) {
+        return begun.name == volume.name && begun.to == volume.to;
+      };
+      if (std::ranges::none_of(earlier_.volumes, has_begun)) volume.to.clear();
+    }
+    return grown;
   }
 
  private:
@@ -104,8 +137,10 @@ class ArrivalPlanner {
     for (const planner::Happening& one : simulation.take_happenings()) note(state, one, report);
     for (const Workload& one : workloads_) {
       const auto suits = [&](const AgentId& agent) { return can_run(agent, one.job); };
-      if (one.schedule && std::ranges::none_of(live_.agents, suits))
+      if (one.schedule && std::ranges::none_of(live_.agents, suits)) {
         report.risks.push_back("no agent of the target can run the schedule " + one.job.name);
+        unfit_schedules_.insert(report.risks.back());
+      }
       for (const std::string& other : one.settings.depends_on) {
         if (!state.documents().contains(document_of_service(other)))
           report.risks.push_back(one.job.name + " depends on " + other +
@@ -129,6 +164,7 @@ class ArrivalPlanner {
         report.warnings.emplace_back("the target would preempt tasks of other projects");
       return;
     }
+    if (happening.kind == Kind::wait) waiting_.push_back("service " + service);
     if (happening.kind == Kind::wait && report.risks.size() < risks_max)
       report.risks.push_back(service + " would not start in the target: " + happening.why);
     if (happening.kind != Kind::start) return;
@@ -159,10 +195,13 @@ class ArrivalPlanner {
     if (agent == nullptr || agent->service != AgentRecord::Service::active ||
         !live_.volumes.contains(id))
       return false;
-    return std::ranges::all_of(workloads_, [&](const Workload& one) {
-      return std::ranges::count(volume.bindings, one.job.name, &VolumeBinding::name) == 0 ||
-             can_run(id, one.job);
-    });
+    const auto mounts_it = [&](const Workload& one) {
+      return std::ranges::count(volume.bindings, one.job.name, &VolumeBinding::name) > 0;
+    };
+    // Only the rules of a job allow a spot machine.
+    if (jobs::is_spot(*agent) && std::ranges::none_of(workloads_, mounts_it)) return false;
+    return std::ranges::all_of(
+        workloads_, [&](const Workload& one) { return !mounts_it(one) || can_run(id, one.job); });
   }
 
   // True if nothing ties the volume's tasks to it, and they can run on an agent that lacks it.
@@ -230,6 +269,9 @@ class ArrivalPlanner {
   const WallTime now_;
   std::vector<Workload> workloads_;
   MigrationRecord earlier_;
+  std::vector<std::string> waiting_;       // Has an entry for each simulated task that waits.
+  std::vector<std::string> unplaced_;      // These tasks and volumes fit on no agent.
+  std::set<std::string> unfit_schedules_;  // Has their risks.
   std::map<VolumeBinding, std::vector<std::string>> starts_;  // The agents of simulated tasks.
   std::set<std::pair<std::string, std::string>> taken_;       // Agents, and names of volumes.
 };
@@ -238,7 +280,10 @@ class ArrivalPlanner {
 
 Result<wire::ProjectReport> plan_arrival(const ClusterView& view, const master::LiveView& live,
                                          const wire::PlanMigration& request, WallTime now) {
-  auto report = ArrivalPlanner(view, live, request, now).plan();
+  ArrivalPlanner planner(view, live, request, now);
+  auto report = planner.plan();
+  if (report && request.awaits_pools && !documents::pools.keys(view).empty())
+    report = planner.count_on_pools(*report);
   for (const auto& [id, agent] : view.agents) {
     if (report && agent.state == AgentRecord::State::registered &&
         !std::ranges::binary_search(live.agents, id))

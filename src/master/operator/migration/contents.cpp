@@ -168,7 +168,7 @@ class ProjectReader {
   void read_agents() {
     for (const auto& [id, agent] : state_.agents()) {
       if (agent.state == AgentRecord::State::gone) continue;
-      if (facts_.may_have_strays(id)) report_.absent = id.value();
+      if (facts_.may_have_strays(id) && is_needed(id)) report_.absent = id.value();
       check_evacuation(id);
       const auto reported = facts_.volumes.find(id);
       if (reported == facts_.volumes.end()) continue;
@@ -181,6 +181,13 @@ class ProjectReader {
         copies_[name][id.value()] = {.name = name, .from = id.value(), .role = copy.identity.role};
       }
     }
+  }
+
+  // No task starts behind the fence, so once all have ended, only the agents with volumes matter.
+  bool is_needed(const AgentId& agent) const {
+    const MigrationRecord& record = report_.migration.record;
+    return !record.has_stopped ||
+           std::ranges::count(record.volumes, agent.value(), &MigratedVolume::from) > 0;
   }
 
   // While a drain switches a volume to another agent, both copies may look current.
@@ -224,7 +231,10 @@ class ProjectReader {
     }
     if (copy == nullptr || home.origin == VolumeOrigin::empty) return;
     if (copy->role.empty()) copy->role = home.role;
-    copy->generation = std::max<std::uint64_t>({copy->generation, home.generation, 1});
+    // A restore raises the generation on the agent first.
+    const VolumeCopy& reported = facts_.volumes.at(AgentId(home.agent))->copies.at(home.volume);
+    copy->generation = std::max<std::uint64_t>(
+        {copy->generation, home.generation, reported.identity.generation, 1});
     copy->bindings.push_back({.name = service, .instance = home.instance});
     for (const Workload& one : workloads_) {
       const std::string& group = one.job.stages.front().settings.colocate;

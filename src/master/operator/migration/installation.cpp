@@ -296,6 +296,24 @@ Result<void> check_can_receive(const ClusterState& state, const std::string& pro
   if (!is_fenced && !state.documents().contains(document_of_project(project))) return {};
   if (is_fenced && record.lineage == lineage && record.info.state != MigrationState::stopping)
     return {};
+  // Masters that were restored from an older backup have forgotten the migration.
+  const MigrationState now = record.info.state;
+  if (now == MigrationState::starting || now == MigrationState::arrived ||
+      (!record.arrived_by.empty() && now != MigrationState::migrated)) {
+    return Error{
+        Errc::invalid_argument,
+        "project " + project +
+            " has arrived in the target by an earlier migration, so its "
+            "current data is there; if the source's masters were restored, remove the project "
+            "in the source, and keep the target's"};
+  }
+  if (now == MigrationState::receiving) {
+    return Error{Errc::invalid_argument,
+                 "the target holds an unfinished migration of project " + project +
+                     " from cluster " + record.info.peer +
+                     ", which the source does not know; `cluster doctor` in the "
+                     "target says how to end it"};
+  }
   return Error{Errc::invalid_argument, "the target has a project " + project +
                                            " of its own; `cluster projects remove --volumes " +
                                            project + "` there deletes it with its data"};

@@ -21,14 +21,16 @@ bool may_enter(const MigrationRecord& record, const wire::ChangeMigration& reque
   switch (request.state) {
     case copying: return now != copying && gate_of(record) == ProjectGate::open;
     case draining: return now == copying;
-    case stopping: return now == draining;
+    case stopping: return now == draining || now == stopping;
     case released: return now == stopping;
     case migrated: return is_leaving;  // Restored masters may have forgotten the release.
     case aborted:
       return is_leaving ||
              (request.is_forced && gate_of(record) == ProjectGate::fenced && record.has_data);
     case receiving: return now == receiving || record.info.id != request.id;
-    case starting: return now == receiving && !record.checksum.empty();
+    case starting:
+      return now == receiving && !record.checksum.empty() &&
+             std::ranges::count(record.volumes, "", &MigratedVolume::to) == 0;
     case arrived: return now == starting;
     case discarded:
       return !record.is_purged &&
@@ -36,6 +38,15 @@ bool may_enter(const MigrationRecord& record, const wire::ChangeMigration& reque
     case none: break;
   }
   return false;
+}
+
+// True if a volume was restored or replaced in the source after the target has planned its copy.
+bool has_newer_volume(const std::vector<MigratedVolume>& known,
+                      const std::vector<MigratedVolume>& present) {
+  return std::ranges::find_first_of(known, present, [](const auto& before, const auto& now) {
+           return before.name == now.name && before.from == now.from &&
+                  before.generation < now.generation;
+         }) != known.end();
 }
 
 struct TransitionBuilder {
@@ -53,6 +64,10 @@ struct TransitionBuilder {
         (!project || project->is_removed))
       return Error{Errc::invalid_argument,
                    "project " + request.project + " cannot start, because it was removed"};
+    if (request.state == starting || request.state == aborted) {
+      record.has_stopped = false;
+      record.old_copies.clear();
+    }
     if (request.state == starting) {
       add(edits_to_bind(state, facts.volumes, request.project, record.volumes));
       record.has_started = record.has_data = true;
@@ -70,7 +85,26 @@ struct TransitionBuilder {
                      .by = origin.by},
             .lineage = lineage,
             .is_return = request.is_return,
-            .has_data = record.has_data};
+            .has_data = record.has_data,
+            .old_copies = record.old_copies};
+  }
+
+  void note_old_copies(const std::vector<MigratedVolume>& volumes) {
+    if (state.format() < format_of_migration_details) return;
+    for (const MigratedVolume& volume : volumes) {
+      const VolumeCopy& copy = facts.volumes.at(AgentId(volume.from))->copies.at(volume.name);
+      const OldVolumeCopy old{volume.name, volume.from, copy.identity.id};
+      if (volume.generation == 0 && !old.id.empty() &&
+          std::ranges::count(record.old_copies, old) == 0)
+        record.old_copies.push_back(old);
+    }
+  }
+
+  // Agents compare their copies again, even complete ones.
+  void begin_move() {
+    record.move = std::max(record.move + 1, state.applied().value());
+    for (const auto& [agent, report] : facts.volumes)
+      record.move = std::max(record.move, report->last_move + 1);
   }
 
   Result<void> begin() {
@@ -88,13 +122,18 @@ struct TransitionBuilder {
     auto report = describe_project(state, facts, request.project);
     if (!report) return report.error();
     const bool is_release = request.state == MigrationState::released;
-    if (!report->absent.empty() || !(is_release ? report->task : report->batch).empty())
+    const bool is_fenced = record.info.state == MigrationState::stopping;
+    if (!report->absent.empty() || !(is_fenced ? report->task : report->batch).empty())
       return Error{Errc::conflict, "tasks of the project may still run"};
     if (is_release) {
       if (report->contents.checksum != request.contents.checksum)
         return Error{Errc::conflict, "the project has changed since it was copied"};
       record.checksum = report->contents.checksum;
+      note_old_copies(report->contents.volumes);
+    }
+    if (is_fenced) {
       record.volumes = std::move(report->contents.volumes);
+      record.has_stopped = state.format() >= format_of_migration_details;
     }
     save();
     return {};
@@ -113,9 +152,11 @@ struct TransitionBuilder {
                           (record.info.state == MigrationState::receiving && record.is_new);
       record = new_record(request.lineage);
       record.is_new = is_new;
-      record.move = state.applied().value();
-      for (const auto& [agent, report] : facts.volumes)
-        record.move = std::max(record.move, report->last_move + 1);
+      if (const auto earlier = describe_project(state, facts, request.project))
+        note_old_copies(earlier->contents.volumes);
+      begin_move();
+    } else if (has_newer_volume(record.volumes, request.contents.volumes)) {
+      begin_move();
     }
     record.volumes = request.contents.volumes;
     record.checksum.clear();

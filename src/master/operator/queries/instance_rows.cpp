@@ -21,6 +21,7 @@
 #include "master/controllers/services/record.hpp"
 #include "master/controllers/services/route_claims.hpp"
 #include "master/operator/queries/client_machines.hpp"
+#include "master/operator/queries/failed_orders.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
 
@@ -290,6 +291,8 @@ class Lister {
                                    .owner = all_routes_ ? owner : ""};
         if (!split_off_lost_hosts(route, lost)) continue;
         add_targets(service, route);
+        route.is_fenced = registry::is_fenced(state_.tables(), service.name);
+        if (!route.is_fenced) route.failed_orders = find_failed_orders(state_, route.expose.hosts);
         list_.rows.exposed.push_back(std::move(route));
       }
     }
