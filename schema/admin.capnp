@@ -926,6 +926,12 @@ struct AuthorityAnswer {
   authority @0 :AuthorityInfo;
   tokens @1 :List(JoinTokenInfo);
   identities @2 :List(IdentityInfo);
+  masterAgents @3 :List(MasterAgent);
+}
+
+struct MasterAgent {
+  member @0 :Text;
+  agent @1 :Text;
 }
 
 struct BackupScheduleOptions {

@@ -111,6 +111,7 @@ void add_commands(CliCommand program) {
   program.group("Rescue and tests", true);
   ADD(log);
   ADD(recover);
+  ADD(replace_machine);
   ADD(sim);
   program.group("Shells", true);
   ADD(completion);

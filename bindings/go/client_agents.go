@@ -108,6 +108,18 @@ func (c *Client) RemoveAgent(
 	return invoke[AgentInfo](ctx, c, "remove_agent", given)
 }
 
+// ReplaceMachine restores the volumes of a lost machine from their backups, removes its master and
+// its agent, and waits for its services. `machine` is its host name, or the id of its agent or
+// member. Fails if it responds. An interrupted call can be repeated.
+func (c *Client) ReplaceMachine(
+	ctx context.Context,
+	machine string,
+	options ...ReplaceMachineOptions,
+) (MachineReplacement, error) {
+	given := withOptions(arguments{"machine": machine}, options)
+	return invoke[MachineReplacement](ctx, c, "replace_machine", given)
+}
+
 // StopAgent tells the agent to exit. An agent that is named by HOST:PORT is reached without the
 // masters.
 func (c *Client) StopAgent(ctx context.Context, agent string, options ...StopAgentOptions) error {

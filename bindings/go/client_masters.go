@@ -54,6 +54,18 @@ func (c *Client) ChangeMembers(ctx context.Context, change MemberChange) (Member
 	return invoke[MembershipInfo](ctx, c, "change_members", given)
 }
 
+// RecoverQuorum makes the stopped master in this directory the only member, with its agent and
+// certificates. Changes that it has not received are lost. Fails if this client reaches enough of
+// the members that the directory names. An interrupted call can be repeated.
+func (c *Client) RecoverQuorum(
+	ctx context.Context,
+	directory string,
+	options ...RecoverQuorumOptions,
+) (QuorumRecovery, error) {
+	given := withOptions(arguments{"directory": directory}, options)
+	return invoke[QuorumRecovery](ctx, c, "recover_quorum", given)
+}
+
 // TransferLeadership makes another voter the leader, without the pause of an election.
 func (c *Client) TransferLeadership(ctx context.Context, member uint64) error {
 	given := arguments{"member": member}

@@ -39,6 +39,7 @@
 #include "cluster/client/plans.hpp"
 #include "cluster/client/pools.hpp"
 #include "cluster/client/projects.hpp"
+#include "cluster/client/recovery.hpp"
 #include "cluster/client/roles.hpp"
 #include "cluster/client/routes.hpp"
 #include "cluster/client/scaling.hpp"
@@ -463,6 +464,12 @@ class Client {
   // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.
   Op<AgentInfo> remove_agent(std::string agent,
                              ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Restores the volumes of a lost machine from their backups, removes its master and its agent,
+  // and waits for its services. `machine` is its host name, or the id of its agent or member. Fails
+  // if it responds. An interrupted call can be repeated.
+  Op<MachineReplacement> replace_machine(
+      std::string machine,
+      ReplaceMachineOptions options = defaults_of<ReplaceMachineOptions>()) const;
   // Tells the agent to exit. An agent that is named by HOST:PORT is reached without the masters.
   Op<void> stop_agent(std::string agent,
                       StopAgentOptions stop = defaults_of<StopAgentOptions>()) const;
@@ -646,6 +653,12 @@ class Client {
                            NewMemberOptions settings = defaults_of<NewMemberOptions>()) const;
   // Promotes, removes and moves members in one step. Fails if no majority would be up afterwards.
   Op<MembershipInfo> change_members(MemberChange change) const;
+  // Makes the stopped master in this directory the only member, with its agent and certificates.
+  // Changes that it has not received are lost. Fails if this client reaches enough of the members
+  // that the directory names. An interrupted call can be repeated.
+  Op<QuorumRecovery> recover_quorum(
+      std::string directory,
+      RecoverQuorumOptions options = defaults_of<RecoverQuorumOptions>()) const;
   // Makes another voter the leader, without the pause of an election.
   Op<void> transfer_leadership(NodeId member) const;
   // Writes the masters' state, with every change that was confirmed before this call, to a new file

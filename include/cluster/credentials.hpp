@@ -54,6 +54,8 @@ class Credentials {
   IdentityInfo identity() const;
   std::vector<Endpoint> masters() const;  // The latest that are known.
   Endpoint endpoint() const;              // Masters only: the address with which it enrolled.
+  // Returns the id of another agent that had this machine's host name when it joined, or "".
+  std::string namesake() const;
   // Returns the path of cert.pem, key.pem, ca.pem and a master's secrets.key, for other programs.
   std::string folder() const;
 

@@ -10,11 +10,14 @@
 #include "cluster/node_setup.hpp"
 #include "cluster/text.hpp"
 #include "runtime/net/socket.hpp"
+#include "runtime/net/threads/thread.hpp"
 
 namespace cluster::node {
 namespace {
 
 constexpr Duration identity_check_interval = std::chrono::milliseconds(500);
+constexpr Duration absent_member_interval = std::chrono::seconds(2);
+constexpr Duration absent_member_timeout = std::chrono::seconds(1);
 constexpr Duration first_warning_delay = std::chrono::seconds(10);
 constexpr Duration warning_interval = std::chrono::minutes(10);
 
@@ -117,6 +120,8 @@ Result<std::unique_ptr<EnrolledNode>> EnrolledNode::open(runtime::Host& host,
     if (!is_free) return is_taken;
   }
   holder->reload();
+  if (const auto known = holder->state(); known->identity.kind == IdentityKind::master)
+    holder->ask_if_revoked(known->masters(), absent_member_timeout);
   const IdentityInfo identity = holder->state()->identity;
   if (auto fits = check_kind(identity.kind, options); !fits) return std::move(fits).error();
   if (identity.is_revoked) return pki::revocation_error(identity);
@@ -126,6 +131,11 @@ Result<std::unique_ptr<EnrolledNode>> EnrolledNode::open(runtime::Host& host,
 
 EnrolledNode::EnrolledNode(runtime::Host& host, std::shared_ptr<pki::Holder> holder)
     : host_(host), holder_(std::move(holder)) {}
+
+EnrolledNode::~EnrolledNode() {
+  stop_.request_stop();
+  if (asker_.joinable()) asker_.join();
+}
 
 Endpoint EnrolledNode::advertised() const {
   const auto own = parse_endpoint(holder_->state()->endpoint);
@@ -147,7 +157,9 @@ Result<void> EnrolledNode::on_agent(const AgentId& agent) {
   return {};
 }
 
-void EnrolledNode::watch(std::function<void(const Error&)> on_revoked) {
+void EnrolledNode::watch(std::function<void(const Error&)> on_revoked,
+                         std::function<std::vector<Endpoint>()> absent_members) {
+  absent_members_ = std::move(absent_members);
   on_revoked_ = std::move(on_revoked);
   alarm_ = host_.make_alarm([this] { check(); });
   check();
@@ -166,7 +178,22 @@ void EnrolledNode::check() {
     warn_at_ = now + warning_interval;
     host_.logger().with_part("node").warning("cannot update the certificates", "why", problem);
   }
+  ask_absent_members();
   alarm_->set(now + identity_check_interval);
+}
+
+// A member that seems absent may have recovered the cluster without this one.
+void EnrolledNode::ask_absent_members() {
+  if (is_asking_ || host_.now() < ask_at_) return;
+  ask_at_ = host_.now() + absent_member_interval;
+  if (asker_.joinable()) asker_.join();
+  std::vector<Endpoint> absent = absent_members_();
+  if (absent.empty()) return;
+  is_asking_ = true;
+  asker_ = net::start_thread("cluster-absent", [this, members = std::move(absent)] {
+    holder_->ask_if_revoked(members, absent_member_interval, stop_.get_token());
+    is_asking_ = false;
+  });
 }
 
 }  // namespace cluster::node

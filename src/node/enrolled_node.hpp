@@ -1,9 +1,13 @@
 // Connects a node to the identity in its directory (cluster/enrollment.hpp).
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "cluster/node.hpp"
 #include "runtime/host.hpp"
@@ -20,21 +24,29 @@ class EnrolledNode {
   // node without such an identity. It blocks, so it must not run on the node thread.
   static Result<std::unique_ptr<EnrolledNode>> open(runtime::Host&, NodeOptions&);
   EnrolledNode(runtime::Host&, std::shared_ptr<pki::Holder>);
+  ~EnrolledNode();
 
   Endpoint advertised() const;
   void on_master(const Endpoint& own);
   Result<void> on_agent(const AgentId&);
 
   // Logs failed renewals, and reports a revocation once. Call it on the node thread, and then
-  // destroy this object there.
-  void watch(std::function<void(const Error&)> on_revoked);
+  // destroy this object there. `absent_members` returns those to which the log has no connection.
+  void watch(std::function<void(const Error&)> on_revoked,
+             std::function<std::vector<Endpoint>()> absent_members);
 
  private:
   void check();
+  void ask_absent_members();
 
   runtime::Host& host_;
   std::shared_ptr<pki::Holder> holder_;
   std::function<void(const Error&)> on_revoked_;
+  std::function<std::vector<Endpoint>()> absent_members_;
+  Time ask_at_{};
+  std::atomic<bool> is_asking_ = false;
+  std::stop_source stop_;
+  std::thread asker_;
   Time warn_at_ = time_never;
   std::unique_ptr<runtime::Alarm> alarm_;
 };

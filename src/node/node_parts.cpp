@@ -34,6 +34,17 @@ void append(Metrics& all, Metrics more) {
   all.insert(all.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
 }
 
+std::vector<Endpoint> absent_members_of(MasterNode* master) {
+  std::vector<Endpoint> absent;
+  if (master == nullptr) return absent;
+  Log& log = master->log();
+  for (const MemberInfo& member : log.members().members) {
+    if (member.id != log.self() && member.has_joined && !replog::is_connected(log, member.id))
+      absent.push_back(member.endpoint);
+  }
+  return absent;
+}
+
 }  // namespace
 
 Result<void> Node::Impl::open(Runtime& runtime) {
@@ -53,8 +64,10 @@ Result<void> Node::Impl::open(Runtime& runtime) {
   if (options.opens_socket) open_socket();
   if (!enrolled) return {};
   if (auto fits = agent ? enrolled->on_agent(agent->id()) : Result<void>(); !fits) return fits;
-  runtime::run_on_node(outer,
-                       [this] { enrolled->watch([this](const Error& why) { on_revoked(why); }); });
+  runtime::run_on_node(outer, [this] {
+    enrolled->watch([this](const Error& why) { on_revoked(why); },
+                    [this] { return absent_members_of(master.get()); });
+  });
   return {};
 }
 
@@ -475,10 +488,12 @@ void Node::Impl::fail(const Error& error) {
       });
 }
 
-// The masters have declared a revoked agent gone and replace its tasks, so these must end.
+// The masters reject a revoked node's agent and replace its tasks, so these must end.
 void Node::Impl::on_revoked(const Error& why) {
   if (is_closed) return;
-  if (options.is_member) return fail(why);
+  if (!agent || (options.is_member && has_ended_tasks)) return fail(why);
+  // Other removed members may still follow this one.
+  if (master && !is_leaving) replog::stop_for_good(master->log(), why);
   has_ended_tasks = true;
   agent->stop(true).then([weak = weak_from_this(), why](const Result<void>&) {
     if (auto impl = weak.lock()) impl->outer.post([impl, why] { impl->fail(why); });

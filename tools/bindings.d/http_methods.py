@@ -21,7 +21,7 @@ CHANGES = """
 NOT_OFFERED = {name: reason for reason, names in {
     "it uses files of the caller's machine": """
         deploy_application build_image store_image download_outputs copy_to_task copy_from_task back_up_masters
-        back_up_volumes restore_volumes back_up_volumes_with_progress restore_volumes_with_progress""",
+        back_up_volumes restore_volumes back_up_volumes_with_progress restore_volumes_with_progress recover_quorum""",
     "it needs a lasting connection to an agent": """
         start_exec attach start_archive exec_output write_exec close_exec_input signal_exec resize_exec close_exec""",
     "it needs the credentials of two clusters": "migrate abort_migration",

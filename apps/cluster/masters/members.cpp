@@ -121,6 +121,13 @@ int cmd_add_member(const AddMemberOptions& options) {
   const FoundCluster& found = (*client)->found();
   const bool has_tls = found.gate || !std::holds_alternative<Insecure>(found.security);
   const std::uint64_t id = member->id.value();
+  if (!options.witness && has_tls && (*client)->authority().get()) {
+    complain(
+        fmt::format("this cluster issues its own certificates. Unless you have one for member {0}, "
+                    "run `cluster members remove {0}`, and then `cluster join --as master` with a "
+                    "token from `cluster join-tokens create master`",
+                    id));
+  }
   const std::string security = has_tls ? fmt::format("--certs CERTS/member-{}", id) : "--insecure";
   complain(fmt::format(
       "member {0} is a {1} at {2}. Start it there with an empty directory:\n"
@@ -155,6 +162,12 @@ int cmd_change_members(const ChangeMembersOptions& options) {
   if (!options.remove.empty()) {
     std::printf("removed: %s. You can stop the process and delete its directory.\n",
                 ids_text(options.remove).c_str());
+    if ((*client)->with({.timeout = std::chrono::seconds(1)}).authority().get()) {
+      complain(
+          fmt::format("that directory may have the volumes of an agent; if the machine is lost, "
+                      "`cluster replace-machine {}` restores them and removes the agent",
+                      options.remove.front()));
+    }
   }
   if (options.move != 0) {
     std::printf("%s is at %s from now on: start it there with its directory.\n",

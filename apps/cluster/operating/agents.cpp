@@ -36,6 +36,7 @@ struct ChangeAgentOptions {
   Duration begins_in{};  // Time until the maintenance begins.
   Duration lasts{};
   bool cancel = false;
+  bool moves_volumes = false;
   DrainAgentsOptions site;
   std::vector<std::string> labels;  // Each is NAME=VALUE.
   std::vector<std::string> removed_labels;
@@ -117,6 +118,20 @@ int report_drain(const Client& client, const std::string& agent,
   return waits && !status->is_complete ? 1 : 0;
 }
 
+void warn_of_staying_volumes(const Client& client, const std::string& agent) {
+  const auto all = client.volume_protection().get();
+  if (!all) return;
+  for (const VolumeProtection& volume : all->volumes) {
+    if (volume.agent != agent || volume.service.empty()) continue;
+    const auto spec = client.service_spec(volume.service).get();
+    if (!spec || spec->service_settings.volume_moves) continue;
+    return complain(
+        fmt::format("warning: volumes such as {} stay, so their services wait or start empty; "
+                    "`cluster agents drain --move-volumes {}` moves them",
+                    volume.name, agent));
+  }
+}
+
 int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& options) {
   const bool drains = options.action == AgentAction::drain;
   if ((!drains && options.action != AgentAction::reactivate) || options.change.expected_revision)
@@ -160,11 +175,18 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
   if (!client) return fail(client.error());
   if (options.agent.find('=') != std::string::npos)
     return change_agents_by_attribute(**client, options);
+  if (options.moves_volumes) {
+    const auto found = (*client)->agent(options.agent).get();
+    if (!found) return fail(found.error());
+    ChangeAgentOptions site = options;
+    site.agent = "agent=" + found->id.value();
+    return change_agents_by_attribute(**client, site);
+  }
   const auto agent = start_agent_change(**client, options).get();
   if (!agent) return fail(agent.error());
-  if (options.action == AgentAction::drain)
-    return report_drain(**client, agent->id.value(), options);
-  return print_agent(*agent, options.json);
+  if (options.action != AgentAction::drain) return print_agent(*agent, options.json);
+  if (!options.site.keep_volumes) warn_of_staying_volumes(**client, agent->id.value());
+  return report_drain(**client, agent->id.value(), options);
 }
 
 int cmd_agents(const AgentsOptions& options) {
@@ -250,8 +272,13 @@ void add_agents(CliCommand program) {
   const auto drain = std::make_shared<ChangeAgentOptions>();
   const CliCommand command = add_change(agents, list, AgentAction::drain, "drain",
                                         "Evict an agent's tasks before maintenance", drain);
-  command.flag("--keep-volumes", drain->site.keep_volumes,
-               "With an attribute: the machines will return, so drain each as usual");
+  const CliOption keeps =
+      command.flag("--keep-volumes", drain->site.keep_volumes,
+                   "The machines will return, so volumes stay; the default for one agent");
+  command
+      .flag("--move-volumes", drain->moves_volumes,
+            "Move volumes with their tasks; the default for an attribute")
+      .excludes(keeps);
   command.flag("--force", drain->site.force,
                "With an attribute: move only the volumes of ordered instances");
   command.wait(drain->wait,
@@ -260,6 +287,7 @@ void add_agents(CliCommand program) {
       "Examples:\n"
       "  cluster agents drain --wait 10m web-7 && ssh web-7 reboot\n"
       "  cluster agents reactivate web-7\n"
+      "  cluster agents drain --wait --move-volumes web-7\n"
       "  cluster agents drain --wait cloud=a   # all with this attribute, and their volumes\n\n"
       "The agent gets no new tasks. Each running task gets SIGTERM and its own grace period. Tasks "
       "of\n"

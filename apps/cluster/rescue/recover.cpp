@@ -9,6 +9,7 @@
 #include "new_cluster_text.hpp"
 #include "replog/recovery/force_new_cluster.hpp"
 #include "replog/recovery/inspection.hpp"
+#include "setup/recover_node.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -20,6 +21,9 @@ struct RecoverOptions {
   std::string listen;     // HOST:PORT of the new cluster's first master.
   bool force_new_cluster = false;
   bool adopt_copy = false;
+  bool in_place = false;
+  bool force = false;
+  SecurityOptions security;
 };
 
 using replog::Inspection;
@@ -103,6 +107,7 @@ int force_new_cluster(const RecoverOptions& options) {
 }
 
 int cmd_recover(const RecoverOptions& options) {
+  if (options.in_place) return recover_node(options.survivor, options.security, options.force);
   if (options.force_new_cluster) return force_new_cluster(options);
   if (options.adopt_copy) return adopt(options);
   return look(options);
@@ -115,7 +120,18 @@ void add_recover(CliCommand program) {
   const CliCommand command =
       program.add("recover", "Recover from permanent quorum loss with one master's data",
                   [options] { return cmd_recover(*options); });
-  command.option("survivor", options->survivor, "The directory of a stopped master").required();
+  command.option("survivor", options->survivor,
+                 "A master's directory; default with --in-place: that of `cluster create`");
+  command.before_run([options] {
+    return std::string(options->survivor.empty() && !options->in_place
+                           ? "survivor is required: name a master's directory, or use --in-place"
+                           : "");
+  });
+  const CliOption in_place =
+      command.flag("--in-place", options->in_place,
+                   "Make this node the only master, with its agent, tasks, volumes and CA");
+  command.flag("--force", options->force, "Even if another survivor has a longer log")
+      .needs(in_place);
   const CliOption force =
       command.flag("--force-new-cluster", options->force_new_cluster,
                    "Make --dir the only master of a new cluster, with the survivor's data");
@@ -123,15 +139,18 @@ void add_recover(CliCommand program) {
       command.option("--dir", options->directory, "A new or empty directory");
   const CliOption listen =
       command.option("--listen", options->listen, "HOST:PORT of the new cluster's first master");
-  force.needs(directory).needs(listen);
+  force.needs(directory).needs(listen).excludes(in_place);
   directory.needs(force);
   listen.needs(force);
   command
       .flag("--adopt-copy", options->adopt_copy,
             "The survivor is a copy of the last state of a lost disk: use it as the original")
-      .excludes(force);
+      .excludes(force)
+      .excludes(in_place);
+  add_security(command, options->security);
   command.footer(
       "Examples:\n"
+      "  sudo cluster recover --in-place                          # after `create` or `join`\n"
       "  cluster recover /var/lib/cluster/master-2                # only checks\n"
       "  cluster recover /var/lib/cluster/master-2 --force-new-cluster \\\n"
       "    --dir /var/lib/cluster/new --listen 10.0.0.2:5050\n"
@@ -140,7 +159,9 @@ void add_recover(CliCommand program) {
       "--force-new-cluster loses every change that this survivor had not received, and keeps "
       "changes\n"
       "that it had received but that were never confirmed. Check every survivor and take the one\n"
-      "whose log is longest. The survivor's directory is not changed.");
+      "whose log is longest. The survivor's directory is not changed.\n"
+      "--in-place loses the same changes. It stops the node, and starts it as `cluster join` "
+      "does.");
 }
 
 }  // namespace cluster::app

@@ -1,5 +1,7 @@
 // `cluster create` and `cluster join`: enroll this machine, start its node, and wait until it
 // serves.
+#include "create.hpp"
+
 #include <fmt/format.h>
 #include <algorithm>
 #include <chrono>
@@ -77,8 +79,8 @@ std::string next_steps(const Json& tokens) {
       "join --as master {}\n"
       "On every other machine:\n  sudo cluster join {}\n"
       "On your own computer, as the administrator:\n  cluster login {}\n\n"
-      "Keep these tokens secret. They expire in 24 hours; `cluster join-tokens create` prints "
-      "more.",
+      "Keep these tokens secret. They expire in 24 hours, and work only while this machine is up.\n"
+      "`cluster join-tokens create` prints more, which name all masters.",
       tokens.value("master", ""), tokens.value("agent", ""), tokens.value("user", ""));
 }
 
@@ -167,6 +169,13 @@ class MachineSetup {
                                  : Credentials::open(directory_.path());
     if (!credentials) return credentials.error();
     identity_ = credentials->identity();
+    if (is_new_ && settings_.agent.hostname.empty() && !settings_.no_agent &&
+        !credentials->namesake().empty()) {
+      complain(
+          fmt::format("warning: agent {} has the host name {} too, so placement rules take both "
+                      "for one machine; repeat this command with --hostname NAME",
+                      credentials->namesake(), identity_.hostname));
+    }
     endpoint_ = credentials->endpoint();
     const bool has_new_options = words != merge_options(*stored, {});
     // A node finds other masters by itself, unless all that it knows are gone.
@@ -376,6 +385,12 @@ void add_setup_options(CliCommand command, SetupCommand& options, const std::str
 }
 
 }  // namespace
+
+int start_enrolled_master(const std::string& directory) {
+  SetupCommand command;
+  command.directory = directory;
+  return MachineSetup(command, /*is_master=*/true).run();
+}
 
 void add_create(CliCommand program) {
   const auto options = std::make_shared<SetupCommand>();

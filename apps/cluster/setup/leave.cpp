@@ -135,18 +135,27 @@ Result<void> leave_cluster(const MachineDirectory& directory, LeaveChoices choic
       wait_for_end({*node}, std::chrono::steady_clock::now() + node_stop_timeout);
   }
   if (auto removed = remove_unit(directory.path()); !removed) return removed;
+  if (auto stopped = stop_node(directory); !stopped) return stopped;
+  end_machine_tasks(directory);
+  return directory.remove();
+}
+
+Result<void> stop_node(const MachineDirectory& directory) {
   if (const auto node = directory.running_node()) {
     send_signal(*node, SIGTERM);
     end_all({*node}, node_stop_timeout);
   }
   if (directory.running_node())
     return Error{Errc::failed, "cannot stop the node in " + directory.path()};
+  return {};
+}
+
+void end_machine_tasks(const MachineDirectory& directory) {
   const auto supervisors = supervisors_of(directory.agent_path(), /*is_copied=*/false);
   std::ranges::for_each(supervisors, destroy_task);
   end_all(supervisors, node_stop_timeout);
   stop_ingress_proxy(directory.ingress_path());
   remove_service_routes(directory.agent_path());
-  return directory.remove();
 }
 
 void add_leave(CliCommand program) {

@@ -15,4 +15,8 @@ struct LeaveChoices {
 // directory. Requires `begin_change`. After a failure it can be repeated.
 Result<void> leave_cluster(const MachineDirectory&, LeaveChoices);
 
+Result<void> stop_node(const MachineDirectory&);  // Its tasks continue. Requires `begin_change`.
+// Kills the tasks and proxies that a stopped node has left. Volumes stay.
+void end_machine_tasks(const MachineDirectory&);
+
 }  // namespace cluster::app

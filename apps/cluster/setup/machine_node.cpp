@@ -10,6 +10,7 @@
 #include "cluster/credentials.hpp"
 #include "cluster/gateway.hpp"
 #include "cluster/ingress.hpp"
+#include "leave.hpp"
 #include "rescue/stopped_daemons.hpp"
 #include "system.hpp"
 #include "text.hpp"
@@ -216,6 +217,8 @@ int run_machine(MachineDirectory& directory, MachineSettings settings) {
     if (!settings.runs_ingress) stop_ingress_proxy(directory.ingress_path());
     settings.daemon.security.managed = credentials->tls();
     const int code = run_daemon(*std::move(node), settings.daemon);
+    // The masters replace the tasks of a revoked machine, whose agent cannot start to end them.
+    if (credentials->identity().is_revoked) end_machine_tasks(directory);
     if (code != daemon_must_reopen) return code;
     settings.daemon.on_open = nullptr;
   }

@@ -97,6 +97,11 @@ void print_unit_log() {
   run_tool({"journalctl", "--no-pager", "--output=cat", "--lines=10", "--unit", unit_name});
 }
 
+Result<void> stop_unit(const std::string& directory) {
+  if (!has_unit_for(directory) || run_tool({"systemctl", "stop", "--quiet", unit_name})) return {};
+  return systemctl_failure("stop");
+}
+
 Result<void> remove_unit(const std::string& directory) {
   if (!has_unit_for(directory)) return {};
   if (!run_tool({"systemctl", "disable", "--now", "--quiet", unit_name}) && is_unit_active())

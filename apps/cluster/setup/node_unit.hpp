@@ -16,7 +16,8 @@ Result<void> check_unit_is_free(const std::string& directory);
 // changed.
 Result<bool> start_unit(const std::string& directory, bool restart);
 bool is_unit_active();
-void print_unit_log();  // Its last lines, on standard error.
+void print_unit_log();                                 // Its last lines, on standard error.
+Result<void> stop_unit(const std::string& directory);  // Only if it belongs to this directory.
 // Stops and deletes the unit if it belongs to this directory.
 Result<void> remove_unit(const std::string& directory);
 

@@ -134,8 +134,9 @@ struct Response {
   std::string certificate{};
   std::string secrets_key{};   // join, of a master
   std::string member_token{};  // The log's `JoinToken`.
+  std::string namesake{};      // join: another agent that has the newcomer's host name.
   CLUSTER_FIELDS(code, problem, leader, now, seen_as, roots, trust, identity, certificate,
-                 secrets_key, member_token)
+                 secrets_key, member_token, namesake)
 };
 
 std::string encode_record(const Shape&, const void* record);

@@ -60,11 +60,19 @@ struct ImportAuthorityRequest {
   friend bool operator==(const ImportAuthorityRequest&, const ImportAuthorityRequest&) = default;
 };
 
+// This agent uses the certificate of this master, so they share a machine.
+struct MasterAgent {
+  std::string member;
+  std::string agent;
+  CLUSTER_FIELDS(member, agent)
+  friend bool operator==(const MasterAgent&, const MasterAgent&) = default;
+};
 struct AuthorityAnswer {
   AuthorityInfo authority;
   std::vector<JoinTokenInfo> tokens;
   std::vector<IdentityInfo> identities;
-  CLUSTER_FIELDS(authority, tokens, identities)
+  std::vector<MasterAgent> master_agents{};
+  CLUSTER_FIELDS(authority, tokens, identities, master_agents)
   friend bool operator==(const AuthorityAnswer&, const AuthorityAnswer&) = default;
 };
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "client/doctor/agent_findings.hpp"
@@ -45,6 +46,22 @@ const SeenDirectory* best_survivor(const Evidence& seen) {
   return best;
 }
 
+constexpr const char* join_master_advice =
+    "`cluster join-tokens create master` prints a token; on another machine, run `sudo cluster "
+    "join --as master` with it.";
+
+std::string recovery_advice(const Evidence& seen) {
+  const auto best = std::ranges::max_element(seen.members, {}, [](const SeenMember& member) {
+    return std::tuple(member.is_up, member.role != MemberRole::witness, member.log_end);
+  });
+  const auto own = std::ranges::find(seen.directories, best->id, &SeenDirectory::member);
+  const bool is_here = own != seen.directories.end();
+  return fmt::format(
+      "Only if they are lost for good, on the machine of {}: `{}cluster recover --in-place{}`. It "
+      "keeps its agent, tasks and volumes; changes that it has not received are lost.",
+      member_text(*best), is_here ? "" : "sudo ", is_here ? " " + shell_word(own->path) : "");
+}
+
 Finding lost_quorum(const Evidence& seen, std::size_t voters, const std::vector<SeenMember>& down) {
   const std::size_t up = voters - down.size();
   const std::size_t needed = voters / 2 + 1;
@@ -63,6 +80,10 @@ Finding lost_quorum(const Evidence& seen, std::size_t voters, const std::vector<
     finding.todo.push_back(
         "No member has confirmed this. Run `cluster doctor DIR` on the members' machines, with the "
         "directory of each, before anything else is done.");
+    return finding;
+  }
+  if (seen.is_joined) {
+    finding.todo.push_back(recovery_advice(seen));
     return finding;
   }
   const SeenDirectory* survivor = best_survivor(seen);
@@ -109,25 +130,33 @@ void look_at_members(const Evidence& seen, std::vector<Finding>& findings) {
                     fmt::format("Where its disk is gone: `cluster members add HOST:PORT`, start "
                                 "the newcomer, then `cluster members replace --wait 60s {} NEW`.",
                                 member.id.value())};
+    if (seen.is_joined) {
+      finding.todo = {start_node_advice, replacement_advice(std::to_string(member.id.value())),
+                      join_master_advice};
+    }
     findings.push_back(std::move(finding));
   }
   for (const auto& member : learners_down) {
-    findings.push_back(
-        {.severity = FindingSeverity::soon,
-         .what = fmt::format("Learner {} ({}) does not answer.", member.id.value(),
-                             to_string(member.endpoint)),
-         .todo = {fmt::format("Start it, or `cluster members remove {}`.", member.id.value())}});
+    findings.push_back({.severity = FindingSeverity::soon,
+                        .what = fmt::format("Learner {} ({}) does not answer.", member.id.value(),
+                                            to_string(member.endpoint)),
+                        .todo = {fmt::format("Start it, or `cluster {} {}`.",
+                                             seen.is_joined ? "replace-machine" : "members remove",
+                                             member.id.value())}});
   }
   if (voters == 1) {
-    findings.push_back({.severity = FindingSeverity::advice,
-                        .what = "There is one voter: its disk is the only copy.",
-                        .todo = {"Add two members: `cluster members add HOST:PORT`, or after "
-                                 "`cluster create`: `cluster join --as master`."}});
+    findings.push_back(
+        {.severity = FindingSeverity::advice,
+         .what = "There is one voter: its disk is the only copy.",
+         .todo = {seen.is_joined ? std::string("Add two masters: ") + join_master_advice
+                                 : "Add two members: `cluster members add HOST:PORT`, or after "
+                                   "`cluster create`: `cluster join --as master`."}});
   } else if (voters % 2 == 0) {
     findings.push_back(
         {.severity = FindingSeverity::advice,
          .what = fmt::format("{} voters survive no more losses than {} do.", voters, voters - 1),
-         .todo = {"Add one, or remove one: `cluster members --help`."}});
+         .todo = {seen.is_joined ? std::string("Add a master: ") + join_master_advice
+                                 : "Add one, or remove one: `cluster members --help`."}});
   }
 }
 
@@ -208,6 +237,10 @@ void look_at_directory(const SeenDirectory& directory, std::vector<Finding>& fin
     findings.push_back({.severity = FindingSeverity::soon,
                         .what = directory.path + " is no member's directory, or not yet.",
                         .todo = {"Start the program whose it is, or name another directory."}});
+  } else if (directory.problem && directory.problem->code == Errc::conflict) {
+    findings.push_back({.severity = FindingSeverity::stopped,
+                        .what = "No node can start in " + directory.path + ".",
+                        .todo = {"First, " + directory.problem->context + "."}});
   } else if (directory.problem) {
     findings.push_back(
         {.severity = FindingSeverity::broken,
@@ -215,11 +248,14 @@ void look_at_directory(const SeenDirectory& directory, std::vector<Finding>& fin
          .todo = {"See the sentence above. As long as a majority of the others is up, "
                   "a new member with an empty directory can take its place."}});
   } else if (!directory.is_in_use) {
-    findings.push_back({.severity = FindingSeverity::soon,
-                        .what = fmt::format("No node runs on {}, which is member {}'s.",
-                                            directory.path, directory.member.value()),
-                        .todo = {"Start it: the program that made it, or `cluster master --dir " +
-                                 shell_word(directory.path) + " --certs ...`."}});
+    findings.push_back(
+        {.severity = FindingSeverity::soon,
+         .what = fmt::format("No node runs on {}, which is member {}'s.", directory.path,
+                             directory.member.value()),
+         .todo = {directory.is_joined
+                      ? "Start it: `cluster join --dir " + shell_word(directory.path) + "`."
+                      : "Start it: the program that made it, or `cluster master --dir " +
+                            shell_word(directory.path) + " --certs ...`."}});
   }
 }
 
@@ -256,6 +292,7 @@ std::vector<Finding> diagnose(const Evidence& seen) {
   look_at_certificates(seen, findings);
   look_at_absent_agents(seen, findings);
   look_at_task_network(seen, findings);
+  look_at_joined_agents(seen, findings);
   if (!seen.backup_problem.empty()) {
     findings.push_back({.severity = FindingSeverity::soon,
                         .what = "The latest scheduled backup of the masters has failed: " +

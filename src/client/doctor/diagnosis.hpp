@@ -31,6 +31,7 @@ struct SeenDirectory {
   Position end;         // Entries up to here may have been decided.
   std::vector<MemberInfo> members;
   std::optional<std::uint64_t> bytes_free{};  // Free space on the directory's disk, if known.
+  bool is_joined = false;                     // `cluster create` or `join` has set it up.
 };
 
 struct SeenMember {
@@ -43,6 +44,7 @@ struct SeenMember {
   bool is_cut_off = false;   // It answers this program, but has no contact with the leader.
   std::uint64_t behind = 0;  // The entries that it lacks, although it had time to get them.
   std::vector<std::string> missing_keys{};  // Stored secrets need these keys.
+  std::uint64_t log_end = 0;
 };
 
 struct SeenAgentProblem {
@@ -87,6 +89,9 @@ struct Evidence {
   std::string backup_problem{};      // Why the latest scheduled backup has failed.
   std::vector<SeenCertificate> certificates{};
   WallTime now{};
+  bool is_joined = false;  // The cluster issues its own certificates, so machines join with tokens.
+  std::map<std::string, std::vector<std::string>> agents_by_host{};
+  std::string why_no_images{};  // Empty unless all connected agents lack this feature.
 };
 
 std::vector<Finding> diagnose(const Evidence&);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <algorithm>
 #include <utility>
@@ -35,13 +36,17 @@ std::vector<MemberInfo> members_of(const replog::Configuration& configuration) {
 }
 
 SeenDirectory read_node_directory(const std::string& path) {
-  SeenDirectory seen{.path = path};
+  SeenDirectory seen{.path = path, .is_joined = is_joined_directory(path)};
   struct statvfs disk {};
   if (::statvfs(path.c_str(), &disk) == 0 && disk.f_blocks != 0) {
     seen.bytes_free = std::uint64_t{disk.f_bavail} * disk.f_frsize;
   }
   seen.node = ask_local_node(path);
   seen.is_in_use = replog::is_directory_in_use(path);
+  if (auto whole = replog::check_not_recovering(path); !whole) {
+    seen.problem = whole.error();
+    return seen;
+  }
   auto found = replog::inspect_directory(path, replog::InspectionDepth::quick);
   if (!found) {
     seen.problem = std::move(found).error();
@@ -65,8 +70,14 @@ SeenDirectory read_node_directory(const std::string& path) {
 
 }  // namespace
 
+bool is_joined_directory(const std::string& path) {
+  struct stat file {};
+  return ::stat((path + "/node.conf").c_str(), &file) == 0;
+}
+
 void inspect_node_directory(const std::string& path, Evidence& seen) {
   const auto& node = seen.directories.emplace_back(read_node_directory(path)).node;
+  seen.is_joined |= seen.directories.back().is_joined;
   seen.is_loss_confirmed |=
       node && node->voters != 0 && !is_majority(node->voters_up, node->voters);
 }

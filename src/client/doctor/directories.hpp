@@ -7,6 +7,9 @@
 
 namespace cluster::calls {
 
+// True if `cluster create` or `join` has set the directory up.
+bool is_joined_directory(const std::string& path);
+
 // Reads the directory, and asks its node if that runs. Blocks.
 void inspect_node_directory(const std::string& path, Evidence&);
 

@@ -10,6 +10,7 @@
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/acme_findings.hpp"
 #include "client/doctor/directories.hpp"
+#include "client/doctor/disk_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
 #include "client/history/size_advice.hpp"
@@ -17,6 +18,7 @@
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
 #include "cluster/project_names.hpp"
+#include "cluster/text.hpp"
 #include "runtime/transport.hpp"
 
 namespace cluster::calls {
@@ -28,7 +30,8 @@ constexpr Duration lag_poll_interval = std::chrono::milliseconds(100);
 // masters may be older, or the caller may lack its permission.
 using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
 constexpr ClusterCheck cluster_checks[] = {
-    check_acme_orders, check_migrations, advise_host_enforcement, advise_sizes, check_pools,
+    check_acme_orders, check_migrations, advise_host_enforcement,
+    advise_sizes,      check_pools,      check_full_disks,
 };
 
 // True if this member reports that it reaches too few voters.
@@ -99,6 +102,7 @@ Op<void> examine_masters(Call call, Evidence* seen) {
     if (const auto& expiry = report->info.certificate) {
       seen->certificates.push_back({"member " + std::to_string(member.id.value()), *expiry});
     }
+    one.log_end = report->info.log_end;
     one.is_up = report->info.is_up;
     one.problem = report->info.problem;
     one.version = report->info.version;
@@ -116,11 +120,18 @@ bool is_in_service(const wire::AgentRow& row) {
 }
 
 void add_agent_evidence(const wire::AgentRows& agents, Evidence& seen) {
+  bool runs_images = false;
   for (const auto& row : agents.rows) {
     const std::string name = row.record.id.value();
     if (row.record.state == AgentRecord::State::gone) continue;
     if (row.certificate) seen.certificates.push_back({"agent " + name, *row.certificate});
     ++seen.agents;
+    seen.agents_by_host[row.record.hostname].push_back(name);
+    for (const AgentFeature& feature : row.features) {
+      if (feature.name != "image") continue;
+      runs_images |= feature.missing.empty();
+      seen.why_no_images = runs_images ? "" : feature.missing;
+    }
     seen.active_agents += row.record.service == AgentRecord::Service::active ? 1 : 0;
     if (row.record.state == AgentRecord::State::unreachable) {
       seen.unreachable_agents[name] = row.tasks;
@@ -192,6 +203,12 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
   Evidence seen{.now = call.host().wall_now()};
   if (const auto own = call.host().transport().certificate_expiry(seen.now)) {
     seen.certificates.push_back({"this client", *own});
+  }
+  const auto certificates = call.host().transport().certificate_source();
+  seen.is_joined = certificates && certificates->revokes_connections();
+  if (const auto socket = unix_path(call.socket().value_or(Endpoint()))) {
+    const std::string node = socket->substr(0, socket->rfind('/'));
+    if (query.directories.empty() && is_joined_directory(node)) query.directories = {node};
   }
   for (const std::string& path : query.directories) {
     auto reading = call.blocking([&] {

@@ -13,6 +13,7 @@
 #include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/text.hpp"
+#include "replog/recovery/in_place.hpp"
 #include "replog/storage/directory.hpp"
 #include "runtime/file_lock.hpp"
 #include "runtime/net/socket.hpp"
@@ -213,15 +214,31 @@ struct Enroller {
     }
     if (auto prepared = prepare_key(false); !prepared) return prepared;
     auto response = ask_masters(*token);
-    // A user's directory holds nothing that depends on the old identity.
-    if (response && response->identity.is_revoked && token->kind == IdentityKind::user) {
+    // An agent's id derives from its key. A removed master becomes a new member with its old agent.
+    if (response && response->identity.is_revoked && token->kind != IdentityKind::agent) {
+      if (token->kind == IdentityKind::master) {
+        state.identity.is_revoked = true;
+        auto retired = is_enrolled ? folder.save(state) : Result<void>();
+        if (retired) retired = replog::retire_log(directory);
+        if (!retired) return retired;
+        if (options.advertise.port != 0) state.endpoint.clear();
+        is_enrolled = false;
+      }
       ::unlink(folder.path_of(state_file).c_str());
       if (auto prepared = prepare_key(true); !prepared) return prepared;
       response = ask_masters(*token);
     }
+    if (!response && response.error().code == Errc::unreachable) {
+      Error error = response.error();
+      error.context +=
+          "; a token names the masters of its time, so if these are lost, get a new one from "
+          "`cluster join-tokens create`";
+      return error;
+    }
     if (!response) return std::move(response).error();
     if (response->identity.is_revoked) return revocation_error(response->identity);
     state.token = id;
+    state.namesake = response->namesake == state.agent ? "" : response->namesake;
     state.seeds = texts_of(token->addresses);
     state.accept(*response);
     // Only a rotation waits for confirmations.

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -124,16 +125,48 @@ Result<bool> drain_project(StepRunner& steps, const Call& call, const ProjectClo
   return steps.wait({}, {.interval = project_poll_interval});
 }
 
-// Yields only the project's volumes. Fails unless every agent that may have some has responded.
+// Returns the agents that are known to have volumes of the project, or to have mounted some.
+Result<std::set<std::string>> agents_with_project_data(const Call& call,
+                                                       const KnownVolumes& known) {
+  std::set<std::string> agents;
+  for (const VolumeUser& user : known.users) {
+    if (call.shows(user.service)) agents.insert(user.home.agent);
+  }
+  const auto jobs = call.ask<wire::JobRows>(wire::GetJobs()).get();
+  if (!jobs) return jobs.error();
+  const auto has_volumes = [](const auto& stage) {
+    return std::ranges::count(stage.settings.volumes, VolumeKind::persistent, &VolumeMount::kind) >
+           0;
+  };
+  for (const JobRecord& job : jobs->jobs) {
+    if (!call.shows(job.spec.id.value())) continue;
+    const auto whole = call.ask<wire::JobAnswer>(wire::GetJob{.job = job.spec.id}).get();
+    if (!whole && whole.error().code != Errc::not_found) return whole.error();
+    if (!whole || std::ranges::none_of(whole->job.spec.stages, has_volumes)) continue;
+    const auto tasks = call.ask<wire::TaskRows>(wire::GetTasks{.job = job.spec.id}).get();
+    if (!tasks) return tasks.error();
+    for (const wire::TaskRow& task : tasks->rows) agents.insert(task.agent.value());
+  }
+  return agents;
+}
+
+// Yields only the project's volumes. Fails unless every agent that is known to have some has
+// responded; the other silent ones are `skipped`.
 Result<KnownVolumes> project_volumes(const Call& call) {
   auto known = learn_volumes(call);
   if (!known) return known;
   const auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
   if (!agents) return agents.error();
+  known->skipped.clear();
+  Result<std::set<std::string>> holders = std::set<std::string>();
   for (const wire::AgentRow& row : agents->rows) {
     const auto is_its = [&](const VolumesOfAgent& one) { return one.agent.id == row.record.id; };
     if (row.record.state == AgentRecord::State::gone || std::ranges::any_of(known->answers, is_its))
       continue;
+    if (known->skipped.empty()) holders = agents_with_project_data(call, *known);
+    if (!holders) return holders.error();
+    known->skipped.push_back({.agent = row.record.id.value()});
+    if (!holders->contains(row.record.id.value())) continue;
     return Error{Errc::unreachable, "agent " + row.record.id.value() + " (" + row.record.hostname +
                                         ") does not respond and may have volumes of the project; "
                                         "nothing is deleted until it returns or is removed"};
@@ -193,7 +226,8 @@ Result<void> release_project(StepRunner& steps, const Call& call, const ProjectC
                                   [](const auto& one) { return one.answer.rows.empty(); })) {
     return {};
   }
-  if (!may_release) return {};
+  // A silent agent may have a copy of which the masters know nothing, so the name stays reserved.
+  if (!may_release || !known->skipped.empty()) return {};
   return remove_if_closed(
       call, closure,
       {wire::ChangeProjectRequest{.name = call.project(), .action = wire::ProjectAction::release}});

@@ -432,6 +432,12 @@ class Explainer {
     const std::string name = "agent " + home->agent;
     if (agent == nullptr || agent->state != AgentRecord::State::registered) {
       add_once(answer.changes, "start " + name + " again");
+      if (home->csi.driver.empty()) {
+        add_once(
+            answer.changes,
+            "if its machine is lost for good, restore the last backup: `cluster replace-machine " +
+                home->agent + "`");
+      }
       add_once(answer.changes,
                "if its machine is lost for good, let the instance " +
                    std::string(home->csi.driver.empty() ? "begin with an empty volume"
@@ -444,9 +450,10 @@ class Explainer {
     } else if (agent->service != AgentRecord::Service::active) {
       add_once(answer.changes,
                "let " + name + " serve again: `cluster agents reactivate " + home->agent + "`");
-      if (!is_ordered) return true;
-      add_once(answer.changes,
-               "move the instance with its volumes: `cluster volumes move " + home->volume + "`");
+      add_once(answer.changes, "move the instance with its volumes: `cluster " +
+                                   (is_ordered ? "volumes move " + home->volume
+                                               : "agents drain --move-volumes " + home->agent) +
+                                   "`");
     } else {
       StageCheck check(facts_.state, facts_.live, job, 0,
                        [this](const std::string& service) { return may_view(service); });

@@ -253,6 +253,14 @@ std::string abandoned_volumes_of(const std::vector<wire::PlannedStep>& steps,
   return text;
 }
 
+bool leaves_volumes(const std::vector<wire::PlannedStep>& steps, const ClusterState& state) {
+  return std::ranges::any_of(steps, [&](const wire::PlannedStep& step) {
+    const JobRecord* job = state.find(JobId(step.job));
+    return job != nullptr && !local_volumes_of(job->spec, 0).empty() &&
+           !job->spec.stages.front().settings.ordered;
+  });
+}
+
 // Names one volume set of each evacuated agent that has found no other agent.
 std::string unmoved_sets_of(const ClusterState& state) {
   const jobs::Evacuations evacuations(state);
@@ -324,6 +332,9 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   if (!request.drain.empty() && rights.allows(Right::agents, {}))
     answer.summary += unmoved_sets_of(simulation.state());
   answer.summary += stays_of(happenings, waited_before, simulation.state(), rights);
+  if (!std::ranges::all_of(request.drain, is_site) &&
+      leaves_volumes(answer.steps, simulation.state()))
+    answer.summary += "; `cluster agents drain --move-volumes` takes volumes along";
   if (!rejection.empty()) answer.summary = rejection + ". If forced, " + answer.summary;
   if (answer.steps.size() > steps_max) {
     answer.summary += "; the first " + std::to_string(steps_max) + " steps are listed";

@@ -14,6 +14,7 @@
 
 #include "base/bytes/crc32c.hpp"
 #include "base/text/hex.hpp"
+#include "cluster/text.hpp"
 #include "replog/storage/disk_error.hpp"
 #include "replog/storage/file_mark.hpp"
 
@@ -190,27 +191,6 @@ Result<void> write_identity(const std::string& directory, StoredIdentity stored)
   return {};
 }
 
-Result<void> sync_parent_of(const std::string& path) {
-  std::error_code code;
-  std::filesystem::path parent = std::filesystem::absolute(path, code).parent_path();
-  Descriptor folder(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  // If the parent cannot be opened, it existed before.
-  if (folder.number >= 0 && ::fsync(folder.number) != 0) {
-    return disk_error("sync the directory " + parent.string(), errno);
-  }
-  return {};
-}
-
-// Creates a directory and syncs its parent, without which it may be lost.
-Result<void> make_directory(const std::string& path) {
-  std::error_code code;
-  std::filesystem::create_directories(path, code);
-  if (code) {
-    return Error{Errc::storage, "cannot make the directory " + path + ": " + code.message()};
-  }
-  return sync_parent_of(path);
-}
-
 constexpr int tries_max = 1000;
 constexpr const char* renumbered =
     ". (Its file system may have given the files of the original other numbers, as FUSE, SMB and "
@@ -225,6 +205,26 @@ Error lock_error(const std::string& path, int code) {
 }
 
 }  // namespace
+
+Result<void> sync_parent_of(const std::string& path) {
+  std::error_code code;
+  std::filesystem::path parent = std::filesystem::absolute(path, code).parent_path();
+  Descriptor folder(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  // If the parent cannot be opened, it existed before.
+  if (folder.number >= 0 && ::fsync(folder.number) != 0) {
+    return disk_error("sync the directory " + parent.string(), errno);
+  }
+  return {};
+}
+
+Result<void> make_directory(const std::string& path) {
+  std::error_code code;
+  std::filesystem::create_directories(path, code);
+  if (code) {
+    return Error{Errc::storage, "cannot make the directory " + path + ": " + code.message()};
+  }
+  return sync_parent_of(path);
+}
 
 Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
   if (auto made = make_directory(directory); !made) return std::move(made).error();
@@ -252,6 +252,7 @@ Result<std::unique_ptr<Directory>> Directory::open(const std::string& path,
 }
 
 Result<void> Directory::check(const Identity& expected) {
+  if (auto whole = check_not_recovering(path_); !whole) return whole;
   auto found = read_identity(path_);
   if (!found && found.error().code != Errc::not_found) return std::move(found).error();
   if (!found) {
@@ -342,6 +343,24 @@ Result<void> remove_directory(const std::string& path) {
 bool is_directory_in_use(const std::string& path) {
   Descriptor lock(::open((path + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
   return lock.number >= 0 && ::flock(lock.number, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+Result<void> check_not_recovering(const std::string& path) {
+  for (const char* stage : {recovery_ready, recovery_arriving}) {
+    if (::access((path + stage).c_str(), F_OK) != 0) continue;
+    return Error{
+        Errc::conflict,
+        "the recovery of the quorum was interrupted; finish it with `cluster recover --in-place " +
+            shell_word(path) + "`"};
+  }
+  return {};
+}
+
+Result<void> copy_identity(const std::string& from, const std::string& to) {
+  auto found = read_identity(from);
+  if (!found) return std::move(found).error();
+  auto made = make_directory(to);
+  return made ? write_identity(to, found->stored) : made;
 }
 
 Result<Identity> adopt_directory(const std::string& path) {

@@ -80,6 +80,16 @@ Result<void> check_content(const std::string& what, LogContent is, LogContent wa
 // one.
 Result<void> check_one_log(const std::string& path, StoreKind);
 
+// A directory has one of these while its log is being replaced (recovery/in_place.hpp).
+inline constexpr const char* recovery_ready = "/recovery.ready";
+inline constexpr const char* recovery_arriving = "/recovery.arriving";
+Result<void> check_not_recovering(const std::string& path);  // Fails with `conflict`.
+// Gives `to` the identity of `from`, atomically and durably. The caller moves the log along.
+Result<void> copy_identity(const std::string& from, const std::string& to);
+
+Result<void> sync_parent_of(const std::string& path);
+// Creates a directory and syncs its parent, without which it may be lost.
+Result<void> make_directory(const std::string& path);
 // Removes a directory with all its content, durably. A missing one is no error.
 Result<void> remove_directory(const std::string& path);
 

@@ -214,6 +214,30 @@ class AgentsCalls(Caller):
             "force": force,
         })
 
+    async def replace_machine(
+        self,
+        machine: str,
+        *,
+        dry_run: bool = False,
+        allow_empty: bool = False,
+        ready_timeout: Seconds = 600,
+        timeout: Seconds | None = None,
+    ) -> api.MachineReplacement:
+        """Restores the volumes of a lost machine from their backups, removes its master and its
+        agent, and waits for its services. `machine` is its host name, or the id of its agent or
+        member. Fails if it responds. An interrupted call can be repeated.
+
+        `dry_run`: Only yields what would be done.
+        `allow_empty`: Gives up volumes that have no backup. Their services start empty.
+        `ready_timeout`: 0: does not wait for the services.
+        """
+        return await self._call(api.MachineReplacement, "replace_machine", timeout, {
+            "machine": machine,
+            "dry_run": dry_run,
+            "allow_empty": allow_empty,
+            "ready_timeout": ready_timeout,
+        })
+
     async def stop_agent(
         self,
         agent: str,

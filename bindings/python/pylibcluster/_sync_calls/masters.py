@@ -80,6 +80,28 @@ class MastersCalls(SyncCaller):
         """
         return self._call(api.MembershipInfo, "change_members", timeout, {"change": change})
 
+    def recover_quorum(
+        self,
+        directory: str,
+        *,
+        dry_run: bool = False,
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.QuorumRecovery:
+        """Makes the stopped master in this directory the only member, with its agent and
+        certificates. Changes that it has not received are lost. Fails if this client reaches enough
+        of the members that the directory names. An interrupted call can be repeated.
+
+        `dry_run`: Only checks. The node may be running then.
+        `force`: Continues although another survivor has a longer log, or another cluster has a
+        member's address.
+        """
+        return self._call(api.QuorumRecovery, "recover_quorum", timeout, {
+            "directory": directory,
+            "dry_run": dry_run,
+            "force": force,
+        })
+
     def transfer_leadership(self, member: int, *, timeout: Seconds | None = None) -> None:
         """Makes another voter the leader, without the pause of an election."""
         self._call(object, "transfer_leadership", timeout, {"member": member})

@@ -43,6 +43,8 @@ Endpoint Credentials::endpoint() const {
   return own ? *own : Endpoint();
 }
 
+std::string Credentials::namesake() const { return holder_of(source_).state()->namesake; }
+
 std::string Credentials::folder() const { return holder_of(source_).folder().path(); }
 
 Result<void> Credentials::refresh(Duration timeout) const {

@@ -77,6 +77,27 @@ Result<void> Holder::revoke(Duration timeout) {
   return state()->identity.is_revoked ? Result<void>() : done;
 }
 
+void Holder::ask_if_revoked(const std::vector<Endpoint>& masters, Duration timeout_each,
+                            const std::stop_token& stop) {
+  runtime::Host& host = runtime_.host();
+  for (const Endpoint& master : masters) {
+    const auto known = state();
+    if (known->identity.is_revoked || known->is_founding) return;
+    if (to_string(master) == known->endpoint) continue;
+    const auto verify = [&](const Greeting& greeting) {
+      return verify_for_holder(greeting, known->trust, host.wall_now());
+    };
+    const auto request = [&](const Greeting&) {
+      return Request{.verb = Verb::watch, .version = known->trust.version};
+    };
+    const auto response =
+        Channel(host).ask({{master}, verify, request, host.now() + timeout_each, false}, stop);
+    if (!response || !response->identity.is_revoked) continue;
+    change([](HolderState& next) { next.identity.is_revoked = true; });
+    static_cast<void>(save());  // Otherwise the next start asks again.
+  }
+}
+
 void Holder::reload() {
   const auto stored = folder_.load();
   const auto known = state();
@@ -187,6 +208,7 @@ Result<void> Holder::exchange(Channel& channel, const Request& request, Time dea
   if (!response) return response.error();
   change([&](HolderState& next) {
     // Another thread may have got a later response.
+    if (next.identity.is_revoked) return;
     if (next.trust.version != known->trust.version && !response->identity.is_revoked) return;
     next.accept(*response);
     if (request.verb == Verb::renew && request.agent == next.agent)

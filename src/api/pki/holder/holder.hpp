@@ -38,6 +38,10 @@ class Holder final : public CertificateSource {
   // These block; see `Credentials`.
   Result<void> refresh(Duration timeout);
   Result<void> revoke(Duration timeout);
+  // Asks each of these masters whether this identity is revoked, and stores it if so. Masters that
+  // a recovery has left behind may form a quorum of their own, which would never tell them.
+  void ask_if_revoked(const std::vector<Endpoint>& masters, Duration timeout_each,
+                      const std::stop_token& stop = {});
   void reload();  // Takes over what a later enrollment has stored.
 
   void add_master(const Endpoint&);

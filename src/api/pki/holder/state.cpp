@@ -109,8 +109,9 @@ Error revocation_error(const IdentityInfo& identity) {
   return {Errc::permission,
           "the certificate of " + std::string(word_of(identity.kind)) + " " + identity.name +
               " is revoked; " +
-              (identity.kind == IdentityKind::user
-                   ? "log in again with a new token"
+              (identity.kind == IdentityKind::user ? "log in again with a new token"
+               : identity.kind == IdentityKind::master
+                   ? "join again with a new token, which keeps its volumes, or run `cluster leave`"
                    : "to join again, run `cluster leave` or use an empty directory")};
 }
 

@@ -20,13 +20,14 @@ struct HolderState {
   // rotation.
   std::string origin{};
   std::string agent{};
+  std::string namesake{};  // See `Credentials::namesake`.
   // The rest is for masters.
   std::string endpoint{};
   std::vector<std::string> hosts{};
   std::string member_token{};
   bool is_founding = false;  // Its CA is not in the cluster's state yet.
   CLUSTER_FIELDS(identity, certificate, trust, confirmed_step, token, seeds, origin, agent,
-                 endpoint, hosts, member_token, is_founding)
+                 endpoint, hosts, member_token, is_founding, namesake)
 
   std::vector<Endpoint> masters() const;
   // Returns half of the certificate's lifetime, or `now` if it must be replaced at once.

@@ -106,6 +106,17 @@ static void add_agents_calls(std::vector<Method>& table) {
     encode_result(client.remove_agent(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "replace_machine", subject,
+      "Restores the volumes of a lost machine from their backups, removes its master and its "
+      "agent, and waits for its services. `machine` is its host name, or the id of its agent "
+      "or member. Fails if it responds. An interrupted call can be repeated.");
+  add_parameter<std::string>(*method, "machine");
+  add_parameter<ReplaceMachineOptions>(*method);
+  method->result = &type_of<MachineReplacement>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.replace_machine(take<std::string>(given, 0), take<ReplaceMachineOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "stop_agent", subject,
       "Tells the agent to exit. An agent that is named by HOST:PORT is reached without the "
       "masters.");

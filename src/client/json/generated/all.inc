@@ -40,6 +40,7 @@ namespace cluster::client_json {
 #include "client/json/generated/plans.inc"
 #include "client/json/generated/pools.inc"
 #include "client/json/generated/projects.inc"
+#include "client/json/generated/recovery.inc"
 #include "client/json/generated/roles.inc"
 #include "client/json/generated/routes.inc"
 #include "client/json/generated/service_history.inc"
@@ -261,6 +262,11 @@ template const Shape& public_shape<ProjectInfo>();
 template const Shape& public_shape<ProjectOptions>();
 template const Shape& public_shape<ProjectChange>();
 template const Shape& public_shape<RemoveProjectOptions>();
+template const Shape& public_shape<LostVolumeInfo>();
+template const Shape& public_shape<MachineReplacement>();
+template const Shape& public_shape<ReplaceMachineOptions>();
+template const Shape& public_shape<QuorumRecovery>();
+template const Shape& public_shape<RecoverQuorumOptions>();
 template const Shape& public_shape<StoredData>();
 template const Shape& public_shape<RoleInfo>();
 template const Shape& public_shape<RoleListOptions>();

@@ -56,6 +56,17 @@ static void add_masters_calls(std::vector<Method>& table) {
     encode_result(client.change_members(take<MemberChange>(given, 0)), done);
   };
 
+  method = &add_method(table, "recover_quorum", subject,
+      "Makes the stopped master in this directory the only member, with its agent and "
+      "certificates. Changes that it has not received are lost. Fails if this client reaches "
+      "enough of the members that the directory names. An interrupted call can be repeated.");
+  add_parameter<std::string>(*method, "directory");
+  add_parameter<RecoverQuorumOptions>(*method);
+  method->result = &type_of<QuorumRecovery>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.recover_quorum(take<std::string>(given, 0), take<RecoverQuorumOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "transfer_leadership", subject,
       "Makes another voter the leader, without the pause of an election.");
   add_parameter<NodeId>(*method, "member");

@@ -67,6 +67,7 @@ Result<void> begin_move(const ClusterState& state, const ServiceRecord* service,
   if (service == nullptr || service->is_stopping || !has_numbered_instances(state, *service)) {
     return refused_change(
         "only instances of a deployed service with ordered = true move with their volumes; "
+        "`cluster agents drain --move-volumes AGENT` moves all volumes of an agent, and "
         "`cluster volumes copy --to AGENT` copies any volume");
   }
   const std::string title = title_of(volumes, wanted.instance);

@@ -1,5 +1,6 @@
 #include "master/controllers/pki/authority/leader.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/pki/holder/holder.hpp"
@@ -16,6 +17,15 @@ constexpr Duration founding_interval = std::chrono::milliseconds(20);
 constexpr Duration removal_delay = std::chrono::seconds(1);
 constexpr Duration request_time_max = std::chrono::seconds(5);
 constexpr std::size_t pending_max = 512;
+
+std::string namesake_of(const ClusterState& state, const IdentityRecord& identity) {
+  for (const auto& [id, agent] : state.agents()) {
+    if (agent.hostname == identity.info.hostname && agent.state != AgentRecord::State::gone &&
+        std::ranges::count(identity.agents, id.value()) == 0)
+      return id.value();
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -176,6 +186,8 @@ Result<Response> Leader::response_to(const Pending& pending, const IdentityRecor
   if (!certificate) return std::move(certificate).error();
   response.certificate = *std::move(certificate);
   response.trust = trust_.get();
+  if (identity.info.kind != IdentityKind::user && pending.applicant.request.verb == Verb::join)
+    response.namesake = namesake_of(context_.state, identity);
   if (identity.info.kind != IdentityKind::master || pending.applicant.request.verb != Verb::join)
     return response;
   auto key = signer_.secrets_key();

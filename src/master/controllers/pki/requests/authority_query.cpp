@@ -44,6 +44,11 @@ wire::AdminBody authority_answer(const View& view, const wire::GetAuthority& que
     if (query.wants_identities &&
         (is_own || rights.allows(Right::view, {}) || rights.allows(right_over(info.kind), {})))
       response.identities.push_back(info);
+    if (query.wants_identities && info.kind == IdentityKind::master &&
+        rights.allows(Right::view, {})) {
+      for (const std::string& agent : identity.agents)
+        response.master_agents.push_back({info.name, agent});
+    }
   }
   std::ranges::stable_sort(response.identities, {}, &IdentityInfo::joined_at);
   for (const auto& [id, token] : documents.tokens) {

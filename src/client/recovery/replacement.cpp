@@ -1,0 +1,248 @@
+// `Client::replace_machine`. The volumes are restored first, because the instances of a gone agent
+// would start empty. Each step acts on what is left, so a repeated call continues.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "api/wire/access_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "client/masters/reports.hpp"
+#include "client/recovery/machine_finder.hpp"
+#include "client/steps/call_host.hpp"
+#include "client/steps/on_thread.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::calls {
+namespace {
+
+class MachineReplacer {
+ public:
+  MachineReplacer(const Call& call, const Client& client, std::string name,
+                  const ReplaceMachineOptions& options)
+      : call_(call),
+        client_(ClientAccess::borrow(client, stop_.token())),
+        name_(std::move(name)),
+        options_(options) {}
+
+  Result<MachineReplacement> run() {
+    auto done = steps_.run({{.run = [this] { return check_permission(); }},
+                            {.round = [this] { return confirm_loss(); }},
+                            {.run = [this] { return list_volumes(); }},
+                            {.run = [this] { return list_services(); }}});
+    if (done && !options_.dry_run) done = check_backups();
+    if (done && !options_.dry_run) {
+      steps_.set_begun();
+      steps_.advise("repeat the replacement to finish it", Outcome::maybe);
+      done = steps_.run({{.run = [this] { return restore_volumes(); }},
+                         {.run = [this] { return remove_member(); }},
+                         {.run = [this] { return remove_agent(); }},
+                         {.round = [this] { return await_services(); }}});
+    }
+    if (done) return plan_;
+    Error error = done.error();
+    if (const auto ended = call_.ended()) error.code = ended->code;
+    return error;
+  }
+
+ private:
+  static constexpr StepWait polling{.interval = std::chrono::milliseconds(250)};
+
+  // Lists omit what the caller may not see, and those volumes would be given up unnoticed.
+  Result<void> check_permission() const {
+    for (const Right right : {Right::agents, Right::view}) {
+      const auto access = call_.ask<wire::AccessAnswer>(wire::CheckAccess{.right = right}).get();
+      if (!access) return access.error();
+      if (!access->refusal.empty()) return Error{Errc::permission, access->refusal};
+    }
+    return {};
+  }
+
+  Result<FoundMachine> read_machine() const {
+    auto agents = call_.ask<wire::AgentRows>(wire::GetAgents()).get();
+    if (!agents) return agents.error();
+    const auto members = client_.members().get();
+    if (!members) return members.error();
+    KnownMachines known{*std::move(agents), members->members};
+    auto authority =
+        call_.ask<wire::AuthorityAnswer>(wire::GetAuthority{.wants_identities = true}).get();
+    if (!authority && authority.error().code != Errc::not_found) return authority.error();
+    if (authority) known.authority = *std::move(authority);
+    return find_machine(known, name_);
+  }
+
+  // After a failover or a restart, a healthy agent is disconnected for a moment.
+  Result<bool> confirm_loss() {
+    const auto machine = read_machine();
+    if (!machine) return machine.error();
+    const auto& [hostname, agent, member] = *machine;
+    if (agent && agent->connected) {
+      return Error{Errc::failed,
+                   fmt::format("{} is not lost: its agent is connected; `cluster agents drain "
+                               "--move-volumes {}` empties it without losing data",
+                               hostname, agent->record.id.value())};
+    }
+    if (member) {
+      const auto status =
+          call_.ask_at<wire::MasterStatus>(member->endpoint, wire::GetStatus(), report_timeout)
+              .get();
+      if (status && status->self == member->id) {
+        return Error{Errc::failed,
+                     hostname + " is not lost: its master responds; repair it, or turn it off"};
+      }
+    }
+    plan_ = {.hostname = hostname,
+             .agent = agent ? agent->record.id.value() : "",
+             .member = member ? member->id : NodeId()};
+    is_gone_ = !agent || agent->record.state == AgentRecord::State::gone;
+    if (options_.dry_run) return true;
+    if (member && member->is_heard) {
+      return steps_.wait("the leader still hears the master of " + hostname,
+                         {.patience = 2 * report_timeout});
+    }
+    if (is_gone_ || agent->record.state == AgentRecord::State::unreachable ||
+        std::ranges::count(agent->problems, std::string(wire::problem_partition),
+                           &AgentProblem::kind) > 0)
+      return true;
+    return steps_.wait({}, polling);
+  }
+
+  Result<void> list_volumes() {
+    const auto all = client_.volume_protection().get();
+    if (!all) return all.error();
+    for (const VolumeProtection& volume : all->volumes) {
+      stateful_.insert(volume.service);
+      if (!plan_.agent.empty() && volume.agent == plan_.agent)
+        plan_.volumes.push_back({volume.name, volume.service, volume.backed_up_at});
+    }
+    return {};
+  }
+
+  // Lost tasks still name the services after an earlier call has restored their volumes.
+  Result<void> list_services() {
+    const auto tasks = call_.ask<wire::TaskRows>(wire::GetTasks()).get();
+    if (!tasks) return tasks.error();
+    const auto services = client_.services().get();
+    if (!services) return services.error();
+    std::set<std::string> jobs;
+    for (const wire::TaskRow& task : tasks->rows) {
+      if (task.job && !plan_.agent.empty() && task.agent.value() == plan_.agent &&
+          (!is_terminal(task.status.state) || task.status.state == TaskState::lost))
+        jobs.insert(task.job->job.value());
+    }
+    const auto ran_there = [&](const ServiceVersion& version) {
+      return jobs.contains(version.job);
+    };
+    for (const ServiceInfo& service : *services) {
+      if (std::ranges::any_of(service.versions, ran_there) ||
+          std::ranges::count(plan_.volumes, service.name, &LostVolumeInfo::service) > 0)
+        plan_.services.push_back(service.name);
+    }
+    return {};
+  }
+
+  Result<void> check_backups() const {
+    std::vector<std::string> names;
+    for (const LostVolumeInfo& volume : plan_.volumes) {
+      if (volume.backed_up_at == WallTime()) names.push_back(volume.name);
+    }
+    if (names.empty() || options_.allow_empty || is_gone_) return {};
+    return Error{Errc::failed, fmt::format("nothing was changed, because there is no backup of {}; "
+                                           "bring {} back, or give this data up with --allow-empty",
+                                           fmt::join(names, ", "), plan_.hostname)};
+  }
+
+  Result<void> restore_volumes() {
+    const auto has_backup = [](const LostVolumeInfo& one) {
+      return one.backed_up_at != WallTime();
+    };
+    if (std::ranges::none_of(plan_.volumes, has_backup)) return {};
+    // The volumes of an agent that has just returned would be rolled back in place.
+    const auto agent = client_.agent(plan_.agent).get();
+    if (!agent) return agent.error();
+    if (agent->is_connected) return Error{Errc::failed, plan_.hostname + " has returned"};
+    const auto restored =
+        client_.recover_volumes("", {.agent = plan_.agent, .allow_empty = true, .force = true})
+            .get();
+    if (!restored) return restored.error();
+    plan_.warnings = restored->warnings;
+    return {};
+  }
+
+  Result<void> remove_member() const {
+    if (!plan_.member) return {};
+    auto now = client_.members().get();
+    if (now && std::ranges::count(now->members, plan_.member, &MemberInfo::id) > 0)
+      now = client_.change_members({.remove = {plan_.member}}).get();
+    return now ? Result<void>() : now.error();
+  }
+
+  Result<void> remove_agent() const {
+    if (is_gone_) return {};
+    auto agent = client_.agent(plan_.agent).get();
+    if (agent && agent->state != AgentPresence::gone)
+      agent = client_.remove_agent(plan_.agent).get();
+    return agent ? Result<void>() : agent.error();
+  }
+
+  // Fewer machines may lack room for all instances of a stateless service, so one is enough.
+  Result<bool> await_services() {
+    if (options_.ready_timeout <= Duration()) return true;
+    if (!waits_since_) waits_since_ = host_.now();
+    for (; ready_services_ < plan_.services.size(); ++ready_services_) {
+      const std::string& name = plan_.services[ready_services_];
+      const auto service = client_.service(name).get();
+      if (!service && service.error().code != Errc::not_found) return service.error();
+      if (!service || service->is_stopping) continue;
+      const auto instances = client_.instances({.service = name}).get();
+      if (!instances) return instances.error();
+      auto ready = std::ranges::count_if(*instances, [&](const InstanceInfo& one) {
+        return one.is_ready && one.agent != plan_.agent;
+      });
+      for (const VersionCount& count : service->counts) ready += count.completed;
+      if (ready >= service->instances || (ready > 0 && !stateful_.contains(name))) continue;
+      if (host_.now() - *waits_since_ < options_.ready_timeout) return steps_.wait({}, polling);
+      return Error{Errc::failed,
+                   fmt::format("{} is removed, but service {} has {} of {} ready; `cluster why {}` "
+                               "says more",
+                               plan_.hostname, name, ready,
+                               count_of(service->instances, "instance"), shell_word(name))};
+    }
+    return true;
+  }
+
+  const Call& call_;
+  const StopWithCall stop_{call_};
+  const Client client_;
+  const std::string name_;
+  const ReplaceMachineOptions options_;
+  CallHost<> host_{call_};
+  StepRunner steps_{host_};
+  MachineReplacement plan_;
+  bool is_gone_ = false;
+  std::set<std::string> stateful_;  // All services that have volumes.
+  std::optional<Time> waits_since_;
+  std::size_t ready_services_ = 0;
+};
+
+Result<MachineReplacement> replace_machine_call(const Call& call, const Client& client,
+                                                const std::string& name,
+                                                const ReplaceMachineOptions& options) {
+  return MachineReplacer(call, client, name, options).run();
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<MachineReplacement> Client::replace_machine(std::string machine,
+                                               ReplaceMachineOptions options) const {
+  const Client unscoped = with_project({});
+  return calls::start_on_thread(unscoped, calls::replace_machine_call,
+                                ClientAccess::borrow(unscoped, {}), std::move(machine), options);
+}
+
+}  // namespace cluster
