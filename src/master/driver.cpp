@@ -1,5 +1,6 @@
 #include "master/driver.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "master/parts/proposals.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/parts/task_batcher.hpp"
+#include "master/ping_queue.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/command_codec.hpp"
@@ -84,6 +86,7 @@ struct MasterDriver::Impl {
         follow_removals();
         follow_masters();
         if (core) act([this](Effects& effects) { core->wake(moment(), effects); });
+        send_pings();
       });
     });
     again = host.make_alarm([this] { run([this] { begin(); }); });
@@ -125,7 +128,7 @@ struct MasterDriver::Impl {
       next();
     }
     busy = false;
-    alarm->set(core ? core->deadline() : time_never);
+    alarm->set(std::min(pings.deadline(), core ? core->deadline() : time_never));
   }
 
   // Handles what agents send, in order and a few milliseconds at a time. When thousands of them
@@ -176,18 +179,38 @@ struct MasterDriver::Impl {
       return session->second(&std::get<wire::SchedulerMessage>(send.message));
     }
     auto* to_agent = std::get_if<wire::AgentMessage>(&send.message);
+    if (to_agent != nullptr && to_agent->is<wire::AgentPing>() &&
+        sessions.size() > PingQueue::burst_max)
+      return pings.add(send.session);
     auto* verdict = to_agent == nullptr ? nullptr : to_agent->get_if<wire::AccessVerdict>();
     if (verdict != nullptr && verdict->id == 0) {
       verdict->removed_members = replog::removed_members(log, removed);
       verdict->masters = announced_masters;
       sessions.at(send.session).takes_verdicts = true;
     }
-    Bytes bytes =
-        std::visit([](const auto& message) { return wire::encode(message); }, send.message);
+    Bytes bytes = to_agent != nullptr
+                      ? encode_for_agent(*to_agent)
+                      : wire::encode(std::get<wire::SchedulerMessage>(send.message));
     if (bytes.size() > runtime::message_size_max) {
       return logger.error("a message is too large to be sent", "bytes", bytes.size());
     }
     host.transport().send(send.session, std::move(bytes));
+  }
+
+  // All agents get the same long list of disk owners.
+  Bytes encode_for_agent(const wire::AgentMessage& message) {
+    const auto* list = message.get_if<wire::DiskWatchList>();
+    if (list == nullptr) return wire::encode(message);
+    if (!watch_list || watch_list->first != *list) watch_list.emplace(*list, wire::encode(message));
+    return watch_list->second;
+  }
+
+  void send_pings() {
+    if (pings.deadline() > host.now()) return;
+    const Bytes ping = wire::encode(wire::AgentMessage(wire::AgentPing{}));
+    for (const SessionId id : pings.take_due(host.now())) {
+      if (sessions.contains(id)) host.transport().send(id, ping);
+    }
   }
 
   void perform(Close& close) { end_session(close.session); }
@@ -474,6 +497,9 @@ struct MasterDriver::Impl {
   std::map<SessionId, Receiver> inner;  // Schedulers in this process.
   std::uint64_t last_inner = first_inner_session;
   std::uint64_t sessions_refused = 0;
+
+  PingQueue pings{options.ping_interval};
+  std::optional<std::pair<wire::DiskWatchList, Bytes>> watch_list;
 
   Handover handover{options.agent_timeout};
   std::uint64_t handovers = 0;

@@ -154,7 +154,8 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.strays.clear();
   agent.registering = request;
   agent.process = {.version = request.version, .certificate = request.certificate};
-  agent.features = request.features;
+  if (last_features_.get() != request.features) last_features_ = request.features;
+  agent.features = last_features_;
   agent.attributes = request.attributes;
   agent.reserved = request.reserved;
   agent.network = request.network;

@@ -157,6 +157,7 @@ class Agents {
   Time known_agents_due_ = Time::min();
   Time unknown_agents_due_ = Time::min();
   AgentEvents events_{parts_.state};
+  Shared<std::vector<AgentFeature>> last_features_;  // Most agents have the same, and share them.
   AgentClaims claims_{parts_.options.agent_timeout};
   std::set<AgentId> changing_holders_;  // Their new holders are being committed.
   LossPolicy losses_{parts_.options};

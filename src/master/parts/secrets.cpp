@@ -11,6 +11,7 @@
 #include "master/parts/sessions.hpp"
 #include "master/parts/task_tokens.hpp"
 #include "master/parts/volume_claims.hpp"
+#include "master/state/job_lookup.hpp"
 #include "master/state/task_secrets.hpp"
 
 namespace cluster::master {
@@ -90,6 +91,11 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
                                        .at = at.wall}});
   };
   if (auto sent = send_task_token(at, parts, task, effects); !sent) return drop(sent.error());
+  // A new leader comes here for every task, and most need nothing.
+  const StageSpec* stage = is_known ? registry::stage_of(parts.state.tables(), task.job) : nullptr;
+  if (stage != nullptr && stage->settings.secrets.empty() &&
+      !parts.state.secrets().contains(rules::registry_secret))
+    return;
   const Bytes spec = task.own_spec();
   const TaskSettings settings = settings_with_secrets(spec);
   const Bytes credentials = needs_registry_secret(parts.state, spec)
