@@ -1,1 +1,1 @@
-cluster_test(unit_operator SOURCES *.cpp LINK cluster::operator)
+cluster_test(unit_operator SOURCES *.cpp LINK cluster::operator cluster::dns)
