@@ -141,6 +141,22 @@ class TaskDnsTest(MachinesTest):
         self.assertEqual(words(self.inside("shop~db", "app:53", "db:8080")), ["app", "shop"])
         self.assertEqual(self.inside("client", "db", "db.shop:8080"), ["unknown", "refused"])
 
+    def test_an_agent_learns_of_a_project_before_its_first_client_starts(self):
+        for project in ("mail", "wiki"):
+            self.cluster("projects", "create", project, check=True)
+        self.cluster("projects", "set", "mail", "--allow", "wiki", check=True)
+        self.deploy(service("relay", 1, "relay", more='project = "mail"'))
+
+        def first_answer(project):
+            return words(self.cluster("run", "--project", project, "--set", 'placement=[{value="m2"}]', "--",
+                                      *ASKER, "relay.mail.svc:8080", check=True, timeout=90).stdout.split())
+
+        self.assertEqual(first_answer("shop"), ["unknown"])
+        relay = self.cluster.instances("mail~relay")[0]["address"]
+        self.assertEqual(words(outside(2, f"{relay}:8080")), ["relay"])
+        self.assertNotIn("has not given it an address", self.cluster("why", "mail~relay").stdout)
+        self.assertEqual(first_answer("wiki"), ["relay"])
+
     def test_the_hosts_file_of_a_task_on_the_host_network_has_its_project(self):
         self.deploy(service("tool", 1, "tool", "names = true", port=8099, more='project = "shop"', mode="host"))
         self.assertEqual(words(self.inside("shop~tool", "db:8080", "front.shop:8000", "client")),

@@ -12,6 +12,7 @@ another suite, sim/NAME for tests/sim), one of which must fail.
 
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
+from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
@@ -448,3 +449,4 @@ MUTANTS = [
 MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
 MUTANTS += STEP_MUTANTS
+MUTANTS += DISCOVERY_MUTANTS

@@ -1,5 +1,6 @@
 // Tests what each agent learns of instances and of the task network, and what that costs the
 // leader.
+#include "base/task/process_model.hpp"
 #include "master/state/job_lookup.hpp"
 #include "master/state/projects.hpp"
 #include "tests/unit/operator/discovery_world.hpp"
@@ -73,15 +74,14 @@ TEST_CASE("an agent gets what its tasks and published ports can reach", "[operat
     world.start("tool", {2}, resolve_on_host);
     CHECK(world.who_knows("shop~db") == "02");
   }
-  SECTION("what a template lists") {
-    const auto listing = [](const std::string& list) {
-      return [list](TaskSettings& settings) {
-        settings.templates = {{.path = "/a", .text = "~ {{#" + list + "}}x{{/" + list + "}}"}};
-      };
-    };
-    world.start("blog~own", {1}, listing("services.web"));
-    world.start("blog~other", {2}, listing("services.shop~db"));
+  SECTION("its project, for the templates of a task without a network") {
+    world.start("shop~report", {2}, [](TaskSettings& settings) {
+      settings.network.mode = NetworkMode::none;
+      settings.templates = {{.path = "/a", .text = "{{#services.db}}x{{/services.db}}"}};
+      CHECK(uses_discovery(settings));
+    });
     CHECK(world.who_knows("shop~db") == "02");
+    CHECK(world.who_knows("blog~web") == "1");
   }
 }
 

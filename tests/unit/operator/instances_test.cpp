@@ -388,6 +388,34 @@ TEST_CASE("callers find the services that they may see", "[operator][instances]"
   CHECK(rows[0].service == "web");
 }
 
+TEST_CASE("routes are listed again only after changes of routed services",
+          "[operator][instances]") {
+  InstanceWorld world;
+  JobSpec web = world.job("web", "run", 1);
+  web.stages.front().resources = Resources::parse("cpus:1;ports:[31000-31000]").value();
+  ServiceSettings settings;
+  settings.expose = ExposeSettings{.path = "/shop"};
+  REQUIRE(world.deploy(web, settings).empty());
+  REQUIRE(world.deploy(world.job("db", "run", 1)).empty());
+  world.run(20);
+  const auto ask = [&](const std::string& cursor) {
+    const wire::GetInstances get{.cursor = cursor, .wait = 30s, .exposed = true, .routes = true};
+    world.waits->on(world.now, {.body = get},
+                    [&](wire::AdminBody body) { world.replies.push_back(std::move(body)); });
+    world.answer();
+  };
+  ask("");
+  ask(world.answered().value().cursor);
+
+  world.waits->on(world.apply(StopJob{.job = JobId("db.1"), .at = world.wall}));
+  CHECK(world.waits->deadline() == world.now + 30s);
+
+  const std::string name = document_of_service("web");
+  world.waits->on(world.apply(RemoveDocument{name, world.state.documents().at(name).revision}));
+  world.pass(50ms);
+  CHECK(world.answered().value().exposed.empty());
+}
+
 TEST_CASE("an entrance hears which services are published, and how", "[operator][instances]") {
   InstanceWorld world;
   JobSpec web = world.job("web", "run", 1);

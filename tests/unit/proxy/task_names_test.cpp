@@ -43,6 +43,14 @@ struct TaskNames {
 
 }  // namespace
 
+TEST_CASE("reverse lookups cover agents of which no instance is known", "[proxy][dns]") {
+  RouteTable routes{Vantage()};
+  const AgentNetwork network{
+      .subnet = 0x0a700200, .subnet_bits = 23, .range_bits = 12, .vxlan_port = 4789};
+  routes.update({.network = {{.agent = "a1", .network = network}}});
+  CHECK(routes.task_subnets() == std::set<std::uint32_t>{0x0a700200, 0x0a700300});
+}
+
 TEST_CASE("a task resolves the services of its project in all forms", "[proxy][names]") {
   TaskNames names({task_row("shop~DB", 2), task_row("blog~db", 3), task_row("db", 4),
                    task_row("db.shop", 5), task_row("mail", 6)});

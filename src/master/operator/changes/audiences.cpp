@@ -1,10 +1,8 @@
 #include "master/operator/changes/audiences.hpp"
 
-#include <algorithm>
 #include <string_view>
 
 #include "base/task/process_model.hpp"
-#include "base/task/task_template.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::operators {
@@ -12,17 +10,6 @@ namespace {
 
 std::string followed_name(std::string_view project) {
   return std::string(project.empty() ? default_project : project);
-}
-
-// A template may list the instances of any project, and only the agent reads its `source`.
-bool may_list_other_projects(const ConfigTemplate& one) {
-  if (!one.source.empty()) return true;
-  if (one.text.find(project_separator) == std::string::npos) return false;
-  const auto parsed = parse_task_template(one.text);
-  return !parsed || std::ranges::any_of(parsed->parts(), [](const TemplatePart& part) {
-    return part.kind != TemplatePart::Kind::text &&
-           part.text.find(project_separator) != std::string::npos;
-  });
 }
 
 }  // namespace
@@ -49,8 +36,6 @@ void add_client_projects(const TaskSettings& settings, const AgentNetwork& of_ag
                          std::set<std::string>& projects) {
   const NetworkMode mode = settings.network.mode;
   projects.insert(followed_name(settings.project));
-  if (std::ranges::any_of(settings.templates, may_list_other_projects))
-    projects.insert(every_project);
   if (mode == NetworkMode::none || !uses_discovery(settings)) return;
   // Such tasks connect as programs of their machine, which no project refuses.
   if (mode == NetworkMode::host || of_agent.subnet == 0 || is_local_network(of_agent))

@@ -1,0 +1,23 @@
+"""Mutants of the agents' discovery. mutants.py explains the fields."""
+
+TESTS = ("operator/discovery_test",)
+CHANGES = "src/master/operator/changes/"
+
+MUTANTS = [
+    ("only its project learns of a published port", CHANGES + "audiences.cpp",
+     " || !row.publish.empty()", "", (), TESTS),
+    ("other machines do not learn of a task with allow_from", CHANGES + "audiences.cpp",
+     "  if (!task.allow_from.empty()) return {};\n", "", (), TESTS),
+    ("an agent does not follow projects that admit its tasks", CHANGES + "discovery_table.cpp",
+     "  std::ranges::for_each(own, add_admitting);\n", "", (), TESTS),
+    ("the tasks of an absent agent stay unknown", CHANGES + "discovery_table.cpp",
+     "!sources.has_reported(id)", "false", (), TESTS),
+    ("a probe is answered from a pass that began before it", CHANGES + "discovery_waits.cpp",
+     "    if (poll.pass > pass_) return false;\n", "", (), TESTS),
+    ("a new leader sends instances before agents have reported", CHANGES + "discovery_waits.cpp",
+     "now < settled_at", "now < began_at_", (), TESTS),
+    ("a new leader leaves removed buckets with an agent", CHANGES + "topic_table.cpp",
+     "if (!topic.buckets.contains(index))", "if (false)", (), TESTS),
+    ("an agent keeps its topics under an older leader", "src/agentlib/dns/instance_follower.cpp",
+     "  forget_topics();\n  const bool is_news", "  const bool is_news", (), TESTS),
+]
