@@ -2,6 +2,7 @@
 """Two ingresses get, share and renew certificates from pebble, a CA for tests, on loopback."""
 
 import pathlib
+import re
 import subprocess
 import unittest
 
@@ -48,6 +49,16 @@ class Acme(ClusterTest):
         until(lambda: ca.serial(ports[1], "more.test"), 60, "one ingress answers the challenge of the other")
         until(lambda: "unknown.test" in first.log.read_text() + second.log.read_text(), 60, "the failure is logged")
         self.assertEqual(ca_log.read_text().count("Issued certificate"), 3)
+
+        until(lambda: "ordering its certificate fails" in self.cluster("routes").stdout, 30, "the route shows it")
+        self.assertEqual([row["host"] for row in self.cluster.json("routes") if row["certificate_problem"]],
+                         ["unknown.test"])
+        self.assertIn("ordering its certificate fails", self.cluster("why", "shop").stdout)
+        report = " ".join(self.cluster("doctor").stdout.split())
+        self.assertRegex(report, "certificate for unknown.test fails: .*acme")
+        self.cluster(*re.findall("`cluster (secrets remove .*?)`", report)[0].split(), check=True)
+        until(lambda: (first.log.read_text() + second.log.read_text()).count("cannot get a certificate") == 2, 60,
+              "it is ordered again")
 
 
 if __name__ == "__main__":

@@ -162,7 +162,7 @@ class StateTest(ClusterTest):
         until(lambda: self.is_deployed(3), 60, "instance 0 is back")
 
         self.cluster("scale", "--wait", "db", "2", timeout=90, check=True)
-        until(lambda: self.volume("db.2.data")["state"] == "left over", 30, "nobody needs the volume")
+        until(lambda: self.volume("db.2.data")["state"] == "kept", 30, "nobody needs the volume")
         self.cluster("volumes", "--remove", "db.2.data", check=True)
         self.assertNotIn("db.2.data", self.volumes())
 

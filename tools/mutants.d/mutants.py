@@ -13,6 +13,7 @@ another suite, sim/NAME for tests/sim), one of which must fail.
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
+from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
@@ -448,5 +449,6 @@ MUTANTS = [
 ] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
 MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
+MUTANTS += MIGRATION_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS

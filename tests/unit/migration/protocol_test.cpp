@@ -16,7 +16,8 @@ namespace cluster::test {
 namespace {
 
 struct TwoClusters final : calls::MigrationHost {
-  explicit TwoClusters(std::uint64_t seed) : random(seed) {
+  explicit TwoClusters(std::uint64_t seed, std::uint32_t format = format_of_migration_details)
+      : random(seed), a(1, format), b(2, format) {
     for (SimulatedSite* site : {&a, &b}) {
       site->other = site == &a ? &b : &a;
       site->over_network = [this](const SimulatedSite::Delivery& deliver) {
@@ -49,7 +50,7 @@ struct TwoClusters final : calls::MigrationHost {
 
   Time now() override { return a.now; }
   std::string new_id() override { return std::to_string(random.next()); }
-  void report(MigrationEvent) override {}
+  void report(MigrationEvent event) override { said += event.text + "\n"; }
   Result<void> sleep(Duration) override {  // The driver pauses here before its next poll.
     tick();
     REQUIRE(++sleeps < 3000);
@@ -153,8 +154,11 @@ struct TwoClusters final : calls::MigrationHost {
 
   // Returns the error, or "".
   std::string order(SimulatedSite& from, MigrationOptions options = {}, bool is_abort = false) {
-    const auto done =
-        calls::MigrationCoordinator(*this, from, *from.other, {"shop", options, is_abort}).run();
+    return coordinate(from, {"shop", options, is_abort});
+  }
+  std::string take_over() { return coordinate(a, {.project = "shop", .is_takeover = true}); }
+  std::string coordinate(SimulatedSite& from, const calls::MigrationOrder& wanted) {
+    const auto done = calls::MigrationCoordinator(*this, from, *from.other, wanted).run();
     return done ? "" : done.error().context;
   }
   bool runs_in(const SimulatedSite& site) {
@@ -165,8 +169,9 @@ struct TwoClusters final : calls::MigrationHost {
   }
 
   Random random;
-  SimulatedSite a{1};
-  SimulatedSite b{2};
+  SimulatedSite a;
+  SimulatedSite b;
+  std::string said;
   bool has_faults = false;
   int writes = 0;
   std::string api_record;
@@ -188,7 +193,8 @@ TEST_CASE("under faults a migration has one writer, loses no write and repeats n
   std::set<MigrationState> reached;
   for (unsigned long seed = first; seed < first + count; ++seed) {
     INFO("CLUSTER_MIGRATION_SEEDS=" << seed << ":1");
-    TwoClusters world(seed);
+    TwoClusters world(seed,
+                      seed % 2 == 0 ? registry::format_of_projects : format_of_migration_details);
     world.has_faults = true;
     for (int i = 0; i < 60; ++i) world.operate();
     world.has_faults = false;
@@ -275,6 +281,94 @@ TEST_CASE("without the target, only a project that is not released returns unfor
   CHECK(world.runs_in(world.a) == (step == MigrationStep::sync));
   CHECK(world.order(world.a, {.force = true}, true) == "");
   CHECK(world.runs_in(world.a));
+}
+
+TEST_CASE("the target takes over from a lost source only with complete copies", "[migration]") {
+  const auto step = static_cast<MigrationStep>(GENERATE(range(0, 7)));
+  CAPTURE(word_of(step));
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = step}) == "");
+  const auto link = std::exchange(
+      world.a.over_network, [](const SimulatedSite::Delivery&) { return SimulatedSite::lost(); });
+
+  CHECK(world.take_over().empty() == (step >= MigrationStep::sync));
+
+  CHECK(world.runs_in(world.b) == (step >= MigrationStep::sync));
+  world.a.over_network = link;
+  CHECK(world.order(world.a) == "");
+  CHECK(world.a.migration() == MigrationState::migrated);
+  CHECK(world.runs_in(world.b));
+}
+
+TEST_CASE("a volume that is restored after its last pass is copied again", "[migration]") {
+  TwoClusters world(1);
+  SimulatedSite::Disk& disk = world.a.disks[world.a.agents_of("shop~db").begin()->value()];
+  REQUIRE(world.order(world.a, {.until = MigrationStep::sync}) == "");
+  disk.volume = world.writes = 1000;
+  disk.generation = 2;
+
+  REQUIRE(world.order(world.a) == "");
+
+  CHECK(world.runs_in(world.b));
+  CHECK(world.writes > 1000);
+}
+
+TEST_CASE("once all tasks have ended, only agents with volumes hold up a migration",
+          "[migration]") {
+  const bool has_volume = GENERATE(false, true);
+  TwoClusters world(1);
+  const std::string holder = world.a.agents_of("shop~db").begin()->value();
+  REQUIRE(world.order(world.a, {.until = MigrationStep::stop}) == "");
+  TwoClusters::silence(world.a, has_volume ? holder : holder == "a1" ? "a2" : "a1");
+
+  const std::string error = world.order(world.a, {.force = true});
+
+  CHECK(world.runs_in(world.b) == !has_volume);
+  if (has_volume) CHECK_THAT(error, Catch::Contains("is silent") && Catch::Contains("is down"));
+}
+
+TEST_CASE("an abort forgets that all tasks had ended", "[migration]") {
+  TwoClusters world(1);
+  const std::string holder = world.a.agents_of("shop~db").begin()->value();
+  REQUIRE(world.order(world.a, {.until = MigrationStep::stop}) == "");
+  REQUIRE(world.order(world.a, {}, true) == "");
+  TwoClusters::silence(world.a, holder == "a1" ? "a2" : "a1");
+
+  CHECK_THAT(world.order(world.a, {.until = MigrationStep::plan}), Catch::Contains("is silent"));
+}
+
+TEST_CASE("a forced abort without the target names the second writer", "[migration]") {
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a) == "");
+
+  CHECK(world.coordinate(world.a, {"shop", {.force = true}, true, false}) == "");
+
+  CHECK_THAT(world.said, Catch::Contains("keeps running the project as a second writer"));
+}
+
+TEST_CASE("a source that has forgotten its migration is not told to delete the target's data",
+          "[migration]") {
+  const MigrationStep step = GENERATE(MigrationStep::release, MigrationStep::finish);
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = step}) == "");
+  TwoClusters restored(1);
+  restored.a.other = &world.b;
+
+  const std::string error = restored.order(restored.a);
+
+  CHECK_THAT(error, Catch::Contains(step == MigrationStep::finish ? "has arrived in the target"
+                                                                  : "unfinished migration"));
+  CHECK_THAT(error, !Catch::Contains("--volumes"));
+}
+
+TEST_CASE("a late abort that fails says that the project runs in the target", "[migration]") {
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = MigrationStep::start}) == "");
+  world.a.leader_survives = [] { return false; };
+
+  CHECK_THAT(world.order(world.a, {}, true), Catch::Contains("still runs in the target"));
+
+  CHECK(world.runs_in(world.b));
 }
 
 TEST_CASE("the state refuses launches and runs of a migrated project", "[migration]") {

@@ -31,10 +31,11 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
     std::uint64_t move = 0;
     bool is_complete = false;
     bool is_discarded = false;
+    std::uint64_t generation = 0;
   };
 
-  explicit SimulatedSite(std::uint64_t number) : uid(number) {
-    apply(RaiseFormat{.format = registry::format_of_projects});
+  SimulatedSite(std::uint64_t number, std::uint32_t format) : uid(number) {
+    apply(RaiseFormat{.format = format});
   }
 
   Result<wire::AdminBody> ask(wire::AdminBody request, bool) override {
@@ -90,7 +91,8 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
     Disk& disk = disks[agent];
     if (silent.contains(AgentId(agent))) return lost();
     if (request.action == wire::VolumeAction::adopt) {
-      if (disk.move != request.move || !disk.is_complete) return lost();
+      if (disk.move != request.move || !disk.is_complete)
+        return Error{Errc::not_found, "there is no complete copy of it"};
       if (disk.incoming) disk.volume = std::exchange(disk.incoming, std::nullopt);
     } else if (request.action == wire::VolumeAction::discard && disk.move <= request.move) {
       disk = {.volume = disk.volume, .move = request.move, .is_discarded = true};
@@ -107,7 +109,9 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
       live.agents.push_back(id);
       live.features.emplace(id, features);
       VolumeReport report;
-      if (disks[id.value()].volume) report.copies[simulated_volume].exists = true;
+      if (const Disk& disk = disks[id.value()]; disk.volume)
+        report.copies[simulated_volume] = {.identity = {.generation = disk.generation},
+                                           .exists = true};
       live.volumes[id] = std::make_shared<VolumeReport>(report);
     }
     return live;

@@ -1,4 +1,7 @@
 // Copies directories with `SyncSender` and `SyncReceiver`.
+#include <fcntl.h>
+#include <sys/xattr.h>
+
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -145,6 +148,40 @@ TEST_CASE("a file that can no longer be cloned keeps none of its cloned blocks",
     CHECK(sink.pass(true) == (fill == 'a' ? 20'000 : 0));
     CHECK(sink.tree("/from") == sink.tree("/to"));
   }
+}
+
+TEST_CASE("a hole that is punched between passes is one in the copy", "[migration][sync]") {
+  SyncedFolders folders;
+  folders.write("table", 0, std::string(4 << 20, 'x'));
+  folders.pass(false);
+  const OwnedFile file(::open((folders.base + "/from/table").c_str(), O_WRONLY));
+  REQUIRE(::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, 3 << 20) == 0);
+
+  folders.pass(true);
+
+  const OwnedFile copy(::open((folders.base + "/to/table").c_str(), O_RDONLY));
+  CHECK(end_of_hole(copy.get(), 0, 4 << 20) == 3 << 20);
+}
+
+TEST_CASE("a sender names what it leaves out", "[migration][sync]") {
+  SyncedFolders folders;
+  folders.write("tool", 0, "x");
+  folders.pass(false);
+  CHECK(folders.sender->losses() == "");
+  const std::string path = folders.base + "/from/tool";
+  REQUIRE(::chmod(path.c_str(), 04700) == 0);
+  std::string expected = "setuid and setgid bits (/tool)";
+  // Only root sets these two.
+  const std::uint32_t no_capabilities[5] = {0x02000000};
+  if (::setxattr(path.c_str(), "security.capability", no_capabilities, sizeof no_capabilities, 0) ==
+      0)
+    expected = "file capabilities (/tool), " + expected;
+  if (::setxattr(path.c_str(), "trusted.note", "x", 1, 0) == 0)
+    expected += ", trusted.* attributes (/tool)";
+
+  folders.pass(true);
+
+  CHECK(folders.sender->losses() == expected);
 }
 
 TEST_CASE("a receiver refuses paths that leave its directory", "[migration][sync]") {

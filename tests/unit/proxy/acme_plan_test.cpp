@@ -18,6 +18,13 @@ TEST_CASE("only hosts that a CA can validate and that have no certificate are or
         std::set<std::string>{"shop.example.org", "b.a.example.net"});
 }
 
+TEST_CASE("a host is absent if only fenced projects have it", "[proxy][ingress]") {
+  const std::vector<IngressService> routes = {
+      {.name = "shop~a", .expose = {.hosts = {"Shop.test", "both.test"}}, .is_fenced = true},
+      {.name = "b", .expose = {.hosts = {"both.test"}}}};
+  CHECK(absent_hosts(routes) == std::set<std::string>{"shop.test"});
+}
+
 TEST_CASE("a renewal is due after two thirds of the lifetime, and comes first",
           "[proxy][ingress]") {
   const auto day = [](int number) { return WallTime(std::chrono::days(number)); };
