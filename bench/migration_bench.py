@@ -1,9 +1,13 @@
 """Compares how long a restart and a migration of PostgreSQL pause its writes.
 
     migration_bench.py BUILD [MEGABYTES [WRITES_PER_SECOND]]      default: 1024 and 200
+    migration_bench.py --link BUILD [MEGABYTES]
 
 It needs root and Debian's postgresql-15, and starts two clusters in a network of its own. A client updates random
 rows of pgbench's largest table, so the file with most of the data keeps changing. It prints one line of JSON.
+
+With --link, the client is 80 ms from both clusters. It compares the copy of random data with a download by curl, and
+the pause of ten volumes with that of one. That needs no PostgreSQL.
 """
 import contextlib
 import json
@@ -22,6 +26,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tools/acce
 
 import local_mesos  # noqa: E402
 import machines  # noqa: E402
+import migration_link  # noqa: E402
 
 PROGRAMS = "/usr/lib/postgresql/15/bin"
 ADDRESS = ["-h", "127.0.0.1", "-p", "5432", "-U", "bench", "postgres"]
@@ -134,11 +139,19 @@ def measure(source: local_mesos.Operator, target: str, scale: int, rate: int) ->
 
 
 def main() -> None:
+    has_link = "--link" in sys.argv
+    if has_link:
+        sys.argv.remove("--link")
     if not 2 <= len(sys.argv) <= 4 or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
     build = pathlib.Path(sys.argv[1]).resolve()
     megabytes, rate = map(int, sys.argv[2:] + ["1024", "200"][len(sys.argv) - 2:])
     machines.go_apart()
+    if has_link:
+        with contextlib.redirect_stdout(sys.stderr):
+            result = migration_link.measure(build, megabytes)
+        print(json.dumps(result))
+        return
     options = ("--masters", "1", "--agents", "1")
     with (contextlib.redirect_stdout(sys.stderr), local_mesos.Cluster(build, *options) as source,
           local_mesos.Cluster(build, *options) as target):
