@@ -41,6 +41,7 @@ nav:
       - Sharding work: work.md
       - Allocator: allocator.md
       - Membership: members.md
+      - Recovery: recovery.md
   - Guides:
       - Applications:
           - Deploying applications: applications.md

@@ -67,6 +67,10 @@ class FullDiskTest(unittest.TestCase):
         until(lambda: not json.loads(self.cluster("tasks", "--open", "--json")), 30, "the task has ended")
         self.cluster("volumes", "--remove", "big")
 
+    def follow_doctor(self, words: str) -> None:
+        advice = until(lambda: re.search(f"`cluster ({words}.*?)`", self.cluster("doctor", check=False)), 30, words)
+        self.cluster(*advice[1].split())
+
     def assert_containers_run(self):
         (self.base / "job.toml").write_text('name = "after"\nisolate = ["pid"]\nshell = "true"\n')
         self.cluster("submit", "--wait", str(self.base / "job.toml"))
@@ -86,7 +90,9 @@ class FullDiskTest(unittest.TestCase):
 
         self.assertTrue(self.cluster("kv", "get", "key").strip() == value)
         until(lambda: "the disk is full" in self.cluster("doctor", check=False), 30, "doctor names the disk")
-        self.remove_filler()
+        self.assertNotIn("--remove", self.cluster("doctor", check=False))
+        self.follow_doctor("scale")
+        self.follow_doctor("volumes --remove")
         self.assert_containers_run()
 
     def test_the_agent_outlives_a_master_without_a_reserve_which_returns_with_free_space(self):

@@ -77,6 +77,19 @@ TEST_CASE("a lost quorum is first brought back, then looked at, and only then gi
   CHECK_THAT(first.todo[2], Contains("--force-new-cluster"));
 }
 
+TEST_CASE("a cluster from create is recovered on its best survivor", "[client][doctor]") {
+  Evidence seen{.is_loss_confirmed = true, .is_joined = true};
+  for (std::uint64_t id = 1; id <= 5; ++id) seen.members.push_back(seen_member(id, id > 3));
+  seen.members[4].log_end = 9;
+  CHECK_THAT(diagnose(seen).at(0).todo.at(1),
+             Contains("member 5 (10.0.0.5:5050): `sudo cluster recover --in-place`"));
+}
+
+TEST_CASE("a cluster whose agents run no images is told why", "[client][doctor]") {
+  const Evidence seen{.is_joined = true, .why_no_images = "skopeo is not installed"};
+  CHECK(diagnose(seen).at(0).what == "No agent can run images: skopeo is not installed.");
+}
+
 TEST_CASE("the last member that can be missed weighs more than one of many", "[client][doctor]") {
   Evidence three{.members = {seen_member(1, true), seen_member(2, true), seen_member(3, false)},
                  .leader = NodeId(1)};

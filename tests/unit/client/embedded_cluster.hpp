@@ -38,7 +38,8 @@ Error error_of(Op<T> op) {
 class EmbeddedCluster {
  public:
   explicit EmbeddedCluster(std::size_t members = 1, std::size_t agents = 1,
-                           ClusterUid uid = ClusterUid(7)) {
+                           ClusterUid uid = ClusterUid(7),
+                           Duration agent_timeout = NodeOptions().agent_timeout) {
     REQUIRE(::mkdtemp(folder.data()) != nullptr);
     std::ofstream(folder + "/key") << std::string(64, 'a') << '\n';
     std::filesystem::permissions(folder + "/key", std::filesystem::perms::owner_read);
@@ -51,6 +52,7 @@ class EmbeddedCluster {
       NodeOptions options{.directory = folder + "/" + std::to_string(i), .is_member = i < members};
       if (options.is_member) {
         options.log = {.cluster = uid, .self = peers[i].id, .members = peers};
+        options.agent_timeout = agent_timeout;
         options.secrets_key_file = folder + "/key";
       } else {
         options.agent = agent_options(i - members);

@@ -158,6 +158,27 @@ TEST_CASE("an application resumes after each change, and starts no job twice", "
   interrupt_each_change(cluster, code, {[&] { spec.project += "a"; }, deploy, check, 6});
 }
 
+TEST_CASE("a machine's replacement gives data up only on request, and resumes", "[client][steps]") {
+  EmbeddedCluster cluster(1, 2, ClusterUid(7), std::chrono::seconds(2));
+  const Client client = cluster.connect();
+  value_of(client.wait(value_of(client.deploy(service_with_volume()))));
+  const std::string host = value_of(client.volumes()).volumes.at(0).hostname;
+  Node& lost = cluster.nodes[host == "host-0" ? 1 : 2];
+  value_of(lost.stop_agent(true));
+  lost.close();
+  while (value_of(client.agent(host)).is_connected) {
+  }
+  CHECK_THAT(error_of(client.replace_machine(host)).context,
+             Catch::Contains("no backup of db.0.data"));
+  CHECK(value_of(client.agent(host)).state != AgentPresence::gone);
+  const auto replace = [&](const Client& by) {
+    return without_value(by.replace_machine(host, {.allow_empty = true}));
+  };
+  const auto check = [&] { CHECK(value_of(client.agent(host)).state == AgentPresence::gone); };
+
+  interrupt_each_change(cluster, Errc::cancelled, {[] {}, replace, check, 1});
+}
+
 TEST_CASE("a backup and a restore can be repeated after each request", "[client][steps]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();

@@ -2,12 +2,15 @@
 // and disks.
 
 #include <atomic>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <thread>
 
 #include "cluster/log.hpp"
 #include "replog/recovery/force_new_cluster.hpp"
+#include "replog/recovery/in_place.hpp"
+#include "replog/recovery/inspection.hpp"
 #include "tests/unit/replog/replicas.hpp"
 
 using namespace cluster;
@@ -298,4 +301,36 @@ TEST_CASE("what one survivor holds becomes a new cluster, which others may join"
   group.promote(group[1], four);
   get(group[four].append(bytes("on")));
   CHECK(group.entries(group[1]).size() == 11);
+}
+
+TEST_CASE("a recovery in place can be interrupted at each stage, and keeps the other files",
+          "[replog][members]") {
+  // A directory in the place of a file makes the recovery fail there.
+  const std::string former = "/former-log-0000000000000007-1";
+  const std::string obstacle = GENERATE_COPY(
+      former + "/000000000001.segment", former + "/identity.new", std::string("/identity.new"));
+  Group group;
+  get(group[1].append(bytes("x")));
+  const std::string directory = group.directory(one);
+  for (NodeId id : {one, two, three}) group.stop(id);
+  for (const std::string& name :
+       {obstacle, std::string("/agent"), std::string("/recovery.draft/identity")})
+    std::filesystem::create_directories(directory + name);
+
+  REQUIRE_FALSE(replog::force_new_cluster_in_place(directory, ClusterUid(8), 5));
+  const auto refused = replog::Directory::open(directory, {}, StoreKind::journal);
+  REQUIRE_FALSE(refused);
+  CHECK_THAT(refused.error().context, Contains("cluster recover --in-place"));
+  std::filesystem::remove(directory + obstacle);
+  CHECK(replog::force_new_cluster_in_place(directory, ClusterUid(9), 6).value() ==
+        directory + former);
+
+  CHECK(replog::read_directory(directory).value().identity.cluster == ClusterUid(8));
+  CHECK(std::filesystem::exists(directory + "/agent"));
+  const auto kept =
+      replog::inspect_directory(directory + former, replog::InspectionDepth::complete);
+  CHECK(kept.value().recovered.configuration.all().size() == 3);
+  group.restart(one);
+  get(group[1].append(bytes("y")));
+  CHECK(group.entries(group[1]) == std::vector<std::string>{"x", "y"});
 }

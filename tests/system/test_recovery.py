@@ -1,0 +1,182 @@
+"""Machines of a cluster from `create` are lost, and the commands that `doctor` prints recover it."""
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import tempfile
+import typing
+import unittest
+
+from harness import PROGRAM, SLOWNESS, alive, free_ports, kill_all, processes_of, program, until
+
+LOCAL = ("--listen", "127.0.0.1", "--agent-port", "0", "--http-port", "0", "--service-addresses", "none",
+         "--agent-timeout", "3s", "--log-reserve", "0", "--foreground")
+# Like a database of Compose, it waits for its machine without being ordered.
+DATABASE = """
+name = "db"
+kind = "service"
+shell = "echo $$ >data/pid; exec sleep 600"
+unreachable_max = "8760h"
+volumes = [{ kind = "persistent", source = "rows", target = "data", backup = { %s } }]
+deployment = { healthy_for = "1ms" }
+"""
+
+
+class Recovery(unittest.TestCase):
+    def setUp(self) -> None:
+        self.base = pathlib.Path(tempfile.mkdtemp(prefix="cluster-recovery-"))
+        self.base.chmod(0o755)
+        self.addCleanup(shutil.rmtree, self.base, ignore_errors=True)
+        self.addCleanup(lambda: kill_all(processes_of(str(self.base))))
+        self.environment = {"HOME": str(self.base), "PATH": os.environ["PATH"]}
+        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self.ok("login", re.findall(r"cluster-user-\S+", self.set_up("a", "create", awaited="name all masters"))[0])
+
+    def call(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        done: subprocess.CompletedProcess[str] = program(*arguments, env=self.environment, cwd=self.base)
+        return done
+
+    def ok(self, *arguments: str) -> str:
+        done = self.call(*arguments)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout.strip()
+
+    def refused(self, says: str, *arguments: str) -> None:
+        done = self.call(*arguments)
+        self.assertIn(says, done.stderr)
+        self.assertEqual(done.returncode, 1)
+
+    def rows(self, *arguments: str) -> typing.Any:
+        return json.loads(self.ok(*arguments, "--json"))
+
+    def start(self, name: str, *arguments: str, awaited: str = "this machine is") -> str:
+        descriptor, path = tempfile.mkstemp(".log", name, self.base)
+        with open(descriptor, "wb") as log:
+            # pylint: disable-next=consider-using-with
+            node = self.nodes[name] = subprocess.Popen([PROGRAM, *arguments], stdout=log, stderr=log, cwd=self.base,
+                                                       env=self.environment)
+        self.addCleanup(node.wait)
+        self.addCleanup(node.kill)
+        read = pathlib.Path(path).read_text
+        until(lambda: awaited in read() or node.poll() is not None, 40, f"{name} has started")
+        self.assertIn(awaited, read())
+        return read()
+
+    def set_up(self, name: str, *arguments: str, awaited: str = "this machine is") -> str:
+        return self.start(name, *arguments, "--dir", name, "--hostname", name, "--port", str(free_ports(1)[0]), *LOCAL,
+                          awaited=awaited)
+
+    def join(self, name: str, kind: str) -> None:
+        self.set_up(name, "join", "--as", kind, self.ok("join-tokens", "create", kind))
+
+    def add_masters(self) -> None:
+        for name in "bc":
+            self.join(name, "master")
+        until(lambda: self.call("members", "promote", "2", "3") and self.ok("members").count(" voter ") == 3, 30,
+              "three masters vote")
+
+    def kill(self, *names: str) -> None:
+        for name in names:
+            self.nodes[name].kill()
+            self.nodes[name].wait()
+
+    def deploy(self, backup: str = "disabled = true") -> int:
+        """Returns the process of the database, which has one row."""
+        (self.base / "db.toml").write_text(DATABASE % backup)
+        self.ok("deploy", "--wait", "db.toml")
+        self.ok("exec", "db", "--", "sh", "-c", "echo kept >data/row")
+        return int(until(lambda: self.call("exec", "db", "--", "cat", "data/pid").stdout, 20, "it runs"))
+
+    def expect_row(self) -> None:
+        until(lambda: self.call("exec", "db", "--", "cat", "data/row").stdout == "kept\n", 30, "db has its row")
+
+    def advice(self, word: str, *arguments: str) -> list[str]:
+        return shlex.split(until(lambda: re.search(f"`(?:sudo )?cluster ({word}.*?)`",
+                                                   self.call("doctor", *arguments).stdout), 30, "the advice")[1])
+
+    def agents(self) -> dict[str, str]:
+        return {row["id"]: row["state"] for row in self.rows("agents")}
+
+    def test_a_lost_machine_is_replaced_and_does_not_write_when_it_returns(self) -> None:
+        process = self.deploy('every = "5s"')
+        self.add_masters()
+        until(lambda: any(row.get("backed_up_at") for row in self.rows("volumes")), 40, "there is a backup")
+        self.refused("is not lost", "replace-machine", "a")
+        self.refused("no machine is called", "replace-machine", "z")
+        self.kill("a")
+
+        command = self.advice("replace-machine agent")
+        report = self.call("doctor").stdout
+        self.assertIn("Instances of db may be down", report)
+        self.assertNotIn("members add", report)
+        self.assertRegex(self.ok("replace-machine", "1", "--dry-run"), r"restore volume rows as of .* ago")
+        self.assertEqual(len(self.rows("members")), 3)
+        self.ok(*command)
+
+        self.assertEqual(self.ok("exec", "db", "--", "cat", "data/row"), "kept")
+        self.assertEqual([row["id"] for row in self.rows("members")], [2, 3])
+        self.assertEqual(self.agents()[command[1]], "gone")
+        self.assertEqual(self.rows(*command)["volumes"], [])
+        until(lambda: "revoked" in self.ok("identities"), 20, "its key is revoked")
+        self.assertTrue(alive(process))
+        self.refused("is revoked", "node", "--dir", "a")
+        until(lambda: not alive(process), 20, "the former database has ended")
+        self.assertEqual([file.read_text() for file in self.base.glob("a/agent/volumes/**/row")], ["kept\n"])
+
+    def test_a_quorum_is_recovered_in_place_and_the_old_masters_stop(self) -> None:
+        process = self.deploy()
+        self.add_masters()
+        self.join("d", "agent")
+        agents = dict.fromkeys(self.agents(), "registered")
+        self.refused("is not lost", "recover", "--in-place", "a")
+        self.refused("has no master", "recover", "--in-place", "d")
+        self.kill("b", "c")
+
+        self.assertEqual(self.advice("recover"), ["recover", "--in-place"])
+        self.start("a", *self.advice("recover", "--socket", "a"))
+
+        self.expect_row()
+        self.assertIn("only voter already", self.ok("recover", "--in-place", "a"))
+        until(lambda: self.ok("identities").count("revoked") == 2, 20, "the other masters are revoked")
+        # They return while they cannot reach the survivor, and form a quorum of their own.
+        self.nodes["a"].send_signal(signal.SIGSTOP)
+        self.start("b", "node", "--dir", "b", awaited="")
+        self.start("c", "join", "--dir", "c", "--foreground")
+        self.nodes["a"].send_signal(signal.SIGCONT)
+        for name in "bc":
+            self.assertEqual(self.nodes[name].wait(30 * SLOWNESS), 1)
+            self.refused("is revoked", "recover", "--in-place", name)
+            self.start(name, "join", "--as", "master", self.ok("join-tokens", "create", "master"), "--dir", name,
+                       "--foreground")
+        self.assertEqual([row["id"] for row in self.rows("members")], [1, 4, 5])
+        until(lambda: self.agents() == agents, 30, "the same agents are registered")
+        self.assertTrue(alive(process))
+
+    def test_a_drain_that_leaves_a_volume_names_the_command_that_moves_it(self) -> None:
+        self.deploy()
+        self.join("b", "agent")
+        self.assertIn("--move-volumes", self.ok("plan", "--drain", "a"))
+        self.refused("--move-volumes", "volumes", "move", "rows")
+        self.assertIn("--move-volumes", self.call("agents", "drain", "a").stderr)
+
+        command = until(lambda: re.search("`cluster (agents drain .*?)`", self.ok("why", "db")), 30, "the advice")[1]
+        self.ok(*command.split(), "--wait")
+
+        self.expect_row()
+
+    def test_a_host_name_in_use_is_reported(self) -> None:
+        first, second = (self.start(name, "join", self.ok("join-tokens", "create"), "--dir", name, *LOCAL)
+                         for name in "bc")
+        self.assertNotIn("--hostname", first)
+        self.assertIn("--hostname", second)
+        self.assertIn("2 agents have the host name", self.call("doctor").stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
