@@ -110,11 +110,13 @@ void look_at_absent_agents(const Evidence& seen, std::vector<Finding>& findings)
     const std::string tasks = open_tasks == 0 ? "Its tasks"
                                               : "The masters still wait for " +
                                                     count_of(open_tasks, "task") + " on it. Others";
-    findings.push_back({.severity = FindingSeverity::soon,
-                        .what = fmt::format("Agent {} is unreachable. {} count as lost; those that "
-                                            "were replaced are killed when it returns.",
-                                            agent, tasks),
-                        .todo = {start_agent_advice, replacement_advice(agent)}});
+    findings.push_back(
+        {.severity = FindingSeverity::soon,
+         .what = fmt::format("Agent {} is unreachable. {} count as lost; those that "
+                             "were replaced are killed when it returns.",
+                             agent, tasks),
+         .todo = {start_agent_advice, replacement_advice(agent),
+                  "To give its volumes up instead: `cluster agents gone " + agent + "`."}});
   }
   for (const auto& [agent, problem] : seen.agent_problems) {
     if (problem.kind == wire::problem_returning) {

@@ -110,12 +110,15 @@ class MachineReplacer {
   }
 
   Result<void> list_volumes() {
+    // Earlier masters would list no volumes.
+    if (auto known = await_format(call_, 11).get(); !known) return known;
     const auto all = client_.volume_protection().get();
     if (!all) return all.error();
     for (const VolumeProtection& volume : all->volumes) {
       stateful_.insert(volume.service);
-      if (!plan_.agent.empty() && volume.agent == plan_.agent)
-        plan_.volumes.push_back({volume.name, volume.service, volume.backed_up_at});
+      if (plan_.agent.empty() || volume.agent != plan_.agent) continue;
+      if (volume.backed_up_at != WallTime()) backed_up_.push_back(volume);
+      plan_.volumes.push_back({volume.name, volume.service, volume.backed_up_at});
     }
     return {};
   }
@@ -154,20 +157,34 @@ class MachineReplacer {
                                            fmt::join(names, ", "), plan_.hostname)};
   }
 
+  // One volume that cannot be restored must not keep the others down.
   Result<void> restore_volumes() {
-    const auto has_backup = [](const LostVolumeInfo& one) {
-      return one.backed_up_at != WallTime();
+    Result<void> done;
+    for (const VolumeProtection& volume : backed_up_) {
+      const auto restored = restore(volume);
+      if (done) done = restored;
+    }
+    return done;
+  }
+
+  Result<void> restore(const VolumeProtection& volume) {
+    const auto now = client_.volume_protection({.name = volume.name}).get();
+    if (!now) return now.error();
+    const auto is_left = [&](const VolumeProtection& one) {
+      return one.id == volume.id && one.agent == plan_.agent;
     };
-    if (std::ranges::none_of(plan_.volumes, has_backup)) return {};
+    if (std::ranges::none_of(now->volumes, is_left)) return {};  // It has moved with another one.
     // The volumes of an agent that has just returned would be rolled back in place.
     const auto agent = client_.agent(plan_.agent).get();
     if (!agent) return agent.error();
     if (agent->is_connected) return Error{Errc::failed, plan_.hostname + " has returned"};
-    const auto restored =
-        client_.recover_volumes("", {.agent = plan_.agent, .allow_empty = true, .force = true})
-            .get();
+    const RecoverVolumeOptions how{.agent = plan_.agent,
+                                   .id = volume.id,
+                                   .allow_empty = options_.allow_empty || is_gone_,
+                                   .force = true};
+    const auto restored = client_.recover_volumes(volume.name, how).get();
     if (!restored) return restored.error();
-    plan_.warnings = restored->warnings;
+    for (const std::string& warning : restored->warnings) plan_.warnings.push_back(warning);
     return {};
   }
 
@@ -221,6 +238,7 @@ class MachineReplacer {
   CallHost<> host_{call_};
   StepRunner steps_{host_};
   MachineReplacement plan_;
+  std::vector<VolumeProtection> backed_up_;
   bool is_gone_ = false;
   std::set<std::string> stateful_;  // All services that have volumes.
   std::optional<Time> waits_since_;
