@@ -22,7 +22,7 @@ import installation
 import machines
 import manual_setup
 import shop_images
-from bare_machines import Machine
+from bare_machines import Machine, Network
 from local_mesos import Failure, until
 from shipped_machines import ShippedNetwork
 
@@ -43,7 +43,7 @@ class DatedOrders(list[str]):
 
 
 class Site:
-    def __init__(self, network: ShippedNetwork, registry: str) -> None:
+    def __init__(self, network: Network, registry: str) -> None:
         self.network = network
         self.registry = registry
         self.laptop = network["laptop"]

@@ -12,5 +12,5 @@ MUTANTS = [
     ("a quorum that is not lost is recovered", "src/client/recovery/quorum.cpp",
      "is_majority(left, voters)", "left > voters", (), ("client/recovery_test",)),
     ("a volume without a backup is given up unasked", "src/client/recovery/replacement.cpp",
-     "options_.allow_empty || is_gone_", "true", (), ("client/resumption_test",)),
+     "names.empty() || options_.allow_empty", "true", (), ("client/resumption_test",)),
 ]
