@@ -155,6 +155,7 @@ void Core::garbage(Timestamp at, SessionId id, const Error& error, Effects& effe
 
 void Core::applied(Timestamp at, const std::vector<ClusterEvent>& events, Effects& effects) {
   owned_->absences.on(at.now, parts_.state, events);
+  if (events.size() > 2) effects.actions.reserve(effects.actions.size() + events.size());
   for (const ClusterEvent& event : events) on_event(at, event, effects);
   parts_.offers.make_due(at, effects);
 }

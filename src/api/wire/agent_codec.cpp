@@ -25,7 +25,10 @@ std::optional<CertificateExpiry> read_certificate_expiry(Decoding& decoding, Rea
 }
 
 AgentTask read_agent_task(Decoding& decoding, agent::AgentTask::Reader in) {
-  AgentTask task{.framework = read_id<FrameworkId>(decoding, in.getFramework(), "framework"),
+  const bool is_of_job = in.getFramework() == to_text(jobs_framework().value());
+  AgentTask task{.framework = is_of_job
+                                  ? jobs_framework()
+                                  : read_id<FrameworkId>(decoding, in.getFramework(), "framework"),
                  .status = read(decoding, in.getStatus())};
   if (!task.status.task) decoding.fail("a task's status does not name its task");
   return task;

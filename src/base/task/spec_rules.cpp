@@ -41,19 +41,19 @@ std::string shown(std::string_view text) {
 
 std::string problem_of_value(std::string_view what, const std::string& name,
                              const ResourceValue& value) {
-  std::string start = std::string(what) + " ask for \"" + name + "\" ";
+  const auto start = [&] { return std::string(what) + " ask for \"" + name + "\" "; };
   const auto* scalar = std::get_if<Scalar>(&value);
   if (scalar == nullptr) {
     if (name == "cpus" || name == "mem" || name == "disk" || name == "gpus") {
-      return start + "as ranges or a set; it is a number, as in " + name + ":1";
+      return start() + "as ranges or a set; it is a number, as in " + name + ":1";
     }
     return {};
   }
   if (scalar->in_thousandths() <= 0) {
-    return start + "of " + scalar->to_string() + "; it must be over 0, or not be named";
+    return start() + "of " + scalar->to_string() + "; it must be over 0, or not be named";
   }
   if (*scalar > scalar_max) {
-    return start + "of " + scalar->to_string() + "; the most is " + scalar_max.to_string();
+    return start() + "of " + scalar->to_string() + "; the most is " + scalar_max.to_string();
   }
   return {};
 }
@@ -166,11 +166,13 @@ std::string problem_of_text(std::string_view what, std::string_view text) {
 
 std::string problem_of_environment(std::string_view what, const Command& command) {
   for (const auto& [name, value] : command.environment) {
-    std::string start = std::string(what) + " sets the environment variable " + shown(name);
-    if (name.empty()) return start + "; its name must not be empty";
-    if (name.find('=') != std::string::npos) return start + "; its name must not have a = in it";
+    const auto start = [what, &variable = name] {
+      return std::string(what) + " sets the environment variable " + shown(variable);
+    };
+    if (name.empty()) return start() + "; its name must not be empty";
+    if (name.find('=') != std::string::npos) return start() + "; its name must not have a = in it";
     if (has_nul(name) || has_nul(value)) {
-      return start + ", which has a NUL byte in its name or value; leave it out";
+      return start() + ", which has a NUL byte in its name or value; leave it out";
     }
   }
   return {};

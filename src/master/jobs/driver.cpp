@@ -193,6 +193,7 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
                       .can_evict = core.can_evict(id)};
   };
   JobEffects wanted;
+  wanted.launches.reserve(2 * last_launches_);  // Moving a spec takes long.
   const Market market{.allocator = core.allocator(),
                       .facts_of = facts_of,
                       .has_time =
@@ -203,6 +204,8 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
                       .volumes = &core.volume_reports()};
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
+  last_launches_ = wanted.launches.size();
+  effects.actions.reserve(effects.actions.size() + last_launches_);
   for (const JobLaunch* one : by_agent(wanted.launches)) {
     core.launch_claimed(at, jobs_framework(), one->agent, one->task, one->account, effects);
   }

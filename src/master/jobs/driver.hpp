@@ -50,7 +50,8 @@ class JobScheduler final : public master::Controller {
   std::unique_ptr<ClientDriver> client_;
   Time connect_at_ = time_never;  // When to connect again after the master has ended the client.
   bool is_round_requested_ = false;
-  Position seen_;  // The last entry that the core knows.
+  std::size_t last_launches_ = 0;  // The last round has placed so many tasks.
+  Position seen_;                  // The last entry that the core knows.
 };
 
 }  // namespace cluster::jobs

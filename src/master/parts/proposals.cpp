@@ -1,5 +1,6 @@
 #include "master/parts/proposals.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace cluster::master {
@@ -8,13 +9,21 @@ namespace {
 // Maximum size of the commands that are being appended. It is well below the log's queue limit,
 // which also counts some bytes for each entry, and far above the size of a group commit.
 constexpr std::size_t appending_max = 8u << 20;
+// What is committed together is applied without a pause, and a task takes long for its few bytes.
+constexpr std::size_t appending_tasks_max = 2048;
 
 }  // namespace
 
 void Proposals::add(Bytes command, Done done) {
-  if (!done) return add_batch(std::move(command), {});
-  add_batch(std::move(command), [done = std::move(done)](const Result<void>& result,
-                                                         const RefusedTasks&) { done(result); });
+  if (!done) return add_batch(std::move(command), 0, {});
+  add_batch(
+      std::move(command), 0,
+      [done = std::move(done)](const Result<void>& result, const RefusedTasks&) { done(result); });
+}
+
+void Proposals::add_batch(Bytes command, std::size_t tasks, BatchDone done) {
+  const std::size_t size = std::max(command.size(), tasks * (appending_max / appending_tasks_max));
+  waiting_.push_back({std::move(command), size, std::move(done)});
 }
 
 // Appends only as much as the log accepts, because a refusal would end the term.
@@ -23,8 +32,8 @@ void Proposals::flush() {
   std::size_t size = 0;
   while (!waiting_.empty() && appending_ < appending_max) {
     Waiting& next = waiting_.front();
-    size += next.command.size();
-    appending_ += next.command.size();
+    size += next.size;
+    appending_ += next.size;
     awaited_ += next.done ? 1 : 0;
     entries.push_back(std::move(next.command));
     unplaced_.push_back(std::move(next.done));

@@ -35,9 +35,7 @@ class Proposals {
 
   // Adds a command for the next `flush`. `done` may be empty.
   void add(Bytes command, Done done);
-  void add_batch(Bytes command, BatchDone done) {
-    waiting_.push_back({std::move(command), std::move(done)});
-  }
+  void add_batch(Bytes command, std::size_t tasks, BatchDone done);
   // Appends the commands that were added, or as many as the log accepts now.
   void flush();
   // Must be called for each entry that is applied during the term, in order. Only the first call
@@ -49,6 +47,7 @@ class Proposals {
  private:
   struct Waiting {
     Bytes command;
+    std::size_t size = 0;  // It counts as so many bytes.
     BatchDone done;
   };
   struct Applied {

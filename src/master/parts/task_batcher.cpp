@@ -76,7 +76,8 @@ bool TaskBatcher::admit_end(const TaskKey& key, std::size_t size) {
 
 void TaskBatcher::flush() {
   size_ = 0;
-  if (ends_count() > 0) proposals_.add(encode(std::exchange(ends_, {})), {});
+  if (const std::size_t count = ends_count(); count > 0)
+    proposals_.add_batch(encode(std::exchange(ends_, {})), count, {});
   if (!launches_.empty())
     propose_launches(std::exchange(launches_, {}), std::exchange(callbacks_, {}));
 }
@@ -96,7 +97,7 @@ void TaskBatcher::propose_launches(std::vector<TaskRecord> records,
   std::vector<TaskKey> keys;
   keys.reserve(tasks.size());
   for (TaskRecord& task : tasks) keys.push_back(std::move(task.key));
-  proposals_.add_batch(std::move(entry),
+  proposals_.add_batch(std::move(entry), tasks.size(),
                        [keys = std::move(keys), callbacks = std::move(callbacks)](
                            const Result<void>& result, const Proposals::RefusedTasks& refused) {
                          for (std::size_t i = 0; i < keys.size(); ++i) {

@@ -313,6 +313,7 @@ Account RegistryApply::account_of(const ClusterState& state, const TaskRecord& t
 const TaskRecord& RegistryApply::file(ClusterState& state, TaskRecord&& row, TasksOfAgent& of_agent,
                                       const Account& account) {
   row.agent = of_agent.agent;
+  if (row.key.framework == jobs_framework()) row.key.framework = jobs_framework();
   if (row.status.task == row.key.task) row.status.task = row.key.task;
   if (row.status.agent == row.agent) row.status.agent = row.agent;
   const auto number = [](Scalar amount) {

@@ -1,6 +1,7 @@
 // Applies one command to the cluster's state. Every command is handled: one that does not fit the
 // state causes a single `refused` event and changes only the applied position. Any other command
-// reports its changes as events; `BeginTerm` has none.
+// reports its changes as events; `BeginTerm` has none. A batch refuses each of its tasks on its
+// own.
 #pragma once
 
 #include <set>

@@ -12,6 +12,7 @@
 // A task has two log entries, its launch and its end; only its agent knows what it does in between.
 // The framework of an orphaned task was removed, so nobody can acknowledge the task's end. A task
 // in the history is no longer found by its key, and the key may be used again.
+// `EndTasks` both ends and acknowledges the tasks of jobs.
 // `ResumeTasks` is the only way from `ended` back to `open` (resumption.hpp).
 #pragma once
 

@@ -40,7 +40,12 @@ void write_difference(StoredLaunch::Builder out, const TaskRecord& base, const T
 
 TaskRecord read_batched_launch(wire::Decoding& decoding, StoredLaunch::Reader in,
                                const std::vector<TaskRecord>& earlier) {
-  if (in.getBase() == 0) return wire::read(decoding, in.getRecord());
+  if (in.getBase() == 0) {
+    TaskRecord whole = wire::read(decoding, in.getRecord());
+    // Keys that share this text are compared without reading it.
+    if (whole.key.framework == jobs_framework()) whole.key.framework = jobs_framework();
+    return whole;
+  }
   if (in.getBase() > earlier.size()) {
     decoding.fail("a launch is based on one that does not precede it");
     return {};
