@@ -17,7 +17,7 @@
 #include "master/state/cluster_state.hpp"
 #include "master/state/command_codec.hpp"
 #include "tests/snapshot_text.hpp"
-#include "tests/unit/registry/commands.hpp"
+#include "tests/unit/registry/task_batches.hpp"
 
 using namespace cluster;
 
@@ -28,20 +28,24 @@ constexpr RegistryLimits small_limits{.ended_tasks_kept = 50,
                                       .unreachable_agents_kept = 2,
                                       .gone_agents_kept = 2,
                                       .removed_frameworks_kept = 2,
-                                      .audit_kept = 20};
+                                      .audit_kept = 20,
+                                      .shares_specs = true};
 
 int make(std::uint64_t seed, int count, const char* path) {
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   Random random(seed);
   ClusterState state(small_limits);
-  for (int i = 0; i < count; ++i) {
-    auto command = test::make_command(state, [&](std::uint64_t end) { return random.below(end); });
+  const auto below = [&](std::uint64_t end) { return random.below(end); };
+  const auto add = [&](const ClusterCommand& command) {
     state.apply(state.applied().next(), command);
     const Bytes entry = encode(command);
     const auto size = static_cast<std::uint32_t>(entry.size());
     for (int k = 0; k < 4; ++k) file.put(static_cast<char>(size >> (8 * k)));
     file << entry.view();
-  }
+  };
+  for (int i = 0; i < count; ++i) add(test::make_command(state, below));
+  for (const ClusterCommand& command : test::array_setup(100)) add(command);
+  for (int i = 0; i < 100; ++i) add(test::make_task_batch(state, below));
   file.flush();
   return file ? 0 : 1;
 }

@@ -14,7 +14,7 @@
 #include "master/state/digest.hpp"
 #include "master/state/state_part.hpp"
 #include "tests/snapshot_text.hpp"
-#include "tests/unit/registry/commands.hpp"
+#include "tests/unit/registry/task_batches.hpp"
 
 namespace cluster::test {
 
@@ -91,8 +91,22 @@ inline void run_registry_input(ByteView input) {
   }
 }
 
+inline std::string registry_entry(const ClusterCommand& command) {
+  const Bytes entry = encode(command);
+  const std::string size{static_cast<char>(entry.size() % 256),
+                         static_cast<char>(entry.size() / 256)};
+  return size + std::string(entry.view());
+}
+
+inline std::string task_batch_entries() {
+  std::string entries(1, '\1');
+  for (const ClusterCommand& command : array_setup(3)) entries += registry_entry(command);
+  entries += registry_entry(array_launches(3));
+  return entries + registry_entry(EndTasks{.ends = {end_of(array_task(0).key, TaskState::failed)}});
+}
+
 inline std::vector<std::string> registry_fuzz_corpus() {
-  std::vector<std::string> corpus;
+  std::vector<std::string> corpus{task_batch_entries()};
   Random random(8);
   for (int i = 0; i < 6; ++i) {
     std::string choices(1, '\0');
@@ -104,10 +118,7 @@ inline std::vector<std::string> registry_fuzz_corpus() {
     for (std::uint64_t k = 1; k <= 12; ++k) {
       auto command = make_command(state, [&](std::uint64_t end) { return random.below(end); });
       state.apply(Position(k), command);
-      Bytes entry = encode(command);
-      entries += static_cast<char>(entry.size() % 256);
-      entries += static_cast<char>(entry.size() / 256);
-      entries += entry.view();
+      entries += registry_entry(command);
     }
     corpus.push_back(entries);
 

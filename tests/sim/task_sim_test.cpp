@@ -1,6 +1,8 @@
 // Whole clusters under seeded faults: some hundred seeds, and a test that the checker detects
 // errors.
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -137,6 +139,36 @@ TEST_CASE("launches for one agent follow each other in the log, so that they are
   std::vector<AgentId>& agents = run.launched_on;
   CHECK(agents.size() == 12);
   CHECK(std::unique(agents.begin(), agents.end()) - agents.begin() == 3);
+}
+
+TEST_CASE("the tasks of a job share entries and specs, and need no acknowledgement",
+          "[sim][tasks]") {
+  std::map<ClusterEvent::Kind, std::set<Position>> entries;
+  Undisturbed run(1, 1);
+  registry::RegistryDriver& replica = *run.cluster.leader()->registry;
+  std::set<const char*> specs;
+  replica.subscribe([&](Position at, const std::vector<ClusterEvent>& events) {
+    for (const ClusterEvent& event : events) {
+      entries[event.kind].insert(at);
+      if (event.kind == ClusterEvent::Kind::task_launched)
+        specs.insert(replica.state().find(event.task)->spec.data());
+    }
+  });
+  StageSpec stage{.name = "main", .instances = 9};
+  stage.command.argv = {"true"};
+  stage.resources = Resources::parse("cpus:1").value();
+
+  REQUIRE(run.cluster.propose(SubmitJob{.job = {.id = JobId("j"), .stages = {stage}}}));
+  run.go_on();
+  REQUIRE(run.cluster.propose(StopJob{.job = JobId("j")}));
+  run.go_on();
+
+  CHECK(replica.state().history().size() == 9);
+  CHECK(specs.size() == 1);
+  CHECK(entries[ClusterEvent::Kind::task_launched].size() == 1);
+  CHECK(
+      (entries[ClusterEvent::Kind::task_acknowledged] == entries[ClusterEvent::Kind::task_ended]));
+  CHECK(entries[ClusterEvent::Kind::refused].empty());
 }
 
 TEST_CASE("every task of a cluster ends once whatever fails, and many things fail in 250 seeds",
