@@ -11,6 +11,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/volume_backups.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/without_projects.hpp"
@@ -147,6 +148,14 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     return control->probe ? Need{.task = {}, .is_met = true} : of_command(control->session);
   }
   if (const auto* start = body.get_if<wire::StartVolumeOperation>()) {
+    // No volume has this name, so the reader of a backup cannot read anything else.
+    if (start->kind == wire::VolumeOperationKind::send_backup && start->parts.size() == 1) {
+      const wire::VolumePart& part = start->parts.front();
+      const auto identity = parse_volume_identity(part.identity);
+      return {.right = Right::agents,
+              .task = {},
+              .volume = key_of_backups(part.volume, identity ? identity->id : "")};
+    }
     if (start->kind == wire::VolumeOperationKind::send_changes && start->parts.size() == 1)
       return {.right = Right::agents, .task = {}, .volume = start->parts.front().volume};
     if (start->kind != wire::VolumeOperationKind::restore_dump) return {Right::agents, {}};

@@ -214,7 +214,8 @@ void MasterNode::on_failed(std::function<void(const Error&)> observer) {
 void MasterNode::start_controllers(const MasterNodeOptions& options) {
   const master::ControllerParts own{host_, *log_, registry_, *master_};
   const bool has_tls = host_.transport().uses_tls();
-  surroundings_ = std::make_unique<MasterSurroundings>(own, options.machine_providers);
+  surroundings_ =
+      std::make_unique<MasterSurroundings>(own, options.machine_providers, options.blocked_ranges);
   master::Surroundings outside = surroundings_->functions();
   outside.http = http_.client();
   if (has_tls) outside.signer = pki::make_tls_signer(options.secrets, options.secrets_key_file);

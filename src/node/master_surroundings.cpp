@@ -4,7 +4,9 @@
 #include <vector>
 
 #include "client/backups/stored_backups.hpp"
+#include "client/backups/volume_backup_tasks.hpp"
 #include "client/network_backend.hpp"
+#include "master/agent_token.hpp"
 #include "master/controllers/pools/fleet.hpp"
 #include "replog/open.hpp"
 #include "runtime/net/tls/signing.hpp"
@@ -13,6 +15,7 @@ namespace cluster::node {
 namespace {
 
 constexpr Duration backup_time_max = std::chrono::hours(1);
+constexpr Duration volume_backup_time_max = std::chrono::hours(24);
 
 Result<ProviderOutput> ask_provider(MachineProvider* provider, const pools::ProviderCall& call,
                                     const std::stop_token& stop) {
@@ -36,15 +39,18 @@ Result<ProviderOutput> ask_provider(MachineProvider* provider, const pools::Prov
 
 }  // namespace
 
-MasterSurroundings::MasterSurroundings(master::ControllerParts parts, Providers providers)
+MasterSurroundings::MasterSurroundings(master::ControllerParts parts, Providers providers,
+                                       std::vector<std::string> blocked_ranges)
     : parts_(parts),
       providers_(std::move(providers)),
+      blocked_ranges_(std::move(blocked_ranges)),
       agents_(parts.host, {parts.master.own_endpoint()}) {}
 
 master::Surroundings MasterSurroundings::functions() {
   return {.ask_agent = std::bind_front(&MasterSurroundings::ask_agent, this),
           .call_provider = std::bind_front(&MasterSurroundings::call_provider, this),
           .write_backup = std::bind_front(&MasterSurroundings::write_backup, this),
+          .run_backup_task = std::bind_front(&MasterSurroundings::run_backup_task, this),
           .compute = std::bind_front(&MasterSurroundings::compute, this),
           .random_bytes = net::random_bytes};
 }
@@ -64,15 +70,35 @@ void MasterSurroundings::call_provider(const pools::ProviderCall& call, std::sto
 void MasterSurroundings::write_backup(const master::BackupOrder& order, Done<BackupSchedule> done) {
   const calls::ScheduledBackup backup{order.schedule, parts_.master.own_endpoint(),
                                       replog::cluster_of(parts_.log), order.s3_variables};
-  auto connection =
-      std::make_shared<calls::Connection>(parts_.host, ClientOptions(), [&](runtime::Host& host) {
-        return std::make_unique<calls::NetworkBackend>(host, std::vector{backup.master},
-                                                       std::nullopt);
-      });
+  auto connection = connect();
   const calls::Call call(connection, {.timeout = backup_time_max}, parts_.master.own_token());
   calls::write_scheduled_backup(call, backup).then(std::move(done));
   close_backup_.emplace(order.stop,
                         [connection]() mutable { std::exchange(connection, nullptr)->close(); });
+}
+
+void MasterSurroundings::run_backup_task(const admin::VolumeBackupTask& task,
+                                         const std::stop_token& stop,
+                                         Done<std::vector<StoredVolumeBackup>> done) {
+  backup_connections_.remove_if([](const BackupConnection& one) { return !one.connection; });
+  BackupConnection& own = backup_connections_.emplace_back();
+  own.connection = connect();
+  const calls::Call call(own.connection, {.timeout = volume_backup_time_max},
+                         master::token_for_agents(parts_.host, parts_.master));
+  calls::run_volume_backup_task(call, task, blocked_ranges_)
+      .then([&host = parts_.host,
+             report = std::move(done)](const Result<std::vector<StoredVolumeBackup>>& result) {
+        host.post([report, result] { report(result); });
+      });
+  own.close.emplace(stop, [&own] { std::exchange(own.connection, nullptr)->close(); });
+}
+
+std::shared_ptr<calls::Connection> MasterSurroundings::connect() const {
+  return std::make_shared<calls::Connection>(
+      parts_.host, ClientOptions(), [&](runtime::Host& host) {
+        return std::make_unique<calls::NetworkBackend>(
+            host, std::vector{parts_.master.own_endpoint()}, std::nullopt);
+      });
 }
 
 void MasterSurroundings::compute(std::function<void()> work, std::function<void()> done) {

@@ -9,10 +9,6 @@ KEY_ID = "test-key"
 TIME = "2026-01-01T00:00:00.000Z"
 
 
-def tag_of(data):
-    return f'"{hashlib.md5(data).hexdigest()}"'
-
-
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
@@ -30,6 +26,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command != "HEAD":
             self.wfile.write(body)
 
+    def tag_of(self, data: bytes) -> str:
+        return f'"{hashlib.md5(data + (b"kms" if self.server.encrypts else b"")).hexdigest()}"'
+
     def refuse(self, status, code):
         self.answer(f"<Error><Code>{code}</Code><Message>{code}</Message></Error>", status)
 
@@ -43,6 +42,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.refuse(403, "InvalidAccessKeyId")
         if bucket != "backups":
             return self.refuse(404, "NoSuchBucket")
+        if not key and "uploads" in query:
+            rows = "".join(f"<Upload><Key>{name}</Key><UploadId>1</UploadId><Initiated>{TIME}</Initiated></Upload>"
+                           for name in sorted(parts) if name.startswith(query.get("prefix", "")))
+            return self.answer(f"<ListMultipartUploadsResult>{rows}</ListMultipartUploadsResult>")
         if not key:
             rows = "".join(f"<Contents><Key>{name}</Key><Size>{len(data)}</Size><LastModified>{TIME}</LastModified>"
                            "</Contents>" for name, data in sorted(objects.items())
@@ -53,30 +56,34 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.answer("<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
         if "partNumber" in query:
             parts[key][int(query["partNumber"])] = body
-            return self.answer(tag=tag_of(body))
+            return self.answer(tag=self.tag_of(body))
         if self.command == "POST":
             objects[key] = b"".join(data for _, data in sorted(parts.pop(key).items()))
             return self.answer("<CompleteMultipartUploadResult></CompleteMultipartUploadResult>")
         if source := self.headers.get("X-Amz-Copy-Source"):
             objects[key] = objects[urllib.parse.unquote(source).lstrip("/").partition("/")[2]]
-            return self.answer(f"<CopyObjectResult><ETag>{tag_of(objects[key])}</ETag></CopyObjectResult>")
+            return self.answer(f"<CopyObjectResult><ETag>{self.tag_of(objects[key])}</ETag></CopyObjectResult>")
         if self.command == "PUT":
             objects[key] = body
-            return self.answer(tag=tag_of(body))
+            return self.answer(tag=self.tag_of(body))
         if self.command == "DELETE":
-            objects.pop(key, None)
+            if "uploadId" not in query and not self.server.allows_deletes:
+                return self.refuse(403, "AccessDenied")
+            (parts if "uploadId" in query else objects).pop(key, None)
             return self.answer(status=204)
         if key not in objects:
             return self.refuse(404, "NoSuchKey")
-        return self.answer(objects[key], tag=tag_of(objects[key]))
+        return self.answer(objects[key], tag=self.tag_of(objects[key]))
 
     do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
 
 
 class S3Server(http.server.ThreadingHTTPServer):
-    def __init__(self, certificate=None, key=None):
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, certificate=None, key=None, host="127.0.0.1"):
+        super().__init__((host, 0), Handler)
         self.objects, self.parts = {}, {}
+        self.allows_deletes = True
+        self.encrypts = False  # As with KMS, ETags are then no MD5 sums.
         self.scheme = "https" if certificate else "http"
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -86,7 +93,7 @@ class S3Server(http.server.ThreadingHTTPServer):
 
     def variables(self):
         return {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": "test-secret",
-                "AWS_ENDPOINT_URL": f"{self.scheme}://127.0.0.1:{self.server_port}"}
+                "AWS_ENDPOINT_URL": f"{self.scheme}://{self.server_address[0]}:{self.server_port}"}
 
     def close(self):
         self.shutdown()

@@ -21,8 +21,9 @@ ProjectUse project_use_of(std::string_view command) {
       is_one_of({"schedules", "schedules pause", "schedules resume", "schedules run",
                  "schedules remove"}) ||
       is_one_of({"volumes", "volumes assign", "volumes backup", "volumes backups", "volumes copy",
-                 "volumes forget-backup", "volumes grow", "volumes move", "volumes remove",
-                 "volumes restore", "volumes snapshot", "volumes use"}) ||
+                 "volumes forget-backup", "volumes grow", "volumes move", "volumes protection",
+                 "volumes recover", "volumes remove", "volumes remove-backups", "volumes restore",
+                 "volumes snapshot", "volumes use"}) ||
       is_one_of({"secrets set", "secrets remove", "events", "can-i", "services"});
   if (takes_names) return ProjectUse::names;
   if (is_one_of({"status", "projects", "jobs", "routes", "secrets", "migrations"}) ||

@@ -49,15 +49,17 @@ int cmd_show_project(const Client& client, const ProjectCommandOptions& options)
 int cmd_create_project(const Client& client, const ProjectCommandOptions& options) {
   const ProjectOptions settings{.role = options.role,
                                 .allow_from = options.rules.allow,
-                                .default_resources = options.rules.default_resources};
+                                .default_resources = options.rules.default_resources,
+                                .backup = options.rules.backup};
   return print_project(client.create_project(options.name, settings, options.change).get(),
                        options.json);
 }
 
 int cmd_set_project(const Client& client, const ProjectCommandOptions& options) {
   if (options.rules == ProjectChange())
-    return fail(Error{Errc::invalid_argument,
-                      "nothing to change; use --allow, --disallow or --default-resources"});
+    return fail(
+        Error{Errc::invalid_argument,
+              "nothing to change; use --allow, --disallow, --default-resources or --backup-every"});
   return print_project(client.change_project(options.name, options.rules, options.change).get(),
                        options.json);
 }
@@ -79,6 +81,23 @@ int cmd_remove_project(const Client& client, const ProjectCommandOptions& option
   return 0;
 }
 
+void add_backup_policy(const CliCommand& command, VolumeBackupPolicy& policy) {
+  const CliOption every =
+      command.duration("--backup-every", policy.every, "Back up its volumes at this interval",
+                       {.least = std::chrono::seconds(1)});
+  command.number("--backup-keep", policy.keep, "Keep this many backups of each volume", 1)
+      .needs(every);
+  command
+      .option("--backup-to", policy.to, "s3://BUCKET/PATH/ or an agent; default: any other agent")
+      .needs(every);
+  command
+      .option("--backup-secret", policy.credentials_secret,
+              "The secret with the credentials for S3")
+      .needs(every);
+  command.flag("--no-backups", policy.disabled, "Back up only volumes that have their own policy")
+      .excludes(every);
+}
+
 }  // namespace
 
 void add_projects(CliCommand program) {
@@ -98,8 +117,8 @@ void add_projects(CliCommand program) {
   const CliCommand show = projects.add("show", "Show one project", run(cmd_show_project));
   const CliCommand create = projects.add("create", "Create a project, or bring back a removed one",
                                          run(cmd_create_project));
-  const CliCommand set =
-      projects.add("set", "Change its network rules or default resources", run(cmd_set_project));
+  const CliCommand set = projects.add(
+      "set", "Change its network rules, default resources or backups", run(cmd_set_project));
   const CliCommand remove = projects.add(
       "remove", "Stop everything in a project, and keep its data", run(cmd_remove_project));
   create
@@ -114,6 +133,7 @@ void add_projects(CliCommand program) {
         .option("--default-resources", options->rules.default_resources,
                 "For tasks that request none: 'cpus:0.5;mem:256MiB', or none")
         .not_empty();
+    add_backup_policy(command, options->rules.backup);
   }
   set.option("--disallow", options->rules.disallow, "Undo --allow").one_at_a_time();
   remove.flag("--volumes", options->removal.volumes, "Also delete its volumes and secrets");

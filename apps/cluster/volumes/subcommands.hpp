@@ -23,6 +23,7 @@ void add_volume_moves(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
 void add_volume_ownership(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
 void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
 void add_volume_backups(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
+void add_volume_protection(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
 void add_volume_backup_list(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
 
 }  // namespace cluster::app

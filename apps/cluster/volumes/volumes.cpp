@@ -75,6 +75,7 @@ void add_volumes(CliCommand program) {
   add_volume_copies(command, options);
   add_volume_backups(command, options);
   add_volume_backup_list(command, options);
+  add_volume_protection(command, options);
 }
 
 }  // namespace cluster::app

@@ -243,6 +243,17 @@ Result<void> set_volume_departed(const std::string& directory, const std::string
   });
 }
 
+Result<void> stage_identity(const std::string& staging, const std::string& name,
+                            const VolumeIdentity& identity) {
+  return write_identity(staging, name, identity);
+}
+
+Result<void> take_staged_identity(const std::string& directory, const std::string& path) {
+  const IdentityLock lock(directory);
+  if (std::rename(path.c_str(), (directory + path.substr(path.rfind('/'))).c_str()) == 0) return {};
+  return system_error("rename " + path, errno);
+}
+
 Result<void> reset_identity(const std::string& directory, const std::string& name) {
   return change_identity(directory, name, [](VolumeIdentity& identity) {
     identity = {.superseded_by = identity.superseded_by};

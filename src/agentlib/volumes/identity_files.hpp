@@ -36,6 +36,11 @@ Result<void> supersede_volume(const std::string& directory, const std::string& n
 // Gives a copy that has arrived the identity of its source: see `identify`.
 Result<void> identify_volume(const std::string& directory, const std::string& name,
                              const VolumeIdentity& next);
+// A restore writes the next identity of a volume beside its staged files. The second function
+// moves such a file into `directory`.
+Result<void> stage_identity(const std::string& staging, const std::string& name,
+                            const VolumeIdentity&);
+Result<void> take_staged_identity(const std::string& directory, const std::string& path);
 // Call it before a copy from another agent takes the volume's place.
 Result<void> reset_identity(const std::string& directory, const std::string& name);
 // Call it after the volume was deleted. Its snapshots keep their role.

@@ -76,8 +76,8 @@ VolumeCopies::VolumeCopies(runtime::Host& host, TaskCommands& commands, TaskMoni
       options_(std::move(options)),
       fetches_(host, commands, *options_.holds, options_.ask, path_of("")),
       arrivals_(host, *this),
-      operations_(std::make_unique<VolumeOperations>(host, monitor, *options_.holds,
-                                                     options_.directory, options_.supervisor)) {}
+      operations_(std::make_unique<VolumeOperations>(
+          host, monitor, *options_.holds, options_.directory, options_.supervisor, options_.ask)) {}
 
 VolumeCopies::~VolumeCopies() = default;
 

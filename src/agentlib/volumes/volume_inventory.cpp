@@ -98,6 +98,7 @@ Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
 // used.
 VolumeReport VolumeInventory::scan() const {
   VolumeReport report;
+  report.stores_backups = true;
   std::set<std::string> names;
   std::set<std::string> directories;
   for (std::string& name : remembered_volumes(directory_)) names.insert(std::move(name));

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/lists/tables.hpp"
+#include "base/task/backup_policy.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
 
@@ -43,6 +44,8 @@ const FieldTable<VolumeInfo>& volume_table() {
       {"used_at", shown_last_use, "LAST USE", reported},
       {"tasks", &Row::tasks, reported},
       {"state", shown_volume_state, "STATE"},
+      {"backed_up_at", age_of(&Row::backed_up_at),
+       HeadingIfAny("BACKUP AGE", [](const Row& row) { return row.backed_up_at != WallTime(); })},
       {"driver", or_null(&Row::driver)},
       {"id", or_null(&Row::id)},
       {"problem", or_null(&Row::problem)},
@@ -72,6 +75,32 @@ const FieldTable<VolumeBackupInfo>& volume_backup_table() {
   return table;
 }
 
+const FieldTable<VolumeRecoveryPoint>& recovery_point_table() {
+  using Row = VolumeRecoveryPoint;
+  static const auto& table = *new FieldTable<Row>{{"taken_at", &Row::taken_at},
+                                                  {"place", &Row::place},
+                                                  {"bytes", &Row::bytes},
+                                                  {"sent_bytes", &Row::sent_bytes},
+                                                  {"is_available", &Row::is_available}};
+  return table;
+}
+
+const FieldTable<VolumeProtection>& volume_protection_table() {
+  using Row = VolumeProtection;
+  static const auto& table = *new FieldTable<Row>{
+      {"name", &Row::name, "VOLUME"},
+      {"id", &Row::id, "ID"},
+      {"agent", or_null(&Row::agent), "AGENT"},
+      {"service", or_null(&Row::service)},
+      {"instance", &Row::instance},
+      {"policy", [](const Row& row) { return backup_policy_text(row.policy); }, "POLICY"},
+      {"count", [](const Row& row) { return row.points.size(); }, "BACKUPS"},
+      {"backed_up_at", age_of(&Row::backed_up_at), "AGE"},
+      {"points", &Row::points, recovery_point_table()},
+      {"problem", or_null(&Row::problem), "PROBLEM"}};
+  return table;
+}
+
 }  // namespace
 
 }  // namespace cluster::operators
@@ -91,6 +120,10 @@ std::string bytes_text(double bytes) {
 
 Listing list_of(const std::vector<VolumeInfo>& volumes, WallTime now) {
   return operators::volume_table().list(volumes, now);
+}
+
+Listing list_of(const std::vector<VolumeProtection>& volumes, WallTime now) {
+  return operators::volume_protection_table().list(volumes, now);
 }
 
 Listing list_of(const std::vector<VolumeBackupInfo>& backups, WallTime now) {

@@ -82,9 +82,10 @@ struct VolumeRecovery {
   bool is_active() const { return ended_at == WallTime(); }
 };
 
-// A recovery has the key of its first volume.
+// A recovery has the key of its first volume. Long names are cut to fit into that of a document.
 inline std::string key_of_backups(const std::string& volume, const std::string& id = {}) {
-  return volume + "/" + id;
+  constexpr std::size_t name_size_max = 200;
+  return volume.substr(0, name_size_max) + "/" + id;
 }
 
 std::string to_json(const VolumeBackupHistory&);

@@ -104,6 +104,20 @@ void identify(VolumeIdentity& identity, const VolumeIdentity& next) {
               .creator = next.creator};
 }
 
+bool is_recovered(const VolumeIdentity& identity, const VolumeIdentity& wanted) {
+  return identity.id == wanted.id && identity.generation >= wanted.generation;
+}
+
+Result<VolumeIdentity> identity_after_recovery(const VolumeIdentity& present,
+                                               VolumeIdentity wanted) {
+  if (is_recovered(present, wanted)) return Error{Errc::fenced, "it was restored already"};
+  if (present.id != wanted.id && !present.role.empty() && present.role != wanted.role)
+    return Error{Errc::permission, "the volume of this name belongs to role " + present.role};
+  wanted.generation =
+      std::max({wanted.generation, present.generation + 1, present.superseded_by + 1});
+  return wanted;
+}
+
 std::string volume_choice_advice(const std::string& name) {
   return "`cluster volumes use " + name + " --on AGENT` chooses a copy, and `cluster volumes use " +
          name + " --empty` starts without data";

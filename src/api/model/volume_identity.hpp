@@ -112,6 +112,11 @@ std::uint64_t generation_of(const VolumeIdentity&, std::string_view id);
 void supersede(VolumeIdentity&, std::uint64_t generation);
 // Makes a copy that has arrived the generation `next`, unless it knows of that or a later one.
 void identify(VolumeIdentity&, const VolumeIdentity& next);
+// True if the restore that gives a copy the identity `wanted` has been applied to this one.
+bool is_recovered(const VolumeIdentity&, const VolumeIdentity& wanted);
+// Returns the identity of a restored copy. Fails if the restore must not replace `present`.
+Result<VolumeIdentity> identity_after_recovery(const VolumeIdentity& present,
+                                               VolumeIdentity wanted);
 // Names the commands with which an operator chooses a copy or accepts an empty volume.
 std::string volume_choice_advice(const std::string& name);
 

@@ -9,6 +9,7 @@
 #include "client/access/host_privileges.hpp"
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/acme_findings.hpp"
+#include "client/doctor/backup_findings.hpp"
 #include "client/doctor/directories.hpp"
 #include "client/doctor/disk_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
@@ -30,8 +31,8 @@ constexpr Duration lag_poll_interval = std::chrono::milliseconds(100);
 // masters may be older, or the caller may lack its permission.
 using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
 constexpr ClusterCheck cluster_checks[] = {
-    check_acme_orders, check_migrations, advise_host_enforcement,
-    advise_sizes,      check_pools,      check_full_disks,
+    check_acme_orders, check_migrations, advise_host_enforcement, advise_sizes,
+    check_pools,       check_full_disks, check_volume_backups,
 };
 
 // True if this member reports that it reaches too few voters.

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "api/lists/common_fields.hpp"
+#include "base/task/backup_policy.hpp"
 #include "cluster/client/listings.hpp"
 
 namespace cluster::operators {
@@ -25,6 +26,8 @@ const FieldTable<ProjectInfo>& project_table() {
       {"default_resources", &Row::default_resources,
        HeadingIfAny("DEFAULT RESOURCES",
                     [](const Row& row) { return !row.default_resources.empty(); })},
+      {"backup", [](const Row& row) { return backup_policy_text(row.backup); },
+       HeadingIfAny("BACKUPS", [](const Row& row) { return has_backup_setting(row.backup); })},
       {"notes", &Row::notes},
       {"revision", &Row::revision}};
   return table;

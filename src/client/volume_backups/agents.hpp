@@ -35,6 +35,7 @@ struct Part {
   FrameworkId framework{};  // These two are only for commands.
   TaskId task{};
   std::string service{};
+  std::string identity{};  // Not empty: a backup fails unless the volume has this id.
 
   std::string title() const { return (task.empty() ? "volume " : "instance ") + name; }
 };
@@ -100,7 +101,8 @@ class Agents {
   // `commit` fails if this check does.
   void guard_commit(std::function<Result<void>()> check) { commit_guard_ = std::move(check); }
 
-  Store store() const { return is_committed_ ? Store() : Store(link_.stop); }
+  Store store() const { return store_.value_or(is_committed_ ? Store() : Store(link_.stop)); }
+  void use_store(Store store) { store_ = std::move(store); }  // Its stop applies to all steps.
   const Observer& observer() const { return observer_; }
   // Sends this request regularly while the result exists.
   std::shared_ptr<const void> keep_alive(const admin::AgentTarget&, wire::AdminBody);
@@ -110,6 +112,7 @@ class Agents {
   std::atomic<bool> is_committed_{false};
   const Observer observer_;
   std::function<Result<void>()> commit_guard_;
+  std::optional<Store> store_;
 };
 
 }  // namespace cluster::backups

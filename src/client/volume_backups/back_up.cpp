@@ -89,7 +89,8 @@ class Backup {
     wire::StartVolumeOperation start{
         .kind = kind, .stops_tasks = request_.stops_tasks, .command = request_.command};
     for (const std::size_t i : group.parts)
-      start.parts.push_back({.volume = request_.parts[i].name});
+      start.parts.push_back(
+          {.volume = request_.parts[i].name, .identity = request_.parts[i].identity});
     auto operation = agents_.start(request_.parts[group.parts.front()], std::move(start));
     if (!operation) return operation.error();
     group.operation = *std::move(operation);

@@ -16,77 +16,13 @@
 
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
+#include "client/volume_backups/s3.hpp"
 
 namespace cluster::backups {
 namespace {
 
 using agentlib::OwnedFile;
 using agentlib::Subprocess;
-
-constexpr std::string_view s3_scheme = "s3://";
-
-bool is_in_s3(const std::string& place) { return place.starts_with(s3_scheme); }
-std::string remote_of(const std::string& place) { return ":s3:" + place.substr(s3_scheme.size()); }
-
-// Returns rclone's environment. Variables of its own replace what follows from those of AWS.
-Result<Variables> settings_of_s3(const Variables& variables) {
-  Variables given = variables;
-  for (char** entry = ::environ; variables.empty() && *entry != nullptr; ++entry) {
-    const std::string text = *entry;
-    const bool is_passed =
-        text.starts_with("AWS_") || text.starts_with("RCLONE_") || text.starts_with("HOME=");
-    if (is_passed) given.emplace(text.substr(0, text.find('=')), text.substr(text.find('=') + 1));
-  }
-  const auto first_of = [&](const char* name, const char* other) {
-    return given.contains(name) ? given[name] : given.contains(other) ? given[other] : "";
-  };
-  // Without any, rclone would ask the network for the role of a machine at AWS.
-  const bool has_keys = !first_of("AWS_ACCESS_KEY_ID", "RCLONE_S3_ACCESS_KEY_ID").empty() ||
-                        !first_of("AWS_PROFILE", "RCLONE_S3_ENV_AUTH").empty();
-  if (!has_keys) {
-    return Error{
-        Errc::invalid_argument,
-        "S3 needs the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, "
-        "or RCLONE_S3_ENV_AUTH=true for the role of this machine"};
-  }
-  // The AWS library in rclone 1.60 fails if it finds this variable.
-  if (const auto bundle = given.extract("AWS_CA_BUNDLE"); bundle && !bundle.mapped().empty()) {
-    given.emplace("RCLONE_CA_CERT", bundle.mapped());
-  }
-  const std::string endpoint = first_of("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-  given.insert({{"RCLONE_CONFIG", "/dev/null"},
-                {"RCLONE_S3_ENV_AUTH", "true"},
-                {"RCLONE_S3_ENDPOINT", endpoint},
-                {"RCLONE_S3_PROVIDER", endpoint.empty() ? "AWS" : "Other"},
-                {"RCLONE_S3_REGION", first_of("AWS_REGION", "AWS_DEFAULT_REGION")},
-                {"RCLONE_S3_NO_CHECK_BUCKET", "true"},  // It would create a misspelt one.
-                {"RCLONE_S3_CHUNK_SIZE", "32M"},        // An object has at most 10,000 parts.
-                {"RCLONE_S3_UPLOAD_CONCURRENCY", "2"},
-                {"RCLONE_RETRIES", "1"},  // Each request is repeated, but not the whole stream.
-                {"RCLONE_LOW_LEVEL_RETRIES", "5"}});
-  return given;
-}
-
-Result<std::unique_ptr<Subprocess>> start_rclone(const Variables& variables,
-                                                 std::vector<std::string> arguments,
-                                                 int input = -1) {
-  if (!agentlib::has_program("rclone")) {
-    return Error{Errc::unsupported, "S3 needs the program rclone on this machine (package rclone)"};
-  }
-  auto settings = settings_of_s3(variables);
-  if (!settings) return std::move(settings).error();
-  arguments.insert(arguments.begin(), {"rclone", "--quiet", "--log-format="});
-  return Subprocess::start(
-      {.arguments = std::move(arguments), .environment = *std::move(settings), .input = input});
-}
-
-struct KillProgram {
-  Subprocess* program;  // May be null.
-  void operator()() const {
-    if (program != nullptr) program->kill();
-  }
-};
-using KillOnStop = std::stop_callback<KillProgram>;
 
 Result<void> wait_until_ready(int file, short event, const std::stop_token& stop) {
   constexpr int pause_milliseconds = 100;
@@ -98,68 +34,6 @@ Result<void> wait_until_ready(int file, short event, const std::stop_token& stop
   }
   return Error{Errc::cancelled, "the call was cancelled"};
 }
-
-// Returns its output.
-Result<std::string> run_rclone(const Variables& variables, std::vector<std::string> arguments,
-                               const std::stop_token& stop = {}) {
-  const auto program = start_rclone(variables, std::move(arguments));
-  if (!program) return program.error();
-  const KillOnStop killer(stop, KillProgram{program->get()});
-  std::string output;
-  char part[4096];
-  for (ssize_t size = 0; (size = ::read((*program)->output(), part, sizeof part)) > 0;) {
-    output.append(part, static_cast<std::size_t>(size));
-  }
-  if (auto done = (*program)->finish(); !done) return std::move(done).error();
-  return output;
-}
-
-// rclone takes the death of this program for the end of the data, so the object gets its name
-// later.
-class S3Upload final : public Sink {
- public:
-  S3Upload(Variables variables, std::string place, OwnedFile pipe,
-           std::unique_ptr<Subprocess> program, const std::stop_token& stop)
-      : variables_(std::move(variables)),
-        place_(std::move(place)),
-        pipe_(std::move(pipe)),
-        program_(std::move(program)),
-        killer_(std::in_place, stop, KillProgram{program_.get()}) {}
-  ~S3Upload() override {
-    if (is_unnamed_)
-      static_cast<void>(Store({}, variables_).remove_backup(place_ + unfinished_suffix));
-  }
-
-  Result<void> write(ByteView data) override {
-    auto written = agentlib::write_whole(pipe_.get(), data);
-    if (written) return {};
-    auto ended = program_->finish();
-    return ended ? written : ended;
-  }
-  Result<void> finish() override {
-    pipe_.close();
-    is_unnamed_ = true;
-    Result<void> done = program_->finish();
-    killer_.reset();
-    program_.reset();
-    return done;
-  }
-  Result<void> publish() override {
-    const auto named = run_rclone(
-        variables_,
-        {"moveto", "--ignore-times", remote_of(place_) + unfinished_suffix, remote_of(place_)});
-    is_unnamed_ = !named;
-    return named ? Result<void>() : named.error();
-  }
-
- private:
-  const Variables variables_;
-  const std::string place_;
-  OwnedFile pipe_;
-  std::unique_ptr<Subprocess> program_;
-  std::optional<KillOnStop> killer_;
-  bool is_unnamed_ = false;  // The upload is complete, but not published.
-};
 
 std::string parent_of(const std::string& path) { return path.substr(0, path.rfind('/') + 1) + "."; }
 
@@ -270,25 +144,14 @@ class StoredSource final : public Source {
   bool has_ended_ = false;
 };
 
-Result<std::unique_ptr<Sink>> open_sink(const Variables& variables, const std::string& place,
-                                        const std::stop_token& stop) {
+Result<std::unique_ptr<Sink>> open_sink(const std::string& place) {
   const std::string unfinished = place + unfinished_suffix;
-  if (!is_in_s3(place)) {
-    OwnedFile file(::open(parent_of(place).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
-    const bool has_name = !file || ::access("/proc/self/fd", F_OK) != 0;
-    if (has_name)
-      file = OwnedFile(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (!file) return agentlib::system_error("create " + place, errno);
-    return std::unique_ptr<Sink>(std::make_unique<FileSink>(place, std::move(file), has_name));
-  }
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return agentlib::system_error("create a pipe", errno);
-  const OwnedFile input(ends[0]);
-  OwnedFile pipe(ends[1]);
-  auto program = start_rclone(variables, {"rcat", remote_of(unfinished)}, input.get());
-  if (!program) return std::move(program).error();
-  return std::unique_ptr<Sink>(
-      std::make_unique<S3Upload>(variables, place, std::move(pipe), *std::move(program), stop));
+  OwnedFile file(::open(parent_of(place).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  const bool has_name = !file || ::access("/proc/self/fd", F_OK) != 0;
+  if (has_name)
+    file = OwnedFile(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file) return agentlib::system_error("create " + place, errno);
+  return std::unique_ptr<Sink>(std::make_unique<FileSink>(place, std::move(file), has_name));
 }
 
 }  // namespace
@@ -313,6 +176,8 @@ std::string place_within(const std::string& directory, const std::string& name) 
   return directory + (directory.ends_with('/') ? "" : "/") + name;
 }
 
+S3 Store::s3() const { return {stop_, variables_, blocked_ranges_}; }
+
 Result<std::unique_ptr<Sink>> Store::create_backup(const std::string& place) const {
   if (place == "-") {
     if (::isatty(STDOUT_FILENO) == 0)
@@ -326,12 +191,12 @@ Result<std::unique_ptr<Sink>> Store::create_backup(const std::string& place) con
   const auto size = size_of_backup(place);
   if (size) return Error{Errc::already_exists, place + " is there already; name another file"};
   if (size.error().code != Errc::not_found) return size.error();
-  return open_sink(variables_, place, stop_);
+  return is_in_s3(place) ? s3().upload(place) : open_sink(place);
 }
 
 Result<std::unique_ptr<Source>> Store::open_backup(const std::string& place) const {
   if (is_in_s3(place)) {
-    auto program = start_rclone(variables_, {"cat", remote_of(place)});
+    auto program = s3().download(place);
     if (!program) return std::move(program).error();
     return std::unique_ptr<Source>(
         std::make_unique<StoredSource>(place, OwnedFile(), *std::move(program), stop_));
@@ -363,19 +228,8 @@ Result<std::optional<std::uint64_t>> Store::size_of_backup(const std::string& pl
 }
 
 Result<FileSizes> Store::list_backups(const std::string& directory) const {
+  if (is_in_s3(directory)) return s3().list(directory);
   FileSizes files;
-  if (is_in_s3(directory)) {
-    const auto lines =
-        run_rclone(variables_, {"lsf", "--files-only", "--format=sp", remote_of(directory)}, stop_);
-    if (!lines) {
-      return Error{lines.error().code, "cannot list " + directory + ": " + lines.error().context};
-    }
-    for (std::size_t at = 0, end = 0; (end = lines->find('\n', at)) != lines->npos; at = end + 1) {
-      const std::string line = lines->substr(at, end - at);  // "SIZE;NAME"
-      files[line.substr(line.find(';') + 1)] = std::strtoull(line.c_str(), nullptr, 10);
-    }
-    return files;
-  }
   std::error_code error;
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
@@ -388,10 +242,7 @@ Result<FileSizes> Store::list_backups(const std::string& directory) const {
 }
 
 Result<void> Store::remove_backup(const std::string& place) const {
-  if (is_in_s3(place)) {
-    const auto removed = run_rclone(variables_, {"deletefile", remote_of(place)}, stop_);
-    return removed ? Result<void>() : removed.error();
-  }
+  if (is_in_s3(place)) return s3().remove(place);
   if (::unlink(place.c_str()) != 0) return agentlib::system_error("remove " + place, errno);
   return {};
 }
@@ -430,8 +281,9 @@ Result<std::optional<Manifest>> Store::read_manifest(const std::string& place) c
 }
 
 Result<void> Store::write_manifest(const std::string& place, const Manifest& manifest) const {
+  if (is_in_s3(place)) return s3().put(place + manifest_suffix, to_json(manifest));
   remove_unfinished(place + manifest_suffix);
-  const auto sink = open_sink(variables_, place + manifest_suffix, stop_);
+  const auto sink = open_sink(place + manifest_suffix);
   if (!sink) return sink.error();
   Result<void> done = (*sink)->write(to_json(manifest));
   if (done) done = (*sink)->finish();

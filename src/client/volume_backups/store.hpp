@@ -10,12 +10,15 @@
 #include <stop_token>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "client/volume_backups/catalog.hpp"
 #include "client/volume_backups/manifest.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::backups {
+
+class S3;
 
 class Source {
  public:
@@ -49,9 +52,13 @@ using Variables = std::map<std::string, std::string>;
 // Once `stop` is requested, whatever waits for S3 or a pipe fails.
 class Store {
  public:
-  // Unless `variables` is empty, it replaces the environment of this process for S3.
-  explicit Store(std::stop_token stop = {}, Variables variables = {})
-      : stop_(std::move(stop)), variables_(std::move(variables)) {}
+  // Unless `variables` is empty, it replaces the environment of this process for S3. The server
+  // must not be in `blocked_ranges`.
+  explicit Store(std::stop_token stop = {}, Variables variables = {},
+                 std::vector<std::string> blocked_ranges = {})
+      : stop_(std::move(stop)),
+        variables_(std::move(variables)),
+        blocked_ranges_(std::move(blocked_ranges)) {}
 
   // Fails if something has this name already.
   Result<std::unique_ptr<Sink>> create_backup(const std::string& place) const;
@@ -68,8 +75,11 @@ class Store {
   Result<void> write_manifest(const std::string& place, const Manifest&) const;
 
  private:
+  S3 s3() const;
+
   std::stop_token stop_;
   Variables variables_;
+  std::vector<std::string> blocked_ranges_;
 };
 
 }  // namespace cluster::backups

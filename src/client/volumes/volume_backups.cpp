@@ -134,37 +134,49 @@ bool is_rejected_soon(const Call& call, const VolumePlace& place) {
   return false;
 }
 
-// A new disk lacks the identities of its volumes, so the masters must be told to use what was
-// restored there. That concerns all volumes of an instance.
+// A new disk lacks the identities of its volumes, and a stale copy stays stale. So the masters
+// must be told to use what was restored there. That concerns all volumes of an instance.
 Result<void> adopt_restored_volumes(const Call& call, const BackupParts& parts,
                                     const backups::Observer& observer) {
   const auto known = learn_volumes(call);
   if (!known) return known.error();
   std::set<std::string> instances;
   for (const backups::Part& part : parts) {
-    const auto place = find_volume(*known, "", part.name);
-    if (!place || !place->user || place->agent.id != part.agent.id) continue;
-    const VolumeHome& home = place->user->home;
-    const bool is_unknown = place->row.generation == 0 && !home.id.empty();
-    if (!is_unknown || !instances.insert(part.instance).second) continue;
-    if (!is_rejected_soon(call, *place)) continue;
+    const auto place = find_volume(*known, part.agent.id.value(), part.name);
+    const VolumeUser* owner = find_user(known->users, part.name, part.agent.id);
+    if (!place || owner == nullptr) continue;
+    const VolumeHome& home = owner->home;
+    const bool is_stale = place->row.is_stale;
+    const bool is_unknown = place->user && place->row.generation == 0 && !home.id.empty();
+    if ((!is_unknown && !is_stale) || !instances.insert(instance_name(*owner)).second) continue;
+    if (!is_stale && !is_rejected_soon(call, *place)) continue;
+    const auto is_home = [&](const VolumesOfAgent& one) {
+      return one.agent.id.value() == home.agent;
+    };
+    if (!place->user && std::ranges::any_of(known->answers, is_home)) {
+      observer.on_warning(
+          fmt::format("instance {} keeps its copy on agent {}; `cluster volumes use {} --on {}` "
+                      "changes to the restored one",
+                      instance_name(*owner), home.agent, part.name, part.agent.id.value()));
+      continue;
+    }
     const bool is_whole = std::ranges::all_of(known->users, [&](const VolumeUser& user) {
-      return user.service != place->user->service || user.home.instance != home.instance ||
+      return user.service != owner->service || user.home.instance != home.instance ||
              std::ranges::count(parts, user.home.volume, &backups::Part::name) > 0;
     });
     if (!is_whole) {
       observer.on_warning(
           fmt::format("instance {} waits until you restore all its volumes, or run `cluster "
                       "volumes use {} --on {}`",
-                      part.instance, part.name, home.agent));
+                      instance_name(*owner), part.name, part.agent.id.value()));
       continue;
     }
     wire::ChangeServiceRequest request{
-        .name = place->user->service,
+        .name = owner->service,
         .action = wire::ServiceAction::use_volume,
         .volume = {
             .instance = home.instance, .volume = home.volume, .generation = home.generation}};
-    request.volume.agent = home.agent;
+    request.volume.agent = part.agent.id.value();
     if (const auto done = call.change<void>(request, {}).get(); !done) return done.error();
   }
   return {};

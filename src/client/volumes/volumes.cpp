@@ -1,5 +1,6 @@
 // The calls of `Client` that list and remove persistent volumes.
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/external_volumes.hpp"
 #include "client/volumes/keyed_volumes.hpp"
+#include "client/volumes/protection.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {
@@ -70,6 +72,19 @@ void mark_snapshots(std::vector<VolumeInfo>& volumes) {
   }
 }
 
+void add_backup_times(const Call& call, VolumeList& list) {
+  if (list.volumes.empty()) return;
+  const auto known = get_volume_protection(call, "").get();
+  if (!known) {
+    list.warnings.push_back("the backups of volumes are not known: " + known.error().message());
+    return;
+  }
+  std::map<std::pair<std::string, std::string>, WallTime> times;
+  for (const VolumeProtection& one : known->volumes)
+    times[{one.agent, one.name}] = one.backed_up_at;
+  for (VolumeInfo& volume : list.volumes) volume.backed_up_at = times[{volume.agent, volume.name}];
+}
+
 Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& options) {
   auto known = ask_for_volumes(call, options.agent);
   if (!known) return known.error();
@@ -100,6 +115,7 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
                             .state = VolumeState::no_answer});
   }
   mark_snapshots(list.volumes);
+  if (list.warnings.empty()) add_backup_times(call, list);
   std::erase_if(list.volumes, [&](const VolumeInfo& one) { return !call.shows(one.name); });
   if (list.volumes.empty() && known->failure) return *known->failure;
   return list;

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "api/admin/volume_backup_task.hpp"
 #include "master/replica/driver.hpp"
 
 namespace cluster::master {
@@ -27,6 +28,7 @@ Surroundings with_defaults(Surroundings outside, runtime::Host& host) {
   refuse_if_empty(outside.ask_agent, host, "this master asks no agents");
   refuse_if_empty(outside.call_provider, host, "this master calls no machine providers");
   refuse_if_empty(outside.write_backup, host, "this master writes no backups");
+  refuse_if_empty(outside.run_backup_task, host, "this master backs up no volumes");
   if (!outside.compute) {
     outside.compute = [&host](const std::function<void()>& work, std::function<void()> done) {
       work();

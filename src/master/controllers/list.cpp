@@ -11,6 +11,8 @@
 #include "master/controllers/schedules/driver.hpp"
 #include "master/controllers/services/driver.hpp"
 #include "master/controllers/services/scaling_driver.hpp"
+#include "master/controllers/volume_backups/restorer.hpp"
+#include "master/controllers/volume_backups/scheduler.hpp"
 #include "master/jobs/driver.hpp"
 #include "master/jobs/upkeep_controllers.hpp"
 
@@ -47,6 +49,8 @@ std::vector<ControllerKind> all_controllers() {
       {"pools", with_tasks<pools::PoolManager>},
       {"backups", with_tasks<BackupScheduler>},
       {"size limits", with_tasks<SizeLimitWriter>},
+      {"volume backups", with_tasks<protection::VolumeBackupScheduler>},
+      {"volume restores", with_tasks<protection::VolumeRestorer>},
       {"images", always<services::ImageResolver>},
       {"ca", with_signer<pki::Leader>},
   };

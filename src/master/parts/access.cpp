@@ -12,6 +12,7 @@
 #include "master/parts/sessions.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/backup_holders.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/task_callers.hpp"
 #include "master/state/task_volumes.hpp"
@@ -123,10 +124,14 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
                                    &StageFiles::task) != spec->settings.files_from.end();
 }
 
-// True if the caller is the agent to which `question.volume` moves from the agent that asks.
+// True if the caller is the agent to which `question.volume` moves from the agent that asks,
+// or which stores or restores its backup.
 bool copies_for_move(const ClusterState& state, const Caller& caller, const AgentId& asking,
                      const wire::AccessQuery& question) {
   if (!is_agent(caller)) return false;
+  for (const std::string& reader : registry::readers_of_backup(state, question.volume, asking)) {
+    if (may_be_agent(caller, reader)) return true;
+  }
   const EvacuationRecord* record = documents::evacuations.find(state, asking.value()).understood();
   const auto is_its_target = [&](const VolumeSet& set) {
     return set.reserves_room() && set.has(question.volume) && may_be_agent(caller, set.to);

@@ -12,7 +12,7 @@ inline constexpr std::string_view own_limits = "write cpus and mem";
 
 inline constexpr FieldTable file_fields{
     "file",
-    {{{converted, "name version include services volumes networks secrets configs"},
+    {{{converted, "name version include services volumes networks secrets configs x-cluster"},
       {unsupported, "models", "", true}}}};
 inline constexpr FieldTable service_fields{
     "service",
@@ -87,7 +87,12 @@ inline constexpr FieldTable volume_option_fields{
       {unsupported, "nocopy", "a new volume gets the image's files"}}}};
 inline constexpr FieldTable tmpfs_fields{"tmpfs", {{{converted, "size mode"}}}};
 inline constexpr FieldTable named_volume_fields{
-    "volumes", {{{converted, "name external driver driver_opts"}, {without_effect, "labels"}}}};
+    "volumes",
+    {{{converted, "name external driver driver_opts x-cluster"}, {without_effect, "labels"}}}};
+inline constexpr FieldTable storage_extension_fields{"x-cluster of the file or a volume",
+                                                     {{{converted, "backup"}}}};
+inline constexpr FieldTable backup_fields{
+    "backup", {{{converted, "every keep to credentials_secret disabled"}}}};
 inline constexpr FieldTable value_fields{
     "secrets, configs",
     {{{converted, "file environment content external name"},
@@ -127,13 +132,35 @@ inline constexpr FieldTable placement_fields{
     "placement", {{{converted, "constraints preferences max_replicas_per_node"}}}};
 inline constexpr FieldTable preference_fields{"preferences", {{{converted, "spread"}}}};
 
-inline constexpr const FieldTable* all_fields[] = {
-    &file_fields,          &service_fields,     &extension_fields,    &build_fields,
-    &network_fields,       &network_use_fields, &env_file_fields,     &port_fields,
-    &dependency_fields,    &healthcheck_fields, &volume_fields,       &bind_fields,
-    &volume_option_fields, &tmpfs_fields,       &named_volume_fields, &value_fields,
-    &value_use_fields,     &device_use_fields,  &ulimit_fields,       &deploy_fields,
-    &resources_fields,     &limits_fields,      &device_fields,       &restart_fields,
-    &update_fields,        &placement_fields,   &preference_fields,   &logging_fields};
+inline constexpr const FieldTable* all_fields[] = {&file_fields,
+                                                   &service_fields,
+                                                   &extension_fields,
+                                                   &build_fields,
+                                                   &network_fields,
+                                                   &network_use_fields,
+                                                   &env_file_fields,
+                                                   &port_fields,
+                                                   &dependency_fields,
+                                                   &healthcheck_fields,
+                                                   &volume_fields,
+                                                   &bind_fields,
+                                                   &volume_option_fields,
+                                                   &tmpfs_fields,
+                                                   &named_volume_fields,
+                                                   &value_fields,
+                                                   &value_use_fields,
+                                                   &device_use_fields,
+                                                   &ulimit_fields,
+                                                   &deploy_fields,
+                                                   &resources_fields,
+                                                   &limits_fields,
+                                                   &device_fields,
+                                                   &restart_fields,
+                                                   &update_fields,
+                                                   &placement_fields,
+                                                   &preference_fields,
+                                                   &logging_fields,
+                                                   &storage_extension_fields,
+                                                   &backup_fields};
 
 }  // namespace cluster::importing::compose

@@ -33,6 +33,7 @@ class ProjectReader {
     {
       FieldReader<file_fields> in(project_.files.model(), "", project_.findings);
       in.skip({"name", "version", "services", "volumes", "networks", "secrets", "configs"});
+      project_.backup = read_backup_policy(in, {});
       if (!services_.is_object()) in.fatal("services", "is an object");
     }
     if (services_.is_object()) read_services();

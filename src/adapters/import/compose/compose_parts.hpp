@@ -42,6 +42,7 @@ struct Project {
   bool is_application = false;  // False: the services become separate job files.
   std::map<std::string, ServiceReferences> references{};
   Findings findings{};
+  VolumeBackupPolicy backup{};  // For the volumes that have none.
 
   // Returns the top-level entry of a volume, network, secret or config. If there is none, it
   // reports `place` and returns null.
@@ -55,6 +56,8 @@ using ServiceFields = FieldReader<service_fields>;
 
 // compose_storage.cpp. Reads volumes, secrets and configs. Returns the tmpfs mounts.
 std::vector<container::Tmpfs> read_storage(ServiceFields&, Project&, ImportedJob&);
+// Reads the policy in `x-cluster` of the file or of a volume.
+VolumeBackupPolicy read_backup_policy(ObjectReader&, const VolumeBackupPolicy& otherwise);
 
 // compose_network.cpp. Reads networks, ports and names.
 void read_network(ServiceFields&, const std::string& name, Project&, ImportedJob&);

@@ -7,6 +7,7 @@
 
 #include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
+#include "base/task/backup_policy.hpp"
 
 namespace cluster::importing::compose {
 namespace {
@@ -89,6 +90,7 @@ class StorageReader {
     } else if (mount.source.empty()) {
       mount.source = anonymous_volume(job_.job.name, mount.target);
       mount.per_instance = true;
+      mount.backup = project_.backup;
     } else {
       read_named_volume(mount, place);
     }
@@ -104,6 +106,7 @@ class StorageReader {
     mount.source = project_.files.absolute(mount.source);
     mount.map_ids = true;
     mount.keep = false;
+    mount.backup = {};
     if (is_relative) job_.local_paths.push_back(mount.source);
   }
 
@@ -115,6 +118,7 @@ class StorageReader {
     in.skip({"name", "external"});
     mount.source = external_name(*found, key);
     mount.keep = is_external_object(*found);
+    mount.backup = read_backup_policy(in, project_.backup);
     if (!mount.keep) project_.check_shared_name(in, "share data with others through a bind mount");
     if (mount.keep) {
       in.refuse("external",
@@ -126,6 +130,7 @@ class StorageReader {
     Texts options = in.map("driver_opts");
     if (options.empty()) return;
     if (options["o"].find("bind") != std::string::npos && !options["device"].empty()) {
+      if (in.has("x-cluster")) in.fatal("x-cluster", "is set, but bind mounts are not backed up");
       mount.source = options["device"];
       return bind_source(mount);
     }
@@ -177,6 +182,27 @@ class StorageReader {
 };
 
 }  // namespace
+
+VolumeBackupPolicy read_backup_policy(ObjectReader& parent, const VolumeBackupPolicy& otherwise) {
+  // Other files may use this key for an anchor.
+  const Json* given = parent.take("x-cluster");
+  if (given == nullptr || !given->contains("backup")) return otherwise;
+  FieldReader<storage_extension_fields> extension(*given, parent.place_of("x-cluster"),
+                                                  parent.findings());
+  FieldReader<backup_fields> in(extension, "backup");
+  VolumeBackupPolicy policy;
+  policy.every = duration_of(in, "every", {});
+  policy.keep = in.whole("keep", policy.keep, UINT32_MAX);
+  policy.to = in.text("to");
+  policy.credentials_secret = in.text("credentials_secret");
+  policy.disabled = in.truth("disabled", false);
+  const std::string problem = has_backup_setting(policy)
+                                  ? problem_of_backup_policy("backup", policy)
+                                  : "backup.every is missing";
+  if (problem.empty()) return policy;
+  extension.fatal("backup", "is not valid: " + problem);
+  return {};
+}
 
 std::vector<container::Tmpfs> read_storage(ServiceFields& in, Project& project, ImportedJob& job) {
   return StorageReader(project, job).read(in);

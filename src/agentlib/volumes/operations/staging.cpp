@@ -39,13 +39,13 @@ std::vector<std::filesystem::path> paths_within(const std::filesystem::path& dir
   return paths;
 }
 
+}  // namespace
+
 Result<void> sync_entries(const std::string& directory) {
   const OwnedFile file(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!file || ::fsync(file.get()) != 0) return system_error("sync " + directory, errno);
   return {};
 }
-
-}  // namespace
 
 Result<std::string> create_staging(const std::string& directory) {
   std::string path = place_of_unfinished(directory);
@@ -128,6 +128,7 @@ Result<std::vector<std::string>> complete_switch(const std::string& directory,
   std::vector<std::string> kept;
   for (const std::filesystem::path& staged : paths_within(committed)) {
     const std::string volume = staged.filename();
+    if (volume.find(',') != std::string::npos) continue;
     const std::string path = directory + "/" + volume;
     if (::rmdir(path.c_str()) != 0 && errno != ENOENT) {
       const std::string aside = name_of_replaced(path);
@@ -140,6 +141,10 @@ Result<std::vector<std::string>> complete_switch(const std::string& directory,
       return system_error("create " + path, errno);
     // `cluster volumes` shows it as the last use.
     run_with_file_access([&] { ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0); });
+  }
+  // The identities come last, because their report tells the leader that the files are there.
+  for (const std::filesystem::path& staged : paths_within(committed)) {
+    if (auto taken = take_staged_identity(directory, staged); !taken) return taken.error();
   }
   if (::rmdir(committed.c_str()) != 0) return system_error("remove " + committed, errno);
   if (auto synced = sync_entries(directory); !synced) return synced.error();

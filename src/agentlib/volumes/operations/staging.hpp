@@ -23,6 +23,7 @@ Result<std::string> create_staging(const std::string& directory);
 std::uint64_t space_for_copy(const std::string& volume_path, const std::string& staging);
 // Fails with `disk_full` unless `bytes` fit and leave a reserve for the tasks.
 Result<void> check_free_space(const std::string& directory, std::uint64_t bytes);
+Result<void> sync_entries(const std::string& directory);
 Result<void> sync_staging(const std::string& staging);
 
 // Fails if this volume could not be switched.

@@ -12,6 +12,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/arrivals.hpp"
 #include "agentlib/volumes/operations/numbered_steps.hpp"
+#include "api/model/volume_identity.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -28,11 +29,15 @@ std::string problem_of_operation(const wire::StartVolumeOperation& request) {
                           is_safe(TaskKey{request.framework, request.task});
     return is_valid ? "" : "name one dump, a task and a command";
   }
-  if (request.kind > wire::VolumeOperationKind::restore_dump &&
+  const bool is_scheduled = request.kind >= wire::VolumeOperationKind::capture;
+  if (request.kind > wire::VolumeOperationKind::restore_dump && !is_scheduled &&
       (request.parts.size() != 1 || request.move == 0))
     return "name one volume, and the number of its move";
   std::vector<std::string> names;
   for (const wire::VolumePart& part : request.parts) {
+    const auto identity = parse_volume_identity(part.identity);
+    if (is_scheduled && (!identity || !rules::is_scoped_id(identity->id)))
+      return "give each volume an identity with an id";
     names.push_back(part.volume);
     if (request.kind == wire::VolumeOperationKind::copy) names.push_back(part.target);
   }
@@ -61,12 +66,14 @@ struct VolumeOperations::Operation {
 };
 
 VolumeOperations::VolumeOperations(runtime::Host& host, TaskMonitor& monitor, VolumeHolds& holds,
-                                   std::string agent_directory, std::string supervisor)
+                                   std::string agent_directory, std::string supervisor,
+                                   AskAgent ask)
     : host_(host),
       monitor_(monitor),
       holds_(holds),
       directory_(std::move(agent_directory)),
       supervisor_(std::move(supervisor)),
+      ask_(std::move(ask)),
       alarm_(host.make_alarm([this] { update(); })) {}
 
 VolumeOperations::~VolumeOperations() {
@@ -220,7 +227,8 @@ ProcedureOptions VolumeOperations::options_for(const OperationChannel& channel) 
   return {.agent_directory = directory_,
           .supervisor = supervisor_,
           .hold = await_holds,
-          .block = block};
+          .block = block,
+          .ask = ask_};
 }
 
 void VolumeOperations::hold(const std::vector<std::string>& volumes, IfInUse if_in_use,

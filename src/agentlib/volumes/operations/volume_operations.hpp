@@ -23,7 +23,7 @@ class VolumeOperations {
 
   // What is passed by reference must outlive this object.
   VolumeOperations(runtime::Host&, TaskMonitor&, VolumeHolds&, std::string agent_directory,
-                   std::string supervisor);
+                   std::string supervisor, AskAgent);
   VolumeOperations(const VolumeOperations&) = delete;
   ~VolumeOperations();  // Cancels all operations, and waits for their threads.
 
@@ -49,6 +49,7 @@ class VolumeOperations {
   VolumeHolds& holds_;
   const std::string directory_;
   const std::string supervisor_;
+  const AskAgent ask_;
   std::map<std::pair<runtime::SessionId, std::uint64_t>, std::unique_ptr<Operation>> operations_;
   std::vector<HeldVolumes> blocked_;
   std::unique_ptr<runtime::Alarm> alarm_;

@@ -60,10 +60,15 @@ Result<void> VolumeProcedure::run() {
     case VolumeOperationKind::copy: result = copy(); break;
     case VolumeOperationKind::backup:
     case VolumeOperationKind::snapshot_backup: result = back_up(); break;
+    case VolumeOperationKind::recover:
     case VolumeOperationKind::restore: result = restore(); break;
     case VolumeOperationKind::restore_dump: result = restore_dump(); break;
-    case VolumeOperationKind::send_changes: result = send_changes(); break;
+    case VolumeOperationKind::send_changes: result = send_changes(path_of(sources_.front())); break;
     case VolumeOperationKind::receive_changes: result = receive_changes(); break;
+    case VolumeOperationKind::capture: result = capture(); break;
+    case VolumeOperationKind::send_backup: result = send_backup(); break;
+    case VolumeOperationKind::store_backup:
+    case VolumeOperationKind::prune_backups: result = change_backups(); break;
   }
   held_ = {};
   // An agent that stops leaves this to its successor, because it may take long.
@@ -86,6 +91,7 @@ Result<void> VolumeProcedure::back_up() {
   Result<void> done = check_sources();
   if (done) done = uses_snapshots ? take_snapshots() : channel_.reach(VolumePhase::prepared);
   if (done && !uses_snapshots) done = hold_exclusively(sources_);
+  if (done) done = check_captured();
   if (done) channel_.report(VolumePhase::captured);
   for (const std::string& volume : sources_) {
     if (done) done = send_archive((uses_snapshots ? staging_ : directory_) + "/" + volume);
@@ -94,6 +100,7 @@ Result<void> VolumeProcedure::back_up() {
 }
 
 Result<void> VolumeProcedure::restore() {
+  const bool is_recovery = request_.kind == VolumeOperationKind::recover;
   std::uint64_t bytes = 0;
   for (const wire::VolumePart& part : request_.parts) bytes += part.disk_bytes;
   Result<void> done = check_targets();
@@ -101,10 +108,13 @@ Result<void> VolumeProcedure::restore() {
   if (done) done = open_staging();
   if (done) channel_.report(VolumePhase::started);
   for (const wire::VolumePart& part : request_.parts) {
-    if (done) done = unpack(part);
+    if (done) done = is_recovery ? stage_backup(part) : unpack(part);
   }
+  // The first call spares the tasks if the restore is refused anyway.
+  if (done && is_recovery) done = stage_identities();
   if (done) done = channel_.reach(VolumePhase::prepared);
   if (done) done = hold_exclusively(targets_);
+  if (done && is_recovery) done = stage_identities();
   if (done) done = check_targets();
   if (done) done = channel_.reach(VolumePhase::captured);
   return done ? switch_targets() : done;
@@ -234,9 +244,13 @@ Result<void> VolumeProcedure::send_archive(const std::string& path) {
   });
   if (!tar) return tar.error();
   if (auto done = with_complaint((*tar)->finish(), **tar, "archive " + path); !done) return done;
+  return channel_.send({}, size_of(path));
+}
+
+std::uint64_t VolumeProcedure::size_of(const std::string& path) {
   std::error_code ignored;
   const bool is_empty = with_file_access([&] { return std::filesystem::is_empty(path, ignored); });
-  return channel_.send({}, is_empty ? 0 : std::max<std::uint64_t>(disk_use(path + "/."), 1));
+  return is_empty ? 0 : std::max<std::uint64_t>(disk_use(path + "/."), 1);
 }
 
 Result<void> VolumeProcedure::unpack(const wire::VolumePart& part) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agentlib/preparation/volume_holds.hpp"
+#include "agentlib/volumes/exec_bridge.hpp"
 #include "agentlib/volumes/operations/blocking_command.hpp"
 #include "agentlib/volumes/operations/operation_channel.hpp"
 #include "agentlib/volumes/sync/tree_mirror.hpp"
@@ -32,6 +33,7 @@ struct ProcedureOptions {
   std::function<Result<HeldVolumes>(const std::vector<std::string>&, IfInUse)> hold;
   // Keeps these holds until the agent restarts.
   std::function<void(HeldVolumes)> block;
+  AskAgent ask{};
 };
 
 class VolumeProcedure {
@@ -50,9 +52,18 @@ class VolumeProcedure {
   Result<void> restore();
   Result<void> restore_dump();
   // These three are in volume_transfer.cpp.
-  Result<void> send_changes();
+  Result<void> send_changes(const std::string& path);
   Result<void> receive_changes();
   Result<bool> open_incoming();  // False: the copy is complete already.
+  // These are in scheduled_backups.cpp.
+  Result<void> capture();
+  Result<void> check_captured() const;
+  Result<void> send_backup();
+  Result<void> change_backups();
+  // Returns the number of bytes that have passed the network.
+  Result<std::uint64_t> pull_backup(const wire::VolumePart&, const std::string& copy) const;
+  Result<void> stage_backup(const wire::VolumePart&);
+  Result<void> stage_identities() const;
 
   Result<void> check_sources() const;
   Result<void> check_targets();
@@ -60,6 +71,7 @@ class VolumeProcedure {
   Result<void> take_snapshots();
   Result<void> finish_snapshots(std::deque<TreeMirror>&, const std::vector<std::string>& runs);
   Result<void> send_archive(const std::string& path);
+  static std::uint64_t size_of(const std::string& path);  // 0: it has no files.
   Result<void> unpack(const wire::VolumePart&);
   // Passes the part's data to `write`, and then verifies its size and checksum.
   Result<void> receive(const wire::VolumePart&, const std::function<Result<void>(ByteView)>& write);

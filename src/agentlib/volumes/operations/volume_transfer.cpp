@@ -11,6 +11,7 @@
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/volumes/operations/backup_store.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/operations/volume_procedure.hpp"
 #include "agentlib/volumes/sync/sync_receiver.hpp"
@@ -45,9 +46,9 @@ Error ended_transfer() { return {Errc::conflict, "this copy of the volume was gi
 
 }  // namespace
 
-Result<void> VolumeProcedure::send_changes() {
+Result<void> VolumeProcedure::send_changes(const std::string& path) {
   channel_.report(wire::VolumePhase::started);
-  const std::string path = path_of(sources_.front());
+  const bool is_backup = request_.kind == wire::VolumeOperationKind::send_backup;
   SyncWriter out([this](Bytes message) { return channel_.send(std::move(message)); });
   SyncSender sender(path, out, [this] { return channel_.check(); });
   Result<void> ready = channel_.send({}, disk_use(path + "/."));
@@ -55,8 +56,9 @@ Result<void> VolumeProcedure::send_changes() {
     ready = take_messages(channel_, [&](ByteView message) { return sender.learn(message); });
   if (!ready) return ready;
   return run_passes(channel_, [&](bool is_last) {
-    Result<void> done = is_last ? hold_exclusively(sources_) : Result<void>();
+    Result<void> done = is_last && !is_backup ? hold_exclusively(sources_) : Result<void>();
     if (done) done = with_file_access([&] { return sender.pass(is_last); }, IdView::portable);
+    if (done && is_backup) done = check_backup_exists(path);
     ByteWriter totals;
     totals.number(sender.read_bytes());
     totals.number(sender.changed_bytes());

@@ -27,6 +27,11 @@ SyncPull::~SyncPull() {
     send(wire::StepVolumeOperation{.operation = operation_, .step = wire::VolumeStep::close});
 }
 
+void SyncPull::read_backup(wire::VolumePart backup, SyncReceiver::MayWrite may_write) {
+  backup_ = std::move(backup);
+  may_write_ = std::move(may_write);
+}
+
 Result<bool> SyncPull::connect() {
   if (receiver_) return true;
   const auto probed =
@@ -39,19 +44,23 @@ Result<bool> SyncPull::connect() {
   if (!probed || !probed->is<wire::VolumeOperationStatus>()) return false;
   is_started_ = true;
   // A sender needs some number of a move, but does not use it.
-  const auto started =
-      await(send(wire::StartVolumeOperation{.operation = operation_,
-                                            .kind = wire::VolumeOperationKind::send_changes,
-                                            .parts = {{.volume = volume_}},
-                                            .move = 1}));
+  const auto started = await(send(
+      wire::StartVolumeOperation{.operation = operation_,
+                                 .kind = backup_ ? wire::VolumeOperationKind::send_backup
+                                                 : wire::VolumeOperationKind::send_changes,
+                                 .parts = {backup_.value_or(wire::VolumePart{.volume = volume_})},
+                                 .move = 1}));
   if (!started) return started.error();
   const auto measured = step(wire::VolumeStep::read);
   if (!measured) return measured.error();
   ::unlink(name_of_trust_mark(copy_).c_str());
   receiver_.emplace(
-      copy_, measured->disk_bytes, [this](std::uint64_t) { return check(); },
+      copy_, measured->disk_bytes, [this](std::uint64_t bytes) { return check(bytes); },
       SyncReceiverOptions{.wants_specials = true});
-  SyncWriter list([this](Bytes message) { return write(std::move(message)); });
+  SyncWriter list([this](Bytes message) {
+    traffic_ += message.size();
+    return write(std::move(message));
+  });
   if (auto listed = with_file_access([&] { return receiver_->list(list); }); !listed)
     return listed.error();
   return true;
@@ -67,6 +76,7 @@ Result<void> SyncPull::pass(bool is_last) {
     if (!message) return message.error();
     next = send(wire::StepVolumeOperation{.operation = operation_, .step = wire::VolumeStep::read});
     if (message->data.empty()) break;
+    traffic_ += message->data.size();
     const auto apply = [&] { return receiver_->apply(message->data.view()); };
     if (auto applied = with_file_access(apply, IdView::portable); !applied) return applied;
   }
@@ -115,8 +125,9 @@ Result<void> SyncPull::write(Bytes message) const {
   return written ? Result<void>() : written.error();
 }
 
-Result<void> SyncPull::check() const {
-  return stop_.stop_requested() ? Error{Errc::cancelled, "it was cancelled"} : Result<void>();
+Result<void> SyncPull::check(std::uint64_t bytes) const {
+  if (stop_.stop_requested()) return Error{Errc::cancelled, "it was cancelled"};
+  return may_write_ ? may_write_(bytes) : Result<void>();
 }
 
 }  // namespace cluster::agentlib

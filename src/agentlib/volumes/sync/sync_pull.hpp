@@ -30,6 +30,10 @@ class SyncPull {
   SyncPull(const SyncPull&) = delete;
   ~SyncPull();  // Ends the source's operation.
 
+  // Reads a scheduled backup instead of the volume. Call it before `connect`.
+  void read_backup(wire::VolumePart, SyncReceiver::MayWrite);
+  std::uint64_t traffic() const { return traffic_; }  // The bytes of the stream, both ways.
+
   // Returns false if the source is too old. Further calls do nothing.
   Result<bool> connect();
   // The copy is durable afterwards. The last pass fails if a task uses the volume.
@@ -48,12 +52,15 @@ class SyncPull {
   Result<wire::VolumeOperationStatus> step(wire::VolumeStep, Bytes data = {},
                                            Response sent = {}) const;
   Result<void> write(Bytes) const;
-  Result<void> check() const;
+  Result<void> check(std::uint64_t bytes = 0) const;
 
   const Ask ask_;
   const std::string volume_;
   const std::string copy_;
   const std::uint64_t operation_;
+  std::optional<wire::VolumePart> backup_;
+  SyncReceiver::MayWrite may_write_;
+  std::uint64_t traffic_ = 0;
   std::stop_source stop_;
   std::atomic<bool> is_started_ = false;  // Older agents must get no step.
   std::optional<SyncReceiver> receiver_;

@@ -15,6 +15,7 @@
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/stage_agents.hpp"
 #include "master/jobs/task.hpp"
+#include "master/state/backup_holders.hpp"
 
 namespace cluster::pools {
 namespace {
@@ -210,6 +211,8 @@ AgentLoad Workload::load_of(const AgentRecord& agent, const PoolSpec& pool) cons
   const auto is_dynamic = [](const Reservation& one) { return !one.holders.back().is_static; };
   if (booked_.contains(agent.id) || std::ranges::any_of(agent.reservations, is_dynamic))
     load.pinned = "it is reserved for a role";
+  if (const std::string volume = registry::needed_backup_on(state_, agent.id); !volume.empty())
+    load.pinned = "it has the newest backup of volume " + volume;
   if (receiving_.contains(agent.id)) load.pinned = "it receives a volume of a migration";
   if (set_targets_.contains(agent.id)) load.pinned = "volumes or a group are moving to it";
   if (launching_.contains(agent.id)) load.finishing = "it is starting a task";

@@ -58,6 +58,8 @@ void add_if_new(std::vector<T>& list, const T& item) {
   if (std::ranges::count(list, item) == 0) list.push_back(item);
 }
 
+}  // namespace
+
 // Batches take turns, so only the largest counts, and only if it had room on the source.
 VolumeSetDemand demand_of_members(const std::vector<SetMember>& members, const Resources& source,
                                   Resources sum) {
@@ -89,6 +91,8 @@ VolumeSetDemand demand_of_members(const std::vector<SetMember>& members, const R
   demand.resources = sum.to_string();
   return demand;
 }
+
+namespace {
 
 class AgentSurvey {
  public:

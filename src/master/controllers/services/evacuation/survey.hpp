@@ -28,6 +28,10 @@ struct SetMember {
   std::uint32_t instance = 0;
 };
 
+// `source` has the resources of their present agent, and `sum` is needed besides.
+VolumeSetDemand demand_of_members(const std::vector<SetMember>&, const Resources& source,
+                                  Resources sum);
+
 struct SurveyedSet {
   VolumeSet set{};  // It has only its names and its demand.
   std::vector<SetMember> members{};

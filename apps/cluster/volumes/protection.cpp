@@ -1,0 +1,107 @@
+// `cluster volumes protection`, `recover` and `remove-backups`: the backups that the cluster takes
+// by itself.
+#include <cstdio>
+#include <memory>
+
+#include "cluster/client/json.hpp"
+#include "cluster/client/listings.hpp"
+#include "cluster/text.hpp"
+#include "listing.hpp"
+#include "text.hpp"
+#include "volumes/subcommands.hpp"
+
+namespace cluster::app {
+namespace {
+
+struct ProtectionArguments {
+  std::string name;
+  std::string at;
+  RecoverVolumeOptions options;
+};
+
+int cmd_volume_protection(const Client& client, const VolumeScope& scope,
+                          const ProtectionArguments& given) {
+  const auto list = client.volume_protection({.name = given.name}).get();
+  if (!list) return fail(list.error());
+  print(list_of(list->volumes, wall_now()), scope.json);
+  if (scope.json || given.name.empty()) return 0;
+  for (const VolumeProtection& volume : list->volumes) {
+    if (!volume.points.empty()) std::printf("\n%s (%s):\n", volume.name.c_str(), volume.id.c_str());
+    for (const VolumeRecoveryPoint& point : volume.points) {
+      std::printf("  %s  %5s  %s%s\n", utc_text(point.taken_at).c_str(),
+                  bytes_text(static_cast<double>(point.bytes)).c_str(), point.place.c_str(),
+                  point.is_available ? "" : " (unavailable)");
+    }
+  }
+  return 0;
+}
+
+int cmd_recover_volumes(const Client& client, const VolumeScope& scope,
+                        const ProtectionArguments& given) {
+  RecoverVolumeOptions options = given.options;
+  options.agent = scope.agent;
+  options.idempotency_key = scope.change.idempotency_key;
+  const auto time = parse_utc_time(given.at);
+  if (!time && !given.at.empty())
+    return fail(Error{Errc::invalid_argument, "--at needs a time such as 2026-01-31T02:00:00Z"});
+  options.at = time.value_or(WallTime());
+  const auto result = client.recover_volumes(given.name, options).get();
+  if (!result) return fail(result.error());
+  print_messages(*result, scope.json);
+  if (scope.json) std::puts(record_to_json(*result, 2).c_str());
+  return 0;
+}
+
+int cmd_remove_backups(const Client& client, const VolumeScope& scope,
+                       const ProtectionArguments& given) {
+  const auto done = client.remove_recovery_points(given.name, {.id = given.options.id}).get();
+  if (!done) return fail(done.error());
+  std::puts(scope.json ? "{}" : "the backups are being deleted");
+  return 0;
+}
+
+}  // namespace
+
+void add_volume_protection(CliCommand volumes, const std::shared_ptr<VolumeScope>& scope) {
+  const auto given = std::make_shared<ProtectionArguments>();
+  const auto add = [&](const char* name, const char* help, decltype(&cmd_remove_backups) run) {
+    const CliCommand command = volumes.add(name, help, [scope, given, run] {
+      const auto client = CliClient::open(scope->client);
+      return client ? run(**client, *scope, *given) : fail(client.error());
+    });
+    const CliOption volume =
+        command.option("volume", given->name, "A volume, an instance or a service").not_empty();
+    if (run == cmd_remove_backups) volume.required();
+    return command;
+  };
+  const CliCommand list =
+      add("protection", "List the scheduled backups of volumes", cmd_volume_protection);
+  list.footer("Examples:\n  cluster volumes protection\n  cluster volumes protection db");
+  const CliCommand recover =
+      add("recover", "Restore a scheduled backup, also of a lost machine", cmd_recover_volumes);
+  RecoverVolumeOptions& options = given->options;
+  recover.option("--agent", scope->agent, "Only volumes of this agent, which may be lost");
+  recover.option("--at", given->at, "Skip backups after this time").not_empty();
+  recover.option("--to", options.to, "The agent that gets lost volumes; default: one with room")
+      .not_empty();
+  recover.flag("--allow-empty", options.allow_empty,
+               "Let lost volumes of the same tasks start empty if they have no backup");
+  recover.flag("--force", options.force, "Also replace volumes that are not lost");
+  add_change_options(recover, scope->change, false);
+  recover.footer(
+      "Examples:\n"
+      "  cluster volumes recover --agent web-7\n"
+      "  cluster volumes recover db.0 --force --at 2026-01-31T02:00:00Z\n\n"
+      "The data before stays on its machine, until `cluster volumes remove` deletes it.");
+  const CliCommand remove =
+      add("remove-backups", "Delete all scheduled backups of a volume", cmd_remove_backups);
+  remove.footer("Example:\n  cluster volumes remove-backups old-database");
+  for (const CliCommand& command : {recover, remove})
+    command.option("--id", options.id, "Its id in `cluster volumes protection`").not_empty();
+  for (const CliCommand& command : {list, recover, remove}) {
+    command.json(scope->json);
+    add_client(command, scope->client);
+  }
+}
+
+}  // namespace cluster::app

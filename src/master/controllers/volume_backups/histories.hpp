@@ -1,0 +1,49 @@
+// Decides where the backups of a volume go, which of them can be restored, and which expire. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/model/service_volumes.hpp"
+#include "cluster/client/volume_protection.hpp"
+#include "master/controllers/volume_backups/policies.hpp"
+
+namespace cluster::protection {
+
+struct BackupFacts {
+  const ClusterState& state;
+  const master::VolumeReports& reports;  // An agent is connected while it has one.
+
+  bool can_serve(const AgentId&) const;  // It is connected, and knows scheduled backups.
+  bool is_gone(const AgentId&) const;
+};
+
+// Returns the record of the instance that has or had the volume, or null.
+const VolumeHome* home_of(const ClusterState&, const VolumeBackupHistory&);
+// Updates where the volume is. `live` is null if no connected agent has it.
+void locate(VolumeBackupHistory&, const BackupFacts&, const LiveVolume* live);
+const LiveVolume* find_live(const std::vector<LiveVolume>&, const std::string& id);
+
+const StoredVolumeBackup* find_backup(const VolumeBackupHistory&, std::uint64_t number);
+// False if a failover has kept another volume of the same snapshot from recording it.
+bool is_whole(const ClusterState&, const StoredVolumeBackup&);
+bool is_available(const BackupFacts&, const StoredVolumeBackup&);
+// Returns the time of the newest available backup that is not on the volume's own agent, or 0.
+WallTime backed_up_at(const BackupFacts&, const VolumeBackupHistory&);
+
+// Keeps `keep` whole backups, and the newest one in which a volume had files.
+void expire_backups(VolumeBackupHistory&, const ClusterState&, std::uint32_t keep);
+
+// Returns the agent for the next backup. It prefers `present`, which needs only the changes, and
+// takes one that has `failed` only if there is no other.
+Result<AgentId> choose_holder(const BackupFacts&, const LiveVolume&, const AgentId& present,
+                              const std::set<AgentId>& failed);
+
+struct ListedVolume {
+  VolumeProtection row{};
+  std::string role{};
+};
+std::vector<ListedVolume> list_protection(const BackupFacts&);
+
+}  // namespace cluster::protection

@@ -1,0 +1,65 @@
+// Takes and deletes the scheduled backups of volumes (ADR 0075). Its keys are names of volumes.
+//
+// A backup is recorded after it is durable, and its record expires before its files are deleted.
+// So each recorded backup can be restored, whenever the leader changes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "master/controllers/volume_backups/histories.hpp"
+#include "master/controllers/volume_backups/task_runs.hpp"
+
+namespace cluster::protection {
+
+class VolumeBackupScheduler final : public master::Controller {
+ public:
+  explicit VolumeBackupScheduler(master::ControllerContext&);
+
+  void on_applied(const std::vector<ClusterEvent>&) override;
+  void on_report(const TaskKey&, const TaskStatus&) override;
+  void reconcile(const std::string& volume, const master::ControllerTurn&) override;
+  Metrics metrics() const override;
+
+ private:
+  using History = VolumeBackupHistory;
+  // Another leader tries again at once.
+  struct Retry {
+    Time backup_at{};
+    Time removal_at{};
+    Duration pause{};
+    std::set<AgentId> failed{};
+    VolumeBackupPolicy policy{};  // The one that has failed.
+  };
+  struct Gauges {
+    WallTime backed_up_at = WallTime::max();
+    Duration every{};
+    bool is_failing = false;
+  };
+
+  // These return true if they have begun something that holds the volume's key.
+  bool advance(const BackupFacts&, const std::string& key, const LiveVolume*);
+  bool remove_expired(const BackupFacts&, const std::string& key, const History&);
+  bool back_up(const BackupFacts&, const LiveVolume&, const History&);
+  template <class Change>
+  bool update(const std::string& volume, const std::string& key, Change);
+
+  bool is_due(const LiveVolume&, const History&, const AgentId& holder);
+  void start(const std::vector<LiveVolume>&, const AgentId& holder);
+  void finish(const admin::VolumeBackupTask&, const Result<TaskRuns::Records>&);
+  void mark_stale_copies(const BackupFacts&, const History&);
+  void wake_soon(const std::string& volume);
+
+  master::ControllerContext& context_;
+  const Time began_at_;
+  std::uint64_t last_number_ = 0;
+  std::map<std::string, Retry> retries_;  // By the keys of documents.
+  std::map<std::string, Gauges> gauges_;  // By volume.
+  std::map<std::string, Time> expected_;  // Agents may report these volumes until then.
+  TaskRuns runs_;
+};
+
+}  // namespace cluster::protection
