@@ -30,7 +30,7 @@ cluster_bench(master_bench SOURCES state/masters.cpp LINK bench_log cluster::nod
 cluster_bench(service_bench SOURCES service/agents.cpp service/cluster.cpp state/masters.cpp
               LINK bench_log cluster::node)
 file(GLOB shape CONFIGURE_DEPENDS shape/*.cpp service/*.cpp)
-cluster_bench(shape_bench SOURCES ${shape} state/masters.cpp LINK bench_log cluster::gateway_base cluster::node)
+cluster_bench(shape_bench SOURCES ${shape} state/masters.cpp LINK bench_log cluster_dns cluster::gateway_base cluster::node)
 # Their masters stand for those of the program.
 foreach(bench master_bench service_bench shape_bench)
   target_link_libraries(${bench} PRIVATE cluster_malloc)

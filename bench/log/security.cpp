@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <memory>
 
-#include "runtime/net/tls/certificates.hpp"
+#include "bench/log/authority.hpp"
 
 namespace bench {
 namespace {
@@ -35,22 +35,29 @@ cluster::net::KeyAndCertificate must(cluster::Result<cluster::net::KeyAndCertifi
 
 }  // namespace
 
+cluster::net::KeyAndCertificate new_authority() {
+  return must(cluster::net::make_authority("log_bench", today()));
+}
+
 void make_authority(Settings& settings) {
-  auto made = must(cluster::net::make_authority("log_bench", today()));
+  auto made = new_authority();
   settings.authority_certificate = made.certificate;
   settings.authority_key = made.key;
 }
 
 cluster::Security security_of(const Settings& settings, const std::string& name) {
   if (!settings.tls) return cluster::Insecure{};
-  auto own = must(cluster::net::issue({settings.authority_certificate, settings.authority_key},
-                                      {.common_name = name,
-                                       .uris = {name},
-                                       .hosts = {"127.0.0.1"},
-                                       .serves = true,
-                                       .validity = today()}));
+  return tls_of({settings.authority_certificate, settings.authority_key}, name);
+}
+
+cluster::Tls tls_of(const cluster::net::KeyAndCertificate& authority, const std::string& name) {
+  auto own = must(cluster::net::issue(authority, {.common_name = name,
+                                                  .uris = {name},
+                                                  .hosts = {"127.0.0.1"},
+                                                  .serves = true,
+                                                  .validity = today()}));
   return cluster::Tls{std::make_shared<FixedCertificates>(
-      cluster::Certificates{own.certificate, own.key, settings.authority_certificate})};
+      cluster::Certificates{own.certificate, own.key, authority.certificate})};
 }
 
 }  // namespace bench

@@ -25,8 +25,10 @@ SimulatedAgents::~SimulatedAgents() {
 }
 
 void SimulatedAgents::add(const AgentId& id, const Resources& total,
-                          const std::vector<TaskKey>& tasks) {
-  auto agent = std::make_unique<Agent>(Agent{.id = id, .total = total});
+                          const std::vector<TaskKey>& tasks,
+                          std::unique_ptr<AgentBehaviour> behaviour) {
+  auto agent =
+      std::make_unique<Agent>(Agent{.id = id, .total = total, .behaviour = std::move(behaviour)});
   for (const TaskKey& key : tasks) {
     agent->tasks.emplace(key.task, Task{.framework = key.framework, .is_known = true});
   }
@@ -34,6 +36,16 @@ void SimulatedAgents::add(const AgentId& id, const Resources& total,
     waiting_.push_back(agent.get());
     agents_.push_back(std::move(agent));
     alarm_->set(host_.now());
+  });
+}
+
+void SimulatedAgents::remove_last(std::size_t count) {
+  runtime::run_on_node(host_, [&] {
+    for (; count > 0; --count) {
+      leave(*agents_.back());
+      std::erase(waiting_, agents_.back().get());
+      agents_.pop_back();
+    }
   });
 }
 
@@ -82,6 +94,7 @@ void SimulatedAgents::on_open(runtime::SessionId session, const Endpoint&) {
   for (const auto& [id, task] : agent.tasks) {
     request.tasks.push_back({task.framework, status_of(agent, id, task)});
   }
+  if (agent.behaviour) agent.behaviour->describe(request);
   host_.transport().send(session, wire::encode(wire::AgentMessage(std::move(request))));
 }
 
@@ -90,14 +103,19 @@ void SimulatedAgents::on_message(runtime::SessionId session, Bytes bytes) {
   if (found == sessions_.end()) return;
   const auto message = wire::decode_agent_message(bytes.view());
   if (!message) return leave(*found->second);
+  if (const auto& behaviour = found->second->behaviour) {
+    if (const auto response = behaviour->respond(*message))
+      host_.transport().send(session, wire::encode(*response));
+  }
   message->visit([&](const auto& one) { on(*found->second, one); });
 }
 
 void SimulatedAgents::on(Agent& agent, const wire::AgentRegistered& message) {
   cluster_ = message.cluster;
   if (!std::exchange(agent.is_registered, true)) ++registered_;
+  ++registrations_;
   for (const auto& [id, task] : agent.tasks) {
-    if (!task.is_known) report(agent, id, task);
+    if (!task.is_known || is_terminal(task.state)) report(agent, id, task);
   }
 }
 
@@ -112,8 +130,11 @@ void SimulatedAgents::on(Agent&, const wire::AgentRefused& refused) {
 }
 
 void SimulatedAgents::on(Agent& agent, const wire::RunTask& run) {
-  const auto [task, is_new] = agent.tasks.try_emplace(run.task, Task{.framework = run.framework});
-  report(agent, run.task, task->second);
+  const auto start = [this, &agent, id = run.task, framework = run.framework] {
+    const auto [task, is_new] = agent.tasks.try_emplace(id, Task{.framework = framework});
+    if (agent.is_registered) report(agent, id, task->second);
+  };
+  agent.behaviour ? agent.behaviour->before_start(start) : start();
 }
 
 void SimulatedAgents::on(Agent& agent, const wire::KillAgentTask& kill) {
@@ -129,12 +150,18 @@ void SimulatedAgents::on(Agent& agent, const wire::AgentUpdateAck& ack) {
   const auto found = agent.tasks.find(ack.task);
   if (found == agent.tasks.end() || ack.sequence < found->second.sequence) return;
   Task& task = found->second;
+  const bool is_short = ending_text_ && ack.task.value().find(*ending_text_) != std::string::npos;
   if (is_terminal(task.state)) {
     agent.tasks.erase(found);
     ++ended_;
+    if (agent.behaviour) agent.behaviour->on_ended(ack.task);
+  } else if (agent.behaviour && !is_short && !std::exchange(task.is_healthy, true)) {
+    ++task.sequence;
+    report(agent, ack.task, task);
   } else if (!std::exchange(task.is_known, true)) {
     ++started_;
-    if (!ending_text_ || ack.task.value().find(*ending_text_) == std::string::npos) return;
+    if (agent.behaviour) agent.behaviour->on_started(ack.task);
+    if (!is_short) return;
     task.state = TaskState::finished;
     ++task.sequence;
     report(agent, ack.task, task);
@@ -153,6 +180,7 @@ void SimulatedAgents::report(Agent& agent, const TaskId& id, const Task& task) {
 TaskStatus SimulatedAgents::status_of(const Agent& agent, const TaskId& id, const Task& task) {
   TaskStatus status{.task = id, .state = task.state, .sequence = task.sequence, .agent = agent.id};
   if (task.state == TaskState::finished) status.exit = TaskExit{};
+  if (task.state == TaskState::running && task.is_healthy) status.ready = true;
   return status;
 }
 

@@ -5,7 +5,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -20,6 +22,20 @@ namespace bench {
 
 using namespace cluster;
 
+// Makes a simulated agent do more of what a real one does. Its tasks then also report the result of
+// their health checks. Used on the runtime's thread.
+class AgentBehaviour {
+ public:
+  virtual ~AgentBehaviour() = default;
+  virtual void describe(wire::RegisterAgentRequest&) = 0;
+  // Sees each message of the master first.
+  virtual std::optional<wire::AgentMessage> respond(const wire::AgentMessage&) = 0;
+  virtual void before_start(std::function<void()> start) = 0;
+  // The master has acknowledged this.
+  virtual void on_started(const TaskId&) = 0;
+  virtual void on_ended(const TaskId&) = 0;
+};
+
 // All functions may be called from any thread but the runtime's.
 class SimulatedAgents final : public runtime::SessionHandler {
  public:
@@ -27,12 +43,15 @@ class SimulatedAgents final : public runtime::SessionHandler {
   ~SimulatedAgents() override;
 
   // Connects an agent that runs these tasks already.
-  void add(const AgentId&, const Resources& total, const std::vector<TaskKey>& tasks = {});
+  void add(const AgentId&, const Resources& total, const std::vector<TaskKey>& tasks = {},
+           std::unique_ptr<AgentBehaviour> = nullptr);
+  void remove_last(std::size_t count);  // These agents close their connections for good.
 
   // Tasks that are launched from now on succeed at once, if their ids contain this text.
   void end_tasks(const std::string& text = {});
 
   std::uint32_t registered() const { return registered_; }
+  std::uint64_t registrations() const { return registrations_; }
   // Tasks whose masters know that they run, and tasks whose masters know that they have ended.
   std::uint64_t started() const { return started_; }
   std::uint64_t ended() const { return ended_; }
@@ -43,6 +62,7 @@ class SimulatedAgents final : public runtime::SessionHandler {
     TaskState state = TaskState::running;
     std::uint64_t sequence = 1;
     bool is_known = false;  // The master has acknowledged that it runs.
+    bool is_healthy = false;
   };
   struct Agent {
     AgentId id;
@@ -50,6 +70,7 @@ class SimulatedAgents final : public runtime::SessionHandler {
     runtime::SessionId session{};
     bool is_registered = false;
     std::unordered_map<TaskId, Task> tasks{};
+    std::unique_ptr<AgentBehaviour> behaviour{};
   };
 
   void on_open(runtime::SessionId, const Endpoint&) override;
@@ -81,6 +102,7 @@ class SimulatedAgents final : public runtime::SessionHandler {
   std::vector<Agent*> waiting_;  // To be connected.
   std::unique_ptr<runtime::Alarm> alarm_;
   std::atomic<std::uint32_t> registered_{0};
+  std::atomic<std::uint64_t> registrations_{0};
   std::atomic<std::uint64_t> started_{0};
   std::atomic<std::uint64_t> ended_{0};
   std::optional<std::string> ending_text_;

@@ -11,6 +11,7 @@
 #include <fstream>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/wire/member_messages.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/state/open_tasks.hpp"
@@ -57,8 +58,13 @@ ServedCluster::ServedCluster(const std::string& directory, std::size_t masters,
 }
 
 ServedCluster::ServedCluster(const std::string& directory, std::size_t masters)
-    : directory_(directory), runtime_(Runtime::threads({.security = Insecure{}})) {
+    : directory_(directory),
+      runtime_(Runtime::threads({.security = security_for(std::string("cluster:") + principal),
+                                 .deliver_on_node_thread = true})) {
   start(masters, std::nullopt);
+  wait_until("the state has the newest format", [this] {
+    return ask<wire::MasterStatus>(wire::GetStatus{}).format == registry::format_newest();
+  });
 }
 
 void ServedCluster::start(std::size_t masters, std::optional<std::uint32_t> tasks) {
@@ -118,6 +124,8 @@ void ServedCluster::join(std::size_t master) {
     return answer && answer->is<wire::MembersAnswer>();
   });
 }
+
+std::uint64_t ServedCluster::term() { return ask<wire::MasterStatus>(wire::GetStatus{}).term; }
 
 std::size_t ServedCluster::leader() {
   std::size_t found = 0;

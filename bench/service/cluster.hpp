@@ -23,6 +23,9 @@ double memory_mb(pid_t process);  // The resident memory.
 
 class ServedCluster {
  public:
+  // With `use_tls`, the agents and `ask` share the certificate of this name.
+  static constexpr const char* principal = "agent:bench";
+
   // The state has this many tasks already, spread over all agents.
   ServedCluster(const std::string& directory, std::size_t masters, std::uint32_t agents,
                 std::uint32_t tasks);
@@ -33,15 +36,21 @@ class ServedCluster {
   // Adds the agents from number 0 on, and waits until they are registered.
   void add_agents(std::uint32_t count, const Resources& machine, std::uint32_t tasks = 0);
   SimulatedAgents& agents() { return *agents_; }
+  runtime::Host& host() { return runtime_.host(); }
+  const std::vector<Endpoint>& endpoints() const { return endpoints_; }
 
   std::size_t leader();  // The index of the master that leads.
+  std::uint64_t term();
   pid_t process(std::size_t master) const { return masters_[master]->id(); }
   void kill(std::size_t master) { masters_[master].reset(); }
 
   // Asks the leading master.
+  Result<wire::AdminBody> try_ask(wire::AdminBody question, const std::string& token = {}) {
+    return client_->ask(std::move(question), timeout, token).get();
+  }
   template <class Answer>
   Answer ask(wire::AdminBody question) {
-    auto answer = admin::expect<Answer>(client_->ask(std::move(question), timeout).get());
+    auto answer = admin::expect<Answer>(try_ask(std::move(question)));
     if (!answer) give_up(answer.error().message());
     return *std::move(answer);
   }

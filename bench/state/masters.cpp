@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "base/bytes/crc32c.hpp"
+#include "bench/log/authority.hpp"
 #include "bench/log/measure.hpp"
 #include "bench/state/open_tasks.hpp"
 #include "cluster/node.hpp"
@@ -16,6 +17,9 @@
 
 namespace bench {
 namespace {
+
+constexpr const char* ca_variable = "CLUSTER_BENCH_CA";
+constexpr const char* ca_key_variable = "CLUSTER_BENCH_CA_KEY";
 
 int complain(const Error& error) {
   std::fprintf(stderr, "master_bench: %s\n", error.message().c_str());
@@ -82,13 +86,17 @@ int serve(const std::string& directory, const Endpoint& listen, const std::strin
           const SetUpMaster& set_up) {
   static LinesToStderr lines;
   const bool is_loud = std::getenv("CLUSTER_BENCH_LOG") != nullptr;
-  Runtime runtime = Runtime::threads({.security = Insecure{},
+  const auto token = parse_join_token(join);
+  const std::string name = "cluster:member:" + std::to_string(token ? token->id.value() : 1);
+  Runtime runtime = Runtime::threads({.security = security_for(name),
                                       .log_sink = is_loud ? &lines : nullptr,
                                       .deliver_on_node_thread = true});
   NodeOptions options{.directory = directory, .listen = listen, .version = "bench"};
   options.opens_socket = false;
   options.agent_timeout = std::chrono::hours(24);      // Agents are not part of this measurement.
   options.log.catch_up_bytes_per_second = 128u << 20;  // As in `cluster master`.
+  // The measured changes come on top of the tested size.
+  options.size_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX};
   if (join == "new") {
     options.log.cluster = ClusterUid(2);
     options.log.self = NodeId(1);
@@ -113,6 +121,21 @@ std::optional<int> run_role(int argc, char** argv, const SetUpMaster& set_up) {
   if (role == "serve") return serve(argv[2], *endpoint, argv[4], set_up);
   auto made = make_directory(argv[2], *endpoint, static_cast<std::uint32_t>(std::atoi(argv[4])));
   return made ? 0 : complain(made.error());
+}
+
+void use_tls() {
+  const net::KeyAndCertificate authority = new_authority();
+  ::setenv(ca_variable, authority.certificate.c_str(), 1);
+  ::setenv(ca_key_variable, authority.key.c_str(), 1);
+}
+
+bool uses_tls() {
+  return std::getenv(ca_variable) != nullptr && std::getenv(ca_key_variable) != nullptr;
+}
+
+Security security_for(const std::string& certificate_name) {
+  if (!uses_tls()) return Insecure{};
+  return tls_of({std::getenv(ca_variable), std::getenv(ca_key_variable)}, certificate_name);
 }
 
 Process::Process(std::vector<std::string> words)

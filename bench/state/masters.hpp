@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "bench/log/processes.hpp"
+#include "cluster/tls.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster {
@@ -27,6 +28,11 @@ using SetUpMaster = std::function<void(cluster::Runtime&, cluster::NodeOptions&)
 // Runs the role of a process that a `Process` started, and returns its exit code. None if a person
 // started this program.
 std::optional<int> run_role(int argc, char** argv, const SetUpMaster& = {});
+
+// Makes a CA for this process and its masters. Call it before any thread starts.
+void use_tls();
+bool uses_tls();
+cluster::Security security_for(const std::string& certificate_name);
 
 // A child that runs this program with other arguments.
 class Process : public Child {
