@@ -168,6 +168,10 @@ class Allocator {
     Resources free;
   };
   std::vector<Room> take_changed_rooms();
+  // Returns the roles whose quota, or whose use under a quota, has changed since the last call. A
+  // claim that exceeded a limit can succeed only after its role, or one around it, was returned.
+  // The first call begins the tracking, and returns none.
+  std::vector<std::string> take_changed_quotas();
   // True: makes no offers of the agent, because tasks are ended there to make room for a claim.
   void set_kept(const AgentId&, bool is_kept);
   // Offers the agent only to frameworks of this role and of those within it. Empty: to nobody.

@@ -64,6 +64,9 @@ std::optional<ClaimRefusal> Allocator::refusal_of(const Claim& claim) const {
 std::vector<Allocator::Room> Allocator::take_changed_rooms() {
   return impl_->core.take_changed_rooms();
 }
+std::vector<std::string> Allocator::take_changed_quotas() {
+  return impl_->core.take_changed_quotas();
+}
 void Allocator::set_kept(const AgentId& id, bool is_kept) { impl_->core.set_kept(id, is_kept); }
 void Allocator::set_offered_to(const AgentId& id, const std::optional<std::string>& role) {
   impl_->core.set_offered_to(id, role);

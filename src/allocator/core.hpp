@@ -58,6 +58,7 @@ class Core {
   bool is_guaranteed(const std::string& role, const Resources& more, const std::string& against);
   bool can_spare(const std::string& role, const Resources& less, const std::string& to);
   std::vector<Allocator::Room> take_changed_rooms();
+  std::vector<std::string> take_changed_quotas() { return roles_.take_changed_quotas(); }
 
   std::vector<Grant> allocate(Time now);
   Time deadline() const;

@@ -46,6 +46,7 @@ void Roles::set_quota(const std::string& name, Amounts guarantee, Amounts limit)
   ++version_;
   entry.guarantee = std::move(guarantee);
   entry.limit = std::move(limit);
+  if (changed_quotas_) changed_quotas_->insert(name);
   if (entry.guarantee.empty()) {
     guaranteed_.erase(name);
   } else {
@@ -70,6 +71,7 @@ void Roles::change_use(RoleSlot role, const Amounts& use, const Amounts& evictab
   change(evictable_, evictable);
   for (RoleSlot at = role; at; at = roles_[at].parent) {
     change(roles_[at].use, use);
+    if (changed_quotas_ && roles_[at].has_quota()) changed_quotas_->insert(roles_[at].id);
     change(roles_[at].evictable, evictable);
     if (roles_[at].parent) change(roles_[roles_[at].parent].within, use);
   }
@@ -118,6 +120,13 @@ std::vector<RoleSlot> Roles::take_stale() {
   }
   stale_.clear();
   return stale;
+}
+
+std::vector<std::string> Roles::take_changed_quotas() {
+  std::vector<std::string> names;
+  if (changed_quotas_) names.assign(changed_quotas_->begin(), changed_quotas_->end());
+  changed_quotas_.emplace();
+  return names;
 }
 
 void Roles::mark_stale(RoleSlot role) {

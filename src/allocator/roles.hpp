@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -90,6 +91,7 @@ class Roles {
   RolePlace place(RoleSlot) const;
   // Returns the roles whose place may have changed since the last call.
   std::vector<RoleSlot> take_stale();
+  std::vector<std::string> take_changed_quotas();
 
   // Returns how much more of each resource the role can get. Guarantees only limit use that cannot
   // be evicted.
@@ -127,6 +129,8 @@ class Roles {
   std::uint64_t next_age_ = 1;
   std::uint64_t version_ = 1;  // Changes with everything that `left` depends on.
   std::vector<RoleSlot> stale_;
+  // None until the first call of `take_changed_quotas`, which most hosts never make.
+  std::optional<std::set<std::string>> changed_quotas_;
   std::size_t quotas_ = 0;
   std::set<std::string> guaranteed_;  // Roles with a guarantee.
   Amounts total_;                     // Sums all agents.

@@ -2,6 +2,7 @@
 // (`TaskSettings::colocate`). It outlives their services, as the volumes do.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -36,7 +37,10 @@ struct ColocationRecord {
   std::map<std::string, std::string> volumes{};
   std::map<std::string, FollowedVolume> followed{};  // Evacuations add these volumes.
   std::map<std::string, std::string> newer{};        // Fields that only newer versions know.
-  CLUSTER_FIELDS(groups, volumes, followed)
+  // The page with the highest turn names the one that takes new entries (docs/PROTOCOL.md).
+  std::uint64_t turn = 0;
+  std::uint64_t next_page = 0;
+  CLUSTER_FIELDS(groups, volumes, followed, turn, next_page)
   friend bool operator==(const ColocationRecord&, const ColocationRecord&) = default;
 };
 

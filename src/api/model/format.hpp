@@ -81,6 +81,7 @@ inline constexpr std::uint32_t format_of_task_network = 10;
 inline constexpr std::uint32_t format_of_task_totals = 10;
 inline constexpr std::uint32_t format_of_routes = 10;
 inline constexpr std::uint32_t format_of_teams = 11;
+inline constexpr std::uint32_t format_of_colocation_pages = 11;
 inline constexpr std::uint32_t format_of_size_limits = 11;
 inline constexpr std::uint32_t format_of_task_batches = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;

@@ -29,6 +29,15 @@ Account account_of(const JobSpec& job, std::size_t stage) {
   return {.role = job.stages[stage].settings.role, .is_evictable = !is_production};
 }
 
+std::set<std::string> roles_around(const JobSpec& job) {
+  std::set<std::string> roles;
+  for (const StageSpec& stage : job.stages) {
+    for (std::string_view role = role_of(stage); !role.empty(); role = rules::role_around(role))
+      roles.emplace(role);
+  }
+  return roles;
+}
+
 std::string problem_of_importance(const JobSpec& job, const std::string& of,
                                   const ImportanceLimit& most) {
   for (std::size_t i = 0; i < job.stages.size(); ++i) {

@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "api/model/job.hpp"
@@ -36,12 +37,14 @@ Account account_of(const JobSpec&, std::size_t stage);
 // Says why the job is more important than the role `of` allows; "" if it is not. Only stages of
 // this role and those within it count.
 std::string problem_of_importance(const JobSpec&, const std::string& of, const ImportanceLimit&);
+std::set<std::string> roles_around(const JobSpec&);  // Also those of its stages.
 // The same for all roles. `roles` is a table of RoleRecord.
 template <class Roles>
 std::string problem_of_importance(const JobSpec& job, const Roles& roles) {
-  for (const auto& [name, role] : roles) {
-    if (role.importance == ImportanceLimit()) continue;
-    std::string problem = problem_of_importance(job, name, role.importance);
+  for (const std::string& name : roles_around(job)) {
+    const RoleRecord* role = roles.get(name);
+    if (role == nullptr || role->importance == ImportanceLimit()) continue;
+    std::string problem = problem_of_importance(job, name, role->importance);
     if (!problem.empty()) return problem;
   }
   return {};

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "api/rules/stage_needs.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/round.hpp"
@@ -29,6 +30,8 @@ std::vector<AgentRoom*> rooms_of_absent(const JobRecord& job, const StageProgres
     AgentRoom* room = home ? rooms.find(*home) : nullptr;
     if (room != nullptr && !room->is_closed) found.push_back(room);
   });
+  const auto has_driver = [](const VolumeMount& mount) { return !mount.csi.driver.empty(); };
+  if (std::ranges::none_of(job.spec.stages.front().settings.volumes, has_driver)) return found;
   for (auto& [agent, room] : rooms.all()) {
     const std::vector<AgentFeature>* features = rooms.features_of(agent);
     if (room.is_closed || features == nullptr) continue;
@@ -58,6 +61,10 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
     agents = round.agents.find_alike(stage, record.spec);
   }
   if (agents == nullptr) {
+    if (const AgentRecord* emptiest = choose_emptiest(stage, round)) {
+      starved_.erase(stage);
+      return emptiest;
+    }
     if (rooms_.is_full_for(spec.resources)) return nullptr;
     agents = &round.agents.add(stage, agents_of(stage, false));
     for (const AgentRecord* agent : round.gang) {
@@ -89,7 +96,58 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
   return nullptr;
 }
 
-// The same, but returns the avoided agent only if there is no other.
+// True if other tasks have a say in where those of the stage run.
+bool JobCore::has_rules(const JobSpec& job, const StageSpec& stage) const {
+  return !stage.settings.placement.empty() || !stage.settings.executor.empty() ||
+         stage.settings.gang || !instances_.names().apart_from(job).empty();
+}
+
+// Returns the agent that a comparison of all would choose, if one of the emptiest is as good as any
+// can be. Null: all have to be compared.
+const AgentRecord* JobCore::choose_emptiest(const StageKey& stage, Round& round) {
+  constexpr std::size_t agents_min = 16;
+  constexpr std::size_t candidates_max = 500;
+  const JobSpec& job = instances_.record(stage.first).spec;
+  const StageSpec& spec = job.stages[stage.second];
+  const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+  // One comparison serves many tasks at less cost.
+  if (rooms_.all().size() < std::max(agents_min, 4 * progress.ready.size()) ||
+      has_rules(job, spec) || holds_.has_bookings())
+    return nullptr;
+  instances_.count_agents(stage.first, stage.second);
+  std::vector<const StageProgress*> versions{&progress};
+  for (const JobQueueKey& other : instances_.names().called(job.service)) {
+    if (other == stage.first || instances_.record(other).spec.service != job.service) continue;
+    instances_.count_agents(other, 0);
+    versions.push_back(&instances_.jobs().at(other).stages.front());
+  }
+  const auto [needs, is_new] = round.needs.try_emplace(stage);
+  if (is_new) needs->second = needs_of_stage(job, stage.second);
+  std::size_t candidates = 0;
+  for (const auto& [rank, room] : rooms_.by_cpus()) {
+    const AgentId& id = rank.second;
+    if (room->is_closed || room->has_problem) continue;
+    if (++candidates > candidates_max || room->free.cpus() < spec.resources.cpus()) break;
+    if (!has_room_for(spec, room->free) || !unmet_by(id, needs->second).empty()) continue;
+    const AgentRecord* agent = registry_.find(id);
+    if (!is_open_for(stage, agent) || agent->total.scalar("gpus") > Scalar() ||
+        !PlacementRules::why_never(job, stage.second, *agent).empty())
+      continue;
+    if (std::ranges::none_of(versions, [&](const auto* one) { return one->on.contains(id); }))
+      return agent;
+    if (job.kind != JobKind::service) break;  // Its own tasks decide only between equal agents.
+  }
+  return nullptr;
+}
+
+bool JobCore::is_open_for(const StageKey& stage, const AgentRecord* agent) const {
+  return agent != nullptr && agent->state == AgentRecord::State::registered &&
+         agent->service == AgentRecord::Service::active &&
+         !room_maker_.is_kept_for_others(agent->id, stage) &&
+         holds_.allows(agent->id, stage, wall_);
+}
+
+// Like `choose`, but returns the avoided agent only if there is no other.
 const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
                                               const StageKey& stage, Round& round) {
   const AgentRecord* best = choose(now, stage, round);
@@ -104,6 +162,8 @@ const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
 // Returns this agent if it has room and all rules allow it, or else null.
 const AgentRecord* JobCore::choose_only(const AgentId& agent, Time now, const StageKey& stage,
                                         Round& round) {
+  const JobSpec& job = instances_.record(stage.first).spec;
+  if (!has_rules(job, job.stages[stage.second])) return choose_home(stage, agent);
   std::vector<AgentRoom*> others;
   for (auto& [id, room] : rooms_.all()) {
     if (id != agent && !std::exchange(room.is_closed, true)) others.push_back(&room);
@@ -185,10 +245,7 @@ const AgentRecord* JobCore::choose_home(const StageKey& stage, const AgentId& ho
   const StageSpec& spec = job.stages[stage.second];
   const AgentRecord* agent = registry_.find(home);
   const AgentRoom* room = rooms_.find(home);
-  const bool is_open = agent != nullptr && agent->state == AgentRecord::State::registered &&
-                       agent->service == AgentRecord::Service::active && room != nullptr &&
-                       !room->is_closed && !room_maker_.is_kept_for_others(home, stage) &&
-                       holds_.allows(home, stage, wall_);
+  const bool is_open = is_open_for(stage, agent) && room != nullptr && !room->is_closed;
   if (!is_open || !has_room_for(spec, room->free)) return nullptr;
   if (!unmet_by(home, needs_of_stage(job, stage.second)).empty()) return nullptr;
   if (!registry::launch_obstacle(registry_, instances_.record(stage.first), spec).empty())

@@ -19,8 +19,8 @@ constexpr std::size_t searched_max = 2'000;
 constexpr std::size_t held_tries_max = 3;
 constexpr Duration search_interval = std::chrono::seconds(10);
 constexpr Duration search_pause = std::chrono::seconds(1);
-// With more jobs, it is not each round that looks for those that wait.
-constexpr std::size_t jobs_each_round = 1'000;
+// With more classes, it is not each round that looks for the first jobs.
+constexpr std::size_t classes_each_round = 20;
 constexpr Duration look_pause = std::chrono::seconds(1);
 
 constexpr WallTime unknown_end = WallTime::max();
@@ -122,10 +122,8 @@ std::optional<AwaitedRoom> find_room(const ClusterState& state, const StageKey& 
 bool JobCore::lacks_only_room(const StageKey& stage) const {
   const JobSpec& job = instances_.record(stage.first).spec;
   const TaskSettings& settings = job.stages[stage.second].settings;
-  const auto forbidden = forbidden_.find(stage);
-  return !refused_.contains(stage) &&
-         (forbidden == forbidden_.end() || forbidden->second.empty()) &&
-         settings.executor.empty() && volumes_of(job, 0).empty() && settings.colocate.empty() &&
+  return failure_of(stage).is_about_room() && settings.executor.empty() &&
+         volumes_of(job, 0).empty() && settings.colocate.empty() &&
          !homes_.home_of(job, 0, stage.second) &&
          registry::launch_obstacle(registry_, instances_.record(stage.first),
                                    job.stages[stage.second])
@@ -133,33 +131,57 @@ bool JobCore::lacks_only_room(const StageKey& stage) const {
          room_maker_.what_for(stage).empty();
 }
 
-Time JobCore::hold_room(Time now, const Market& market) {
-  if (instances_.jobs().size() > jobs_each_round && now < look_at_) return look_at_;
-  look_at_ = now + look_pause;
-  std::map<StageKey, Time> stalled;
-  std::vector<StageKey> first;  // Room may be held for them, the most important and oldest first.
-  for (const auto& [importance, jobs] : jobs_in_turn()) {
-    const std::size_t begin = first.size();
-    for (const JobQueueKey& order : jobs) {
-      const JobProgress& book = instances_.jobs().at(order);
-      for (std::size_t i = 0; i < book.stages.size(); ++i) {
-        if (JobInstances::launchable(book, book.stages[i]) == 0) continue;
-        const StageKey stage{order, i};
-        const StageSpec& spec = instances_.record(order).spec.stages[i];
-        // Others take what is free when it is their turn.
-        if (!spec.settings.gang && !may_evict(spec)) continue;
-        const auto known = stalled_.find(stage);
-        const Time since = known == stalled_.end() ? now : known->second;
-        stalled.emplace(stage, since);
-        if (lacks_only_room(stage)) first.push_back(stage);
+void JobCore::update_stalled(Time now, const JobQueueKey& order) {
+  if (!instances_.waiting().jobs().contains(order)) {
+    stalled_.erase(stalled_.lower_bound({order, 0}), stalled_.upper_bound({order, SIZE_MAX}));
+    return;
+  }
+  const JobProgress& book = instances_.jobs().at(order);
+  const JobSpec& job = instances_.record(order).spec;
+  for (std::size_t i = 0; i < book.stages.size(); ++i) {
+    // Others take what is free when it is their turn.
+    const bool holds_room = job.stages[i].settings.gang || may_evict(job.stages[i]);
+    if (holds_room && JobInstances::launchable(book, book.stages[i]) > 0) {
+      stalled_.try_emplace({order, i}, now);
+    } else {
+      stalled_.erase({order, i});
+    }
+  }
+}
+
+// Returns the first few, the most important and oldest first.
+std::vector<StageKey> JobCore::stages_to_hold_room_for() const {
+  std::map<Importance, JobTurns, std::greater<>> levels;
+  for (const JobClass& its_class : holding_classes_) {
+    levels.try_emplace(its_class.importance, JobQueueKey())
+        .first->second.add(*instances_.waiting().classes().find(its_class));
+  }
+  std::vector<StageKey> first;
+  for (auto& [importance, turns] : levels) {
+    while (!turns.empty() && first.size() < held_tries_max) {
+      const JobQueueKey& order = turns.job();
+      for (auto at = stalled_.lower_bound({order, 0});
+           at != stalled_.end() && at->first.first == order; ++at) {
+        if (lacks_only_room(at->first)) first.push_back(at->first);
+      }
+      const Blockage* blockage = blocked_.find(turns.job_class().first);
+      if (blockage != nullptr && !blockage->failures.begin()->second.is_about_room()) {
+        turns.pop_class();
+      } else {
+        turns.pop_job();
       }
     }
-    std::sort(first.begin() + static_cast<std::ptrdiff_t>(begin), first.end());
   }
-  stalled_ = std::move(stalled);
+  return first;
+}
 
+Time JobCore::hold_room(Time now, const Market& market) {
+  if (holding_classes_.size() > classes_each_round && now < look_at_) return look_at_;
+  look_at_ = now + look_pause;
+
+  const std::vector<StageKey> first = stages_to_hold_room_for();
   const std::optional<AwaitedRoom> before = holds_.awaited();
-  if (before && std::ranges::find(first, before->stage) == first.end()) {
+  if (before && (!stalled_.contains(before->stage) || !lacks_only_room(before->stage))) {
     holds_.await(std::nullopt);
     starved_.clear();
     return now;  // Others may start where room was held.

@@ -27,9 +27,12 @@ bool has_groups(const ClusterState&);  // True if an unfinished job is in a grou
 std::vector<const JobRecord*> jobs_in_group(const ClusterState&, const std::string& project,
                                             const std::string& group);
 
+// The same for all groups in a document (colocation_pages.hpp).
+std::vector<const JobRecord*> jobs_in_page(const ClusterState&, const std::string& document);
+
 // True if `record_group_home` returns a command. This is much cheaper.
 bool lacks_group_home(const ClusterState&, const TaskSettings&);
-// Returns the command that must be applied before such a task is launched on `agent`, if any.
+// Returns the next command that must be applied before such a task is launched on `agent`, if any.
 std::optional<SetDocument> record_group_home(const ClusterState&, const TaskSettings&,
                                              const AgentId& agent);
 
@@ -38,22 +41,22 @@ std::optional<SetDocument> record_group_home(const ClusterState&, const TaskSett
 bool is_on_agent_disk(const VolumeMount&);
 // Returns an empty id if no group has used the volume, or its agent is gone.
 AgentId find_volume_agent(const ClusterState&, const std::string& volume);
-// Returns the agent with most of the project's recorded volumes, or an empty id.
+// Returns the agent with the most among a sample of the project's volumes, or an empty id.
 AgentId find_main_volume_agent(const ClusterState&, const std::string& project);
 // Returns the command that records the agents of existing volumes, if that changes anything.
 std::optional<SetDocument> record_volume_agents(const ClusterState&, const std::string& project,
                                                 const std::map<std::string, AgentId>& volumes);
 
-// Returns the document without a volume that was deleted on `agent`, so that a new one of that name
-// may be anywhere. The agent's last volume takes its idle groups along. None: nothing changes.
-std::optional<SetDocument> forget_group_volume(const ClusterState&, const std::string& volume,
-                                               const std::string& agent);
+// Returns the pages without a volume that was deleted on `agent`, so that a new one of that name
+// may be anywhere. The agent's last volume takes its idle groups along. The volume's page is last.
+std::vector<SetDocument> forget_group_volume(const ClusterState&, const std::string& volume,
+                                             const std::string& agent);
 
 // Returns the entries that name the agent, by project.
 std::map<std::string, ColocationRecord> colocations_on(const ClusterState&, const AgentId&);
 std::optional<FollowedVolume> find_followed(const ClusterState&, const std::string& volume);
 
-// These two change one project's document at a time, and return none when nothing is left to do.
+// These two change one document at a time, and return none when nothing is left to do.
 // The first keeps existing entries. The second removes the entries of a set that has no target.
 std::optional<SetDocument> follow_volumes(const ClusterState&,
                                           const std::map<std::string, FollowedVolume>&);

@@ -12,13 +12,15 @@ JobCore::JobCore(const ClusterState& registry, Time now, WallTime wall, Logger l
       begun_wall_(wall),
       logger_(std::move(logger)),
       tuning_(tuning),
-      instances_(registry, now, wall),
+      instances_(registry),
       rooms_(tuning.trial_interval),
       room_maker_(registry),
       homes_(registry),
       holds_(registry),
       clock_{.now = now, .wall = wall},
-      wall_(wall) {}
+      wall_(wall) {
+  instances_.load_some(tuning_.loaded_at_once, now, wall);
+}
 
 void JobCore::on(Time now, WallTime, const ClientTell& news, JobEffects& effects) {
   if (const auto* update = std::get_if<TellUpdate>(&news)) {
@@ -40,6 +42,8 @@ void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& event
   clock_ = {.now = now, .wall = wall};
   for (const ClusterEvent& event : events) {
     instances_.on(event, now, wall);
+    groups_.on(event);
+    unblock(event);
     reservations_.on(event);
     if (reservations_.is_due()) is_round_due_ = true;
     if (holds_.on(event)) on_holds_changed();
@@ -57,7 +61,12 @@ void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& event
   settle(now, effects);
 }
 
-void JobCore::on_time(Time now, JobEffects& effects) { settle(now, effects); }
+void JobCore::on_time(Time now, JobEffects& effects) {
+  instances_.load_some(
+      tuning_.loaded_at_once, now,
+      clock_.wall + std::chrono::duration_cast<WallTime::duration>(now - clock_.now));
+  settle(now, effects);
+}
 
 void JobCore::on_holds_changed() {
   is_round_due_ = true;
@@ -101,6 +110,7 @@ void JobCore::kill_stopping(Time now, JobEffects& effects) {
 }
 
 Time JobCore::deadline() const {
+  if (instances_.is_loading()) return begun_;
   Time at = instances_.next_wake();
   if (!connected_) return at;
   if (!is_round_due_) at = std::min(at, next_round_);

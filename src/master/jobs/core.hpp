@@ -20,6 +20,7 @@
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
 #include "master/effects.hpp"
+#include "master/jobs/blocked_classes.hpp"
 #include "master/jobs/group_demand.hpp"
 #include "master/jobs/holds.hpp"
 #include "master/jobs/homes.hpp"
@@ -51,12 +52,16 @@ struct JobTuning {
   // limited, because one agent could otherwise keep all others without work.
   std::size_t backlog_max = 1'000;
   Duration backlog_wait_max = std::chrono::seconds(5);
+  // A new core reads so many jobs at a time, and places nothing before it knows all.
+  std::size_t loaded_at_once = SIZE_MAX;
 };
 
 // The instances that wait, and their total number.
 struct PendingInstances {
   std::vector<wire::TaskRow> rows;
   std::size_t total = 0;
+  static constexpr std::size_t counted_jobs_max =
+      1'000;  // `total` omits further jobs without a row.
 };
 
 // Agents whose resources the master does not offer, and why. Empty: the agent is not connected.
@@ -123,7 +128,6 @@ class JobCore {
  private:
   struct Round;
   struct Place;
-  using JobsByImportance = std::map<Importance, std::vector<JobQueueKey>, std::greater<>>;
 
   void take_update(Time now, const TaskStatus&);
   void settle(Time now, JobEffects&);
@@ -135,9 +139,18 @@ class JobCore {
   struct RoleQueue;
   void serve_all(Time now, Round&);
   void serve(Time now, std::vector<RoleQueue>&, Round&);
-  bool park(const JobTurns::Class&, Round&);
-  JobsByImportance jobs_in_turn();
-  std::string why_refused(const StageKey&) const;  // In the last round. Empty: it was not.
+  void sweep(std::vector<RoleQueue>&, Round&);
+
+  // blocking.cpp
+  void unblock(const ClusterEvent&);
+  void update_classes(Time now);
+  bool park(const JobTurns::Class&, const JobQueueKey&, bool was_tried, Round&);
+  bool add_blockage(const StageKey&, const JobClass&, bool was_tried, Blockage&, Round&);
+  bool lacks_quota(const StageKey&, Blockage&, const Round&) const;
+  std::set<std::uint32_t> instances_to_try(const StageKey&) const;
+  bool lacks_room_at_home(const StageKey&, Blockage&) const;
+  bool lacks_places(const StageKey&, Blockage&);
+  StageFailure failure_of(const StageKey&) const;  // As of the last attempt for it or its class.
 
   // placement.cpp
   bool place_next(Time now, const JobQueueKey&, Round&);
@@ -149,6 +162,7 @@ class JobCore {
                                    Round&);
   bool has_located_volumes(Time now, const StageKey&, std::uint32_t index,
                            const std::optional<AgentId>& home, Round&);
+  bool awaits_group_commit(const StageSpec&, const Round&) const;
   void update_reservations(const Market&);
   void launch(Time now, Place&&, Round&);
   void give_back(const Place&, Round&);
@@ -162,6 +176,9 @@ class JobCore {
   // agent_choice.cpp
   void open_again(AgentRoom&, const StageKey&, Round&);
   const AgentRecord* choose(Time now, const StageKey&, Round&, bool may_wait = true);
+  bool is_open_for(const StageKey&, const AgentRecord*) const;
+  bool has_rules(const JobSpec&, const StageSpec&) const;
+  const AgentRecord* choose_emptiest(const StageKey&, Round&);
   const AgentRecord* choose_apart_from(const AgentId& avoided, Time now, const StageKey&, Round&);
   const AgentRecord* choose_anywhere(Time now, const StageKey&, const JobRecord&,
                                      std::uint32_t index, const std::vector<AgentRoom*>& excluded,
@@ -172,9 +189,13 @@ class JobCore {
   // preemption.cpp
   static bool is_within_guarantee(const StageSpec&, const Allocator&);
   void make_room(Time now, Round&);
+  bool make_room_for(Time now, const StageKey&, Round&);
+  std::optional<Time> pause_of_class(Time now, const JobTurns::Class&, const JobQueueKey&) const;
 
   // backfill.cpp
   bool lacks_only_room(const StageKey&) const;
+  void update_stalled(Time now, const JobQueueKey&);
+  std::vector<StageKey> stages_to_hold_room_for() const;
   // Holds room for what waits first (holds.hpp). Returns when another round has to look again.
   Time hold_room(Time now, const Market&);
 
@@ -222,7 +243,7 @@ class JobCore {
   Rooms rooms_;
   RoomMaker room_maker_;
   const Homes homes_;
-  const GroupSizer groups_{registry_, instances_, homes_};
+  GroupSizer groups_{registry_, instances_, homes_};
   TaskAddresses addresses_;
   VolumeReservations reservations_{registry_, homes_};
   Holds holds_;
@@ -236,8 +257,8 @@ class JobCore {
   std::map<StageKey, std::string> forbidden_;
   // Why the role of a stage got no more in the last round.
   std::map<StageKey, std::string> refused_;
-  // The classes that the last round skipped, and why their role got no more. Empty: no room.
-  std::map<JobClass, std::string> parked_;
+  BlockedClasses blocked_;
+  std::set<JobClass> holding_classes_;    // Those with `may_hold_room`.
   std::map<StageKey, Time> stalled_;      // Since when stages wait of which no task has started.
   std::optional<StageKey> searched_for_;  // The first stage for which `hold_room` looked for room.
   Time searched_at_{};

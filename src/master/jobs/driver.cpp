@@ -14,7 +14,8 @@ namespace {
 
 constexpr Duration connect_again_after = std::chrono::seconds(1);
 // The node thread must not be busy with one round for longer: it also keeps the leadership.
-constexpr Duration round_max = std::chrono::milliseconds(100);
+constexpr Duration round_max = std::chrono::milliseconds(25);
+constexpr std::size_t jobs_loaded_at_once = 1'000;
 // A round that has placed so many tasks ends sooner, because proposing them takes time, too.
 constexpr std::size_t launches_of_full_round = 500;
 constexpr Duration full_round_max = std::chrono::milliseconds(15);
@@ -89,7 +90,8 @@ JobScheduler::JobScheduler(master::ControllerContext& context)
       registry_(context.state),
       master_(context.master),
       job_history_(std::min<std::size_t>(context.surroundings.job_history, job_history_max)),
-      core_(registry_, host_.now(), host_.wall_now(), context.logger),
+      core_(registry_, host_.now(), host_.wall_now(), context.logger,
+            {.loaded_at_once = jobs_loaded_at_once}),
       seen_(registry_.applied()) {
   master_.act(context_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
     if (core == nullptr) return;

@@ -88,18 +88,57 @@ GroupDemands GroupSizer::incomplete_groups(WallTime now) const {
   GroupDemands all;
   if (!has_groups(state_)) return all;
   for (const GroupKey& key : unsettled_groups(state_, now)) {
-    const std::vector<Member> members = members_of(key);
-    Resources announced;  // The latest job's value counts.
-    for (const Member& one : members) {
-      const std::string& text = one.spec().settings.colocate_resources;
-      if (text.empty() || now - one.job->submitted_at > group_announcement_time) continue;
-      if (auto parsed = Resources::parse(text)) announced = *std::move(parsed);
-    }
-    const auto is_open = [](const Member& one) { return one.unplaced > 0 || one.is_waiting; };
-    if (!announced.empty() || std::ranges::any_of(members, is_open))
-      all.emplace(key, sum_of(members, announced));
+    if (auto demand = demand_of(key, now)) all.emplace(key, *std::move(demand));
   }
   return all;
+}
+
+std::optional<GroupDemand> GroupSizer::demand_of(const GroupKey& key, WallTime now) const {
+  const std::vector<Member> members = members_of(key);
+  Resources announced;  // The latest job's value counts.
+  for (const Member& one : members) {
+    const std::string& text = one.spec().settings.colocate_resources;
+    if (text.empty() || now - one.job->submitted_at > group_announcement_time) continue;
+    if (auto parsed = Resources::parse(text)) announced = *std::move(parsed);
+  }
+  const auto is_open = [](const Member& one) { return one.unplaced > 0 || one.is_waiting; };
+  if (announced.empty() && std::ranges::none_of(members, is_open)) return std::nullopt;
+  return sum_of(members, announced);
+}
+
+void GroupSizer::on_changed(const JobRecord* job) {
+  if (job == nullptr) return;
+  for (const StageSpec& stage : job->spec.stages) {
+    if (!stage.settings.colocate.empty())
+      changed_.emplace(stage.settings.project, stage.settings.colocate);
+  }
+}
+
+void GroupSizer::on(const ClusterEvent& event) {
+  if (event.job) on_changed(state_.find(event.job));
+  if (event.kind != ClusterEvent::Kind::document_changed) return;
+  if (const auto service = service_of_document(event.document)) {
+    for (const JobQueueKey& version : instances_.names().called(*service))
+      on_changed(state_.find(version.job));
+  }
+}
+
+const std::set<GroupKey>& GroupSizer::update_begun(WallTime now) {
+  if (!std::exchange(has_read_all_, true) && has_groups(state_))
+    changed_.merge(unsettled_groups(state_, now));
+  if (now >= review_at_) {
+    changed_.merge(begun_);
+    review_at_ = now + group_announcement_time;
+  }
+  for (const GroupKey& key : std::exchange(changed_, {})) {
+    const auto demand = demand_of(key, now);
+    if (demand && demand->home && (demand->has_waiting || !demand->missing.empty())) {
+      begun_.insert(key);
+    } else {
+      begun_.erase(key);
+    }
+  }
+  return begun_;
 }
 
 std::vector<GroupSizer::Member> GroupSizer::members_of(const GroupKey& group) const {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +39,13 @@ class GroupSizer {
 
   // Returns the groups with members that wait or are still to come.
   GroupDemands incomplete_groups(WallTime now) const;
+  std::optional<GroupDemand> demand_of(const GroupKey&,
+                                       WallTime now) const;  // None: it is complete.
+
+  void on_changed(const JobRecord*);  // The job may be null.
+  void on(const ClusterEvent&);
+  // Returns the groups that have an agent and may lack members there. Reads only changed groups.
+  const std::set<GroupKey>& update_begun(WallTime now);
 
  private:
   struct Member {
@@ -58,6 +66,10 @@ class GroupSizer {
   const ClusterState& state_;
   const JobInstances& instances_;
   const Homes& homes_;
+  std::set<GroupKey> changed_;
+  std::set<GroupKey> begun_;
+  WallTime review_at_{};  // Announcements expire without an event.
+  bool has_read_all_ = false;
 };
 
 }  // namespace cluster::jobs

@@ -39,16 +39,25 @@ Resources assumed_resources(const PoolMachineType& type) {
 }
 
 GroupRooms::GroupRooms(const ClusterState& state, Rooms& rooms, const RoomMaker& room_maker,
-                       const Allocator& allocator, GroupDemands groups)
+                       const Allocator& allocator, GroupSizer& sizer, WallTime now)
     : state_(state),
       rooms_(rooms),
       room_maker_(room_maker),
       allocator_(allocator),
-      groups_(std::move(groups)) {
-  if (groups_.empty()) return;
-  has_pools_ = !documents::pools.rows(state).empty();
-  for (const auto& [key, group] : groups_) {
-    if (group.home) promise(*group.home, group);
+      sizer_(sizer),
+      now_(now),
+      begun_(sizer.update_begun(now)),
+      has_pools_(!documents::pools.rows(state).empty()) {
+  if (has_pools_) make_promises();  // Otherwise they concern only new groups.
+}
+
+void GroupRooms::make_promises() {
+  if (std::exchange(has_promised_, true)) return;
+  for (const GroupKey& key : begun_) {
+    auto group = sizer_.demand_of(key, now_);
+    if (!group || !group->home) continue;
+    promise(*group->home, *group);
+    groups_.emplace(key, *std::move(group));
   }
 }
 
@@ -138,15 +147,19 @@ void GroupRooms::on_chosen(const StageSpec& stage, const AgentId& home) {
 void GroupRooms::on_launched(const StageSpec& stage, const AgentId& agent) {
   suitable_.clear();
   const auto promised = promised_.find(agent);
-  if (promised != promised_.end() && find(stage) != nullptr &&
+  if (promised != promised_.end() &&
+      groups_.contains({stage.settings.project, stage.settings.colocate}) &&
       promised->second.compatible(stage.resources))
     promised->second -= stage.resources;
 }
 
-const GroupDemand* GroupRooms::find(const StageSpec& stage) const {
+const GroupDemand* GroupRooms::find(const StageSpec& stage) {
   if (stage.settings.colocate.empty()) return nullptr;
-  const auto found = groups_.find({stage.settings.project, stage.settings.colocate});
-  return found == groups_.end() ? nullptr : &found->second;
+  make_promises();
+  const GroupKey key{stage.settings.project, stage.settings.colocate};
+  if (const auto found = groups_.find(key); found != groups_.end()) return &found->second;
+  auto group = sizer_.demand_of(key, now_);
+  return group ? &groups_.emplace(key, *std::move(group)).first->second : nullptr;
 }
 
 Resources GroupRooms::unpromised(const AgentId& agent, bool with_preemption) const {

@@ -25,7 +25,8 @@ Resources assumed_resources(const PoolMachineType&);
 class GroupRooms {
  public:
   // The references must outlive this object.
-  GroupRooms(const ClusterState&, Rooms&, const RoomMaker&, const Allocator&, GroupDemands);
+  GroupRooms(const ClusterState&, Rooms&, const RoomMaker&, const Allocator&, GroupSizer&,
+             WallTime now);
 
   // Returns the open rooms that a task without a home should not use.
   std::vector<AgentRoom*> excluded_for(const StageSpec&);
@@ -40,7 +41,8 @@ class GroupRooms {
   void on_launched(const StageSpec&, const AgentId&);
 
  private:
-  const GroupDemand* find(const StageSpec&) const;
+  const GroupDemand* find(const StageSpec&);
+  void make_promises();
   bool preempts(const StageSpec&) const;
   bool is_within_quota(const GroupDemand&, const Resources&) const;
   Resources unpromised(const AgentId&, bool with_preemption) const;
@@ -50,7 +52,11 @@ class GroupRooms {
   Rooms& rooms_;
   const RoomMaker& room_maker_;
   const Allocator& allocator_;
-  const GroupDemands groups_;
+  const GroupSizer& sizer_;
+  const WallTime now_;
+  const std::set<GroupKey>& begun_;
+  GroupDemands groups_;  // Those that this round has needed.
+  bool has_promised_ = false;
   bool has_pools_ = false;
   std::optional<std::vector<AgentRecord>> machine_types_;  // They are read when they are needed.
   std::map<std::string, Resources> promised_to_roles_;

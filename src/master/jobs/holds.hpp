@@ -43,6 +43,7 @@ class Holds {
   // placement. Returns true if that changes the result of `allows`.
   bool review_guarantee(const StageKey&, const Resources& need, const Allocator&);
 
+  bool has_bookings() const { return !bookings_.empty(); }
   // True if no agent is held for anybody.
   bool empty() const { return bookings_.empty() && !awaited_; }
   // True if nothing keeps tasks of the stage from starting on the agent now.

@@ -2,6 +2,7 @@
 // that have changed.
 #include <algorithm>
 
+#include "master/jobs/colocations.hpp"
 #include "master/jobs/instances.hpp"
 
 namespace cluster::jobs {
@@ -48,9 +49,15 @@ void JobInstances::forget_satisfied() {
     classify(changed_.extract(changed_.begin()).value());
 }
 
-const WaitingJobs& JobInstances::update_waiting() {
+WaitingJobs::Changes JobInstances::update_waiting() {
   for (const JobQueueKey& order : std::exchange(changed_, {})) classify(order);
-  return waiting_;
+  return waiting_.take_changes();
+}
+
+void JobInstances::refine(const JobId& id) {
+  const auto book = find(id);
+  if (book != jobs_.end() && !std::exchange(book->second.is_refined, true))
+    mark_changed(id, book->second);
 }
 
 void JobInstances::mark_changed(const JobId& id, JobProgress& book) {
@@ -64,22 +71,19 @@ void JobInstances::classify(const JobQueueKey& order) {
   if (!has_launchable(book)) return;
   const JobSpec& job = record(order).spec;
   std::optional<Importance> highest;
-  std::optional<std::size_t> first;
-  std::string shape;
+  std::vector<WaitingStage> stages;
   for (std::size_t i = 0; i < book.stages.size(); ++i) {
     if (book.stages[i].ready.empty()) continue;
     highest = std::max(highest, std::optional(importance_of_waiting(job.stages[i])));
     if (launchable(book, book.stages[i]) == 0) continue;
-    if (!first) {
-      first = i;
-      shape = shape_of_stage(job, i);
-    } else if (!shape.empty() && shape != shape_of_stage(job, i)) {
-      shape.clear();
-    }
+    stages.push_back({.number = i, .ready = book.stages[i].ready.size()});
+    const TaskSettings& settings = job.stages[i].settings;
+    // A coarse class of groups is skipped while a new group of its project is being committed.
+    book.is_refined = book.is_refined || find_group_home(registry_, settings).has_value();
   }
-  waiting_.add({order, first.value()}, {.importance = highest.value(),
-                                        .role = role_of(job.stages.front()),
-                                        .shape = std::move(shape)});
+  JobClass its = class_of_job(job, stages, book.is_refined);
+  its.importance = highest.value();
+  waiting_.add({order, stages.front().number}, its);
 }
 
 }  // namespace cluster::jobs

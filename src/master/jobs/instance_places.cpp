@@ -1,21 +1,63 @@
 #include "master/jobs/instance_places.hpp"
 
 #include <map>
+#include <set>
 
 namespace cluster::jobs {
+
+namespace {
+
+IndexTerms rule_name_terms(const JobRecord& job) {
+  if (is_terminal(job.state)) return {};
+  return {job.spec.id.value(), lookup_name_of(job.spec), job.spec.service};
+}
+constexpr TableIndex<JobRecord> jobs_by_rule_name{"jobs by name", rule_name_terms};
+
+// This is much smaller, and enough unless a rule names other jobs.
+IndexTerms service_name_terms(const JobRecord& job) {
+  return job.spec.service.empty() ? IndexTerms() : IndexTerms{job.spec.service};
+}
+constexpr TableIndex<JobRecord> jobs_by_service_name{"jobs by service", service_name_terms};
+
+IndexTerms avoided_name_terms(const JobRecord& job) {
+  IndexTerms terms;
+  for (const StageSpec& stage : job.spec.stages) {
+    for (const PlacementRule& rule : stage.settings.placement) {
+      if (rule.rule == PlacementOperator::apart && !is_terminal(job.state))
+        terms.push_back(rule.value);
+    }
+  }
+  return terms;
+}
+constexpr TableIndex<JobRecord> jobs_by_avoided_name{"jobs by avoided name", avoided_name_terms};
+
+std::set<JobId> jobs_with_terms(const ClusterState& state, const TableIndex<JobRecord>& index,
+                                const IndexTerms& terms) {
+  std::set<JobId> ids;
+  for (const std::string& term : terms) {
+    if (term.empty()) continue;
+    for (const JobRecord* job : state.jobs().lookup(index, term)) ids.insert(job->spec.id);
+  }
+  return ids;
+}
+
+}  // namespace
 
 InstancePlaces::InstancePlaces(const ClusterState& state, const JobRecord& job,
                                const std::map<AgentId, Shared<std::vector<AgentFeature>>>& features)
     : state_(state), job_(job), agents_(job.spec, 0) {
   PlacementRules& rules = agents_.rules();
-  for (const auto& [id, other] : state.jobs()) {
-    if (!is_terminal(other.state)) rules.add_from(other.spec);
-  }
+  for (const JobId& id : jobs_with_terms(state, jobs_by_avoided_name, rule_name_terms(job)))
+    rules.add_from(state.jobs().at(id).spec);
   for (const auto& [id, agent] : state.agents()) {
     const auto known = features.find(id);
     agents_.add(agent, known == features.end() ? nullptr : &known->second.get(), nullptr);
   }
-  for (const auto& [id, other] : state.jobs()) {
+  std::set<JobId> counted = jobs_with_terms(state, jobs_by_rule_name, rules.names());
+  counted.merge(jobs_with_terms(state, jobs_by_service_name, {job.spec.service}));
+  if (state.jobs().contains(job.spec.id)) counted.insert(job.spec.id);
+  for (const JobId& id : counted) {
+    const JobRecord& other = state.jobs().at(id);
     if (!is_terminal(other.state) && rules.counts(other.spec)) count(other);
   }
 }

@@ -20,6 +20,10 @@ constexpr std::size_t ready_of_array = 2'000;
 
 using State = Instance::State;
 
+bool is_unplaced(State state) {
+  return state == State::ready || state == State::resting || state == State::launching;
+}
+
 bool is_wanted_of(const JobRecord& job, std::size_t stage, const JobTask& task) {
   const bool is_open =
       job.stages.empty() || job.stages[stage].outcome == StageRecord::Outcome::open;
@@ -40,11 +44,15 @@ bool runs_completely(const JobRecord& job) {
 
 }  // namespace
 
-JobInstances::JobInstances(const ClusterState& registry, Time now, WallTime wall)
-    : registry_(registry) {
-  for (const auto& [id, record] : registry.jobs()) {
-    if (!is_terminal(record.state)) load(record, now, wall);
+void JobInstances::load_some(std::size_t count, Time now, WallTime wall) {
+  if (!unread_) return;
+  auto next = registry_.jobs().lower_bound(*unread_);
+  for (; count > 0 && next != registry_.jobs().end(); --count, ++next) {
+    if (!is_terminal(next->second.state) && !orders_.contains(next->first))
+      load(next->second, now, wall);
   }
+  unread_ = next == registry_.jobs().end() ? std::nullopt : std::optional(next->first);
+  for (const JobQueueKey& order : std::exchange(changed_, {})) classify(order);
 }
 
 void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
@@ -385,6 +393,7 @@ void JobInstances::enter(const InstanceRef& ref, JobProgress& book, State state,
   Instance& instance = stage.instances.at(ref.index);
   instance.state = state;
   instance.since = since;
+  if (is_unplaced(state) && book.unplaced++ == 0) unplaced_.insert(orders_.at(ref.job));
   switch (state) {
     case State::idle: break;
     case State::ready:
@@ -436,6 +445,7 @@ void JobInstances::leave(const InstanceRef& ref, JobProgress& book) {
     }
     case State::succeeded: ++stage.left; break;
   }
+  if (is_unplaced(instance.state) && --book.unplaced == 0) unplaced_.erase(orders_.at(ref.job));
   instance.state = State::idle;
 }
 

@@ -56,13 +56,19 @@ struct JobProgress {
   bool has_outcomes = false;  // The registry decides when its stages have ended.
   bool waits = false;         // For other jobs.
   bool is_changed = false;    // Its class has to be computed again.
+  bool is_refined = false;
+  std::size_t unplaced = 0;  // Ready, resting and launching instances.
   std::vector<StageProgress> stages;
 };
 
 class JobInstances {
  public:
   // `registry` must outlive this object and is read at every call.
-  JobInstances(const ClusterState& registry, Time now, WallTime wall);
+  explicit JobInstances(const ClusterState& registry) : registry_(registry) {}
+
+  // Reads the next jobs of the registry. Events may arrive between two calls.
+  void load_some(std::size_t count, Time now, WallTime wall);
+  bool is_loading() const { return unread_.has_value(); }
 
   void on(const ClusterEvent&, Time now, WallTime wall);
 
@@ -97,7 +103,10 @@ class JobInstances {
   // Drops changed jobs that have nothing to launch, so that `has_demand` stays cheap.
   void forget_satisfied();
   // Classifies the jobs that have changed. Launches leave the classes as they are.
-  const WaitingJobs& update_waiting();
+  WaitingJobs::Changes update_waiting();
+  void refine(const JobId&);  // See `class_of_job`.
+  // The jobs with instances that are ready, resting or being launched.
+  const std::set<JobQueueKey>& unplaced() const { return unplaced_; }
   const WaitingJobs& waiting() const { return waiting_; }  // As of the last update.
 
   // True if a instance has become ready, or a stage may start, since the last call.
@@ -149,6 +158,8 @@ class JobInstances {
   std::set<std::pair<Time, InstanceRef>> retired_;     // When to kill their tasks.
   std::set<std::pair<JobId, std::uint32_t>> aborted_;  // Gangs of which only some members run.
   std::set<JobQueueKey> stopping_;
+  std::set<JobQueueKey> unplaced_;
+  std::optional<JobId> unread_ = JobId();  // `load_some` continues here.
   WaitingJobs waiting_;
   std::set<JobQueueKey> changed_;  // Their entries in `waiting_` may be outdated.
   bool news_ = false;

@@ -29,6 +29,7 @@ std::string problem_of_progress(const StageProgress& stage, const JobTasks& task
 }  // namespace
 
 std::string JobInstances::broken_invariant() const {
+  if (is_loading()) return {};
   std::size_t stopping = 0;
   for (const auto& [id, job] : registry_.jobs()) {
     if (orders_.contains(id) == is_terminal(job.state))

@@ -64,13 +64,19 @@ std::string missing_names(const Agents& agents, const Resources& need) {
   return text;
 }
 
-// True if one of the names is that of the job, its service or one of its tasks.
-bool is_job_named(const JobSpec& job, const std::set<std::string>& names) {
-  if (names.empty()) return false;
-  const std::string prefix = job.id.value() + ".";
-  const auto task = names.lower_bound(prefix);
-  return names.contains(job.id.value()) || names.contains(job.name) ||
-         names.contains(job.service) || (task != names.end() && task->starts_with(prefix));
+// Returns the jobs for which one of the names is that of the job, its service or one of its tasks.
+std::set<JobQueueKey> jobs_named(const JobNames& known, const std::set<std::string>& names) {
+  std::set<JobQueueKey> jobs;
+  for (const std::string& name : names) {
+    jobs.insert(known.called(name).begin(), known.called(name).end());
+    for (auto dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
+      const std::string id = name.substr(0, dot);
+      for (const JobQueueKey& order : known.called(id)) {
+        if (order.job.value() == id) jobs.insert(order);
+      }
+    }
+  }
+  return jobs;
 }
 
 }  // namespace
@@ -100,16 +106,24 @@ PendingInstances JobCore::pending(Time now, const JobId& only, std::size_t limit
                                   const HeldBackAgents& held_back, const FeaturesOfAgents& features,
                                   const std::set<std::string>& named) const {
   Listing listing{.limit = limit, .held_back = held_back, .features = features};
-  for (const bool is_first : {true, false}) {
-    for (const auto& [order, book] : instances_.jobs()) {
-      if (!book.active || (!only.empty() && only != order.job)) continue;
-      if (is_job_named(instances_.record(order).spec, named) != is_first) continue;
-      for (std::size_t stage = 0; stage < book.stages.size(); ++stage) {
-        // Each stage of a named job has a row, which carries its reason.
-        listing.limit = is_first ? std::max(limit, listing.result.rows.size() + 1) : limit;
-        list_pending(now, {order, stage}, listing);
-      }
+  const std::set<JobQueueKey> first = jobs_named(instances_.names(), named);
+  const auto list = [&](const JobQueueKey& order) {
+    const JobProgress& book = instances_.jobs().at(order);
+    if (!book.active || (only && only != order.job)) return;
+    for (std::size_t stage = 0; stage < book.stages.size(); ++stage) {
+      // Each stage of a named job has a row, which carries its reason.
+      listing.limit =
+          first.contains(order) ? std::max(limit, listing.result.rows.size() + 1) : limit;
+      list_pending(now, {order, stage}, listing);
     }
+  };
+  std::ranges::for_each(first, list);
+  std::size_t counted = 0;
+  for (const JobQueueKey& order :
+       only ? instances_.names().called(only.value()) : instances_.unplaced()) {
+    if (listing.result.rows.size() >= limit && ++counted > PendingInstances::counted_jobs_max)
+      break;
+    if (!first.contains(order)) list(order);
   }
   return std::move(listing.result);
 }
@@ -281,7 +295,7 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
     return waits + ", but " + why;
   }
   if (std::string ending = room_maker_.what_for(key); !ending.empty()) return ending;
-  if (std::string refusal = why_refused(key); !refusal.empty()) return refusal;
+  if (std::string refusal = failure_of(key).refusal; !refusal.empty()) return refusal;
   return waits + ", and too little is free there" +
          reservations_.explain(job, spec.resources, home);
 }
@@ -385,8 +399,8 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
       !missing.empty()) {
     return missing;
   }
-  if (!spec.settings.colocate.empty() && refused_.contains({order, stage}))
-    return refused_.at({order, stage});
+  const StageFailure failure = failure_of({order, stage});
+  if (!spec.settings.colocate.empty() && !failure.refusal.empty()) return failure.refusal;
   const std::size_t agents = registry_.agents().size();
   constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
   if (!listing.spend(1 + job.stages.size() / stages_in_step +
@@ -411,17 +425,14 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
   away += reservations_.explain(job, spec.resources);
   if (!connected_) return "the job scheduler is connecting to its master";
   if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty()) return ending;
-  if (std::string refusal = why_refused({order, stage}); !refusal.empty()) {
-    return refusal;
-  }
+  if (!failure.refusal.empty()) return failure.refusal;
   if (std::string awaited = why_awaited({order, stage}); !awaited.empty()) return awaited;
   if (std::string held = why_held({order, stage}); !held.empty()) return held;
-  const auto forbidden = forbidden_.find({order, stage});
-  if (forbidden != forbidden_.end()) {
-    if (forbidden->second.empty()) {
+  if (failure.forbidden) {
+    if (failure.forbidden->empty()) {
       return "no agent that its placement rules allow has that much free at present" + away;
     }
-    return "its placement rules allow no agent: " + forbidden->second;
+    return "its placement rules allow no agent: " + *failure.forbidden;
   }
   if (const std::size_t members = instances_.jobs().at(order).stages[stage].ready.size();
       spec.settings.gang && members > 1) {

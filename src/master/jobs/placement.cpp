@@ -18,7 +18,7 @@ namespace cluster::jobs {
 
 bool JobCore::wants_places() const {
   // Also room that was kept, and is not needed any more, becomes free in a round.
-  return connected_ && is_round_due_ &&
+  return connected_ && !instances_.is_loading() && is_round_due_ &&
          (instances_.has_demand() || room_maker_.keeps_room() || holds_.is_due() ||
           reservations_.is_due() || holds_.awaited());
 }
@@ -29,7 +29,7 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   if (holds_.awaited() && !instances_.has_demand()) holds_.await(std::nullopt);
   effects.withdrawn = holds_.limit_offers(market.allocator);
   update_reservations(market);
-  if (!connected_) return;
+  if (!connected_ || instances_.is_loading()) return;
   is_round_due_ = is_limited_ = false;
   next_round_ = time_never;
   forbidden_.clear();
@@ -42,14 +42,16 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
                : JobInstances::launchable(book->second, book->second.stages[stage.second]);
   };
   room_maker_.review(now, waiting_of, market, effects.evictions);
-  if (!instances_.has_demand()) return parked_.clear();
+  update_classes(now);
+  if (!instances_.has_demand()) return;
   rooms_.begin(now, market);
+  blocked_.review(now, registry_, rooms_, market.allocator);
   addresses_.review();
-  Round round{.market = market,
-              .effects = effects,
-              .were_starved = std::exchange(starved_, {}),
-              .group_rooms = GroupRooms(registry_, rooms_, room_maker_, market.allocator,
-                                        groups_.incomplete_groups(wall_))};
+  Round round{
+      .market = market,
+      .effects = effects,
+      .were_starved = std::exchange(starved_, {}),
+      .group_rooms = GroupRooms(registry_, rooms_, room_maker_, market.allocator, groups_, wall_)};
   serve_all(now, round);
   if (!is_limited_) {
     make_room(now, round);
@@ -164,7 +166,14 @@ std::optional<JobCore::Place> JobCore::find_next(Time now, const StageKey& stage
   return std::nullopt;
 }
 
+// A round proposes one change of each project's groups, whose commit begins another round.
+bool JobCore::awaits_group_commit(const StageSpec& stage, const Round& round) const {
+  return round.groups.contains(stage.settings.project) &&
+         lacks_group_home(registry_, stage.settings);
+}
+
 void JobCore::update_reservations(const Market& market) {
+  if (reservations_.is_idle()) return;
   const auto is_launching = [this](const std::string& service, std::uint32_t index) {
     return std::ranges::any_of(instances_.names().called(service), [&](const JobQueueKey& order) {
       const JobProgress& book = instances_.jobs().at(order);
@@ -173,10 +182,13 @@ void JobCore::update_reservations(const Market& market) {
       return index < all.size() && all[index].state == Instance::State::launching;
     });
   };
-  reservations_.update(market.allocator, {.is_launching = is_launching,
-                                          .is_preempting = [this](const AgentId& agent) {
-                                            return room_maker_.keeps_room_on(agent);
-                                          }});
+  const auto is_preempting = [this](const AgentId& agent) {
+    return room_maker_.keeps_room_on(agent);
+  };
+  reservations_.update(market.allocator,
+                       {.is_launching = is_launching, .is_preempting = is_preempting},
+                       rooms_.collect(market.allocator));
+  rooms_.collect(market.allocator);  // The update's own changes are no reason for another one.
 }
 
 // An instance that returns to its volumes may use what is reserved for it.
@@ -213,6 +225,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
   if (!has_located_volumes(now, stage, index, home, round)) return std::nullopt;
+  if (awaits_group_commit(spec, round)) return std::nullopt;
   std::vector<AgentRoom*> without_address;
   const auto next_agent = [&] {
     return home ? choose_home(stage, *home)
@@ -233,9 +246,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     if (lacks_group_home(registry_, spec.settings)) {
       // The commit begins another round. The timer covers a refusal.
       const std::string& project = spec.settings.project;
-      if (auto groups = round.groups.contains(project)
-                            ? std::nullopt
-                            : record_group_home(registry_, spec.settings, agent->id)) {
+      if (auto groups = record_group_home(registry_, spec.settings, agent->id)) {
         round.groups.emplace(project, *std::move(groups));
         round.group_rooms.on_chosen(spec, agent->id);
       }
@@ -318,7 +329,11 @@ void JobCore::launch(Time now, Place&& place, Round& round) {
   if (room_maker_.use(agent, place.stage, round.market.allocator)) round.next = now;
   ++counts_.placed;
   ++round.placed;
-  stalled_.erase(place.stage);
+  if (stalled_.erase(place.stage) > 0) {
+    const JobProgress& book = instances_.jobs().at(place.stage.first);
+    if (JobInstances::launchable(book, book.stages[place.stage.second]) > 0)
+      stalled_[place.stage] = now;
+  }
   const JobSpec& job = instances_.record(place.stage.first).spec;
   round.group_rooms.on_launched(job.stages[place.stage.second], agent);
   std::vector<VolumeHome> homes = homes_.missing_on(agent, job, place.instance.index);

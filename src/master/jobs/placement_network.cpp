@@ -8,6 +8,21 @@
 
 namespace cluster::jobs {
 
+namespace {
+
+// Returns the smallest interval that has the span and these ports.
+std::optional<Interval> span_with_ports(std::optional<Interval> span, const Resources& resources) {
+  const auto ports = resources.values().find("ports");
+  const Ranges* ranges =
+      ports == resources.values().end() ? nullptr : std::get_if<Ranges>(&ports->second);
+  if (ranges == nullptr || ranges->empty()) return span;
+  const Interval known = span.value_or(ranges->front());
+  return Interval{std::min(known.first, ranges->front().first),
+                  std::max(known.end, ranges->back().end)};
+}
+
+}  // namespace
+
 Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord& agent,
                                         bool has_address, Round& round) {
   const JobRecord& record = instances_.record(stage.first);
@@ -19,8 +34,11 @@ Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord
   // Published ports are open on every machine, so tasks get them only as a last resort.
   std::optional<Resources> unpublished;
   if (!network.ports.empty() || maps_ports) {
-    if (!round.published) round.published = all_published_ports(registry_);
-    unpublished = offered - *round.published;
+    if (const auto span = span_with_ports(round.port_span, offered); span != round.port_span) {
+      round.port_span = span;
+      round.published = all_published_ports(registry_, span.value());
+    }
+    unpublished = offered - round.published;
     if (!with_mapped_ports(spec.resources, network, *unpublished)) unpublished.reset();
   }
   const Resources& free = unpublished ? *unpublished : offered;

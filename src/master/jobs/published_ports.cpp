@@ -30,10 +30,12 @@ std::vector<const JobRecord*> jobs_publishing(const ClusterState& state, std::ui
   return state.jobs().lookup(jobs_by_port, number_term(port));
 }
 
-Resources all_published_ports(const ClusterState& state) {
+Resources all_published_ports(const ClusterState& state, Interval within) {
   Ranges ranges;
-  for (const auto& [term, ids] : state.jobs().terms(jobs_by_port)) {
-    const std::uint64_t port = number_in_term(term);
+  const auto& all = state.jobs().terms(jobs_by_port);
+  for (auto at = all.lower_bound(number_term(within.first)); at != all.end(); ++at) {
+    const std::uint64_t port = number_in_term(at->first);
+    if (port >= within.end) break;
     ranges.push_back({port, port + 1});
   }
   Resources ports;

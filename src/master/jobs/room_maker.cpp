@@ -47,7 +47,10 @@ std::size_t add_gang_peers(const ClusterState& state, std::size_t first,
 
 void RoomMaker::review(Time now, const WaitingOf& waiting_of, const Market& market,
                        std::vector<Eviction>& evictions) {
-  std::erase_if(pauses_, [&](const auto& item) { return item.second.until + pause_max <= now; });
+  while (!pause_ends_.empty() && pause_ends_.begin()->first + pause_max <= now) {
+    for (const StageKey& stage : pause_ends_.begin()->second) pauses_.erase(stage);
+    pause_ends_.erase(pause_ends_.begin());
+  }
   std::map<StageKey, std::uint32_t> waiting;
   std::vector<AgentId> over;
   for (auto& [agent, kept] : kept_) {
@@ -79,9 +82,17 @@ void RoomMaker::release(const AgentId& agent, Allocator& allocator) {
 
 void RoomMaker::pause(Time now, const StageKey& stage) {
   Pause& pause = pauses_[stage];
+  if (const auto old = pause_ends_.find(pause.until); old != pause_ends_.end())
+    old->second.erase(stage);
   pause.length = std::clamp(pause.length * 2, pause_min, pause_max);
   // Pauses end together, because each end causes a round.
   pause.until = std::chrono::ceil<std::chrono::seconds>(now + pause.length);
+  pause_ends_[pause.until].insert(stage);
+}
+
+Time RoomMaker::paused_until(const StageKey& stage) const {
+  const auto paused = pauses_.find(stage);
+  return paused == pauses_.end() ? Time::min() : paused->second.until;
 }
 
 std::uint32_t RoomMaker::kept_for(const StageKey& stage) const {
@@ -91,8 +102,7 @@ std::uint32_t RoomMaker::kept_for(const StageKey& stage) const {
 }
 
 bool RoomMaker::is_due(Time now, const StageKey& stage, std::uint32_t waiting) const {
-  const auto paused = pauses_.find(stage);
-  return waiting > kept_for(stage) && (paused == pauses_.end() || paused->second.until <= now);
+  return paused_until(stage) <= now && waiting > kept_for(stage);
 }
 
 void RoomMaker::make(Time now, const StageKey& stage, const JobSpec& job, std::uint32_t waiting,
@@ -258,10 +268,8 @@ Time RoomMaker::deadline(Time now) const {
     next =
         std::min(next, kept.evictions.empty() ? kept.until : std::min(kept.until, kept.repeat_at));
   }
-  for (const auto& [stage, pause] : pauses_) {
-    if (pause.until > now) next = std::min(next, pause.until);
-  }
-  return next;
+  const auto pause = pause_ends_.upper_bound(now);
+  return pause == pause_ends_.end() ? next : std::min(next, pause->first);
 }
 
 }  // namespace cluster::jobs

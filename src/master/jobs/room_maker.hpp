@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ class RoomMaker {
   // True if it is time to look for tasks that could end for a stage of which so many instances
   // wait.
   bool is_due(Time now, const StageKey&, std::uint32_t waiting) const;
+  Time paused_until(const StageKey&) const;  // A time in the past: it is not paused.
   // Ends tasks for these instances. `agents` are all agents that suit the stage, whatever is free
   // there.
   void make(Time now, const StageKey&, const JobSpec&, std::uint32_t waiting, StageAgents& agents,
@@ -85,6 +87,7 @@ class RoomMaker {
     Duration length{};  // The next one is twice as long.
   };
   std::map<StageKey, Pause> pauses_;
+  std::map<Time, std::set<StageKey>> pause_ends_;
   AgentId last_examined_;  // The next search begins after it.
   std::uint64_t evictions_ = 0;
 };

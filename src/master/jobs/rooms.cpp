@@ -19,21 +19,37 @@ bool search_rooms(std::vector<Resources>& misses, const Resources& need, const a
 
 }  // namespace
 
+std::set<AgentId> Rooms::collect(Allocator& allocator) {
+  std::set<AgentId> agents;
+  for (Allocator::Room& room : allocator.take_changed_rooms()) {
+    collected_[room.agent] = std::move(room.free);
+    agents.insert(std::move(room.agent));
+  }
+  return agents;
+}
+
 void Rooms::begin(Time now, const Market& market) {
   std::erase_if(trials_, [&](const auto& trial) { return trial.second <= now; });
   changed_ = std::exchange(closed_, {});
   not_new_.clear();
-  for (Allocator::Room& room : market.allocator.take_changed_rooms()) {
-    AgentFacts facts = market.facts_of(room.agent);
-    features_[room.agent] = std::move(facts.features);
-    changed_.insert(room.agent);
-    if (room.free.empty()) {
-      rooms_.erase(room.agent);
+  collect(market.allocator);
+  touched_ = changed_;
+  for (auto& [agent, free] : std::exchange(collected_, {})) {
+    AgentFacts facts = market.facts_of(agent);
+    features_[agent] = std::move(facts.features);
+    touched_.insert(agent);
+    AgentRoom& room = rooms_[agent];
+    const Scalar before = room.free.cpus();
+    if (free.empty()) {
+      by_cpus_.erase({Scalar() - before, agent});
+      rooms_.erase(agent);
+      changed_.erase(agent);
     } else {
-      rooms_[room.agent] = {.free = std::move(room.free), .has_problem = facts.has_problem};
+      room = {.free = std::move(free), .has_problem = facts.has_problem};
+      rank(agent, room, before);
+      changed_.insert(agent);
     }
   }
-  std::erase_if(changed_, [this](const AgentId& agent) { return !rooms_.contains(agent); });
   for (const AgentId& agent : changed_) {
     AgentRoom* room = find(agent);
     room->is_closed = room->has_problem && trials_.contains(agent);
@@ -42,6 +58,16 @@ void Rooms::begin(Time now, const Market& market) {
     } else {
       on_grown(*room);
     }
+  }
+}
+
+void Rooms::rank(const AgentId& agent, AgentRoom& room, Scalar cpus_before) {
+  const Scalar used = Scalar() - room.free.cpus();
+  if (auto known = by_cpus_.extract({Scalar() - cpus_before, agent})) {
+    known.key().first = used;
+    by_cpus_.insert(std::move(known));
+  } else {
+    by_cpus_.emplace(std::pair(used, agent), &room);
   }
 }
 
@@ -78,7 +104,9 @@ bool Rooms::has_new(const Resources& need) {
 
 void Rooms::take(Time now, const AgentId& agent, const Resources& resources) {
   AgentRoom& room = rooms_.at(agent);
+  const Scalar before = room.free.cpus();
   room.free -= resources;
+  rank(agent, room, before);
   if (!room.has_problem) return;
   trials_[agent] = now + trial_interval_;
   close(agent);
@@ -86,7 +114,9 @@ void Rooms::take(Time now, const AgentId& agent, const Resources& resources) {
 
 void Rooms::give_back(const AgentId& agent, const Resources& resources) {
   AgentRoom& room = rooms_.at(agent);
+  const Scalar before = room.free.cpus();
   room.free += resources;
+  rank(agent, room, before);
   room.is_closed = false;
   closed_.erase(agent);
   trials_.erase(agent);
@@ -95,7 +125,9 @@ void Rooms::give_back(const AgentId& agent, const Resources& resources) {
 
 void Rooms::refresh(const AgentId& agent, const Market& market) {
   const auto [room, is_new] = rooms_.try_emplace(agent);
+  const Scalar before = room->second.free.cpus();
   room->second.free = market.allocator.available(agent);
+  rank(agent, room->second, before);
   if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
 }
 

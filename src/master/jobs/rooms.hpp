@@ -41,6 +41,8 @@ class Rooms {
   // An agent with a problem gets one task in this time, which shows whether others could start.
   explicit Rooms(Duration trial_interval) : trial_interval_(trial_interval) {}
 
+  // Returns the agents whose free resources have changed since the last call or round.
+  std::set<AgentId> collect(Allocator&);
   // Begins a round: takes what has changed, and opens the rooms that the last round has closed.
   void begin(Time now, const Market&);
 
@@ -48,6 +50,10 @@ class Rooms {
   AgentRoom* find(const AgentId&);
   const AgentRoom* find(const AgentId&) const;
   std::map<AgentId, AgentRoom>& all() { return rooms_; }
+  // The rooms in the order of their free cpus, the most first, and then of their agents.
+  using ByCpus = std::map<std::pair<Scalar, AgentId>, AgentRoom*>;
+  const ByCpus& by_cpus() const { return by_cpus_; }
+  const std::set<AgentId>& touched() const { return touched_; }  // Changed before this round.
   // True if this much is free on an agent where less may have been free in the last round.
   bool has_new(const Resources& need);
   // True if no agent has this much free.
@@ -68,10 +74,14 @@ class Rooms {
 
  private:
   void on_grown(const AgentRoom&);
+  void rank(const AgentId&, AgentRoom&, Scalar cpus_before);
 
   const Duration trial_interval_;
   std::map<AgentId, AgentRoom> rooms_;  // Only those with free resources.
   FeaturesOfAgents features_;
+  ByCpus by_cpus_;
+  std::map<AgentId, Resources> collected_;  // For the next round.
+  std::set<AgentId> touched_;
   std::set<AgentId> changed_;        // Since the last round.
   std::set<AgentId> closed_;         // In this round.
   std::map<AgentId, Time> trials_;   // When agents with a problem may get their next task.

@@ -29,8 +29,14 @@ struct JobCore::Round {
   };
   std::map<std::string, Newcomers> newcomers{};
   std::map<std::string, SetDocument> groups{};  // At most one change of each co-location document.
-  std::optional<Resources> published{};         // Computed when it is needed.
+  Resources published{};  // The published ports within `port_span`, which grows as needed.
+  std::optional<Interval> port_span{};
   std::map<StageKey, Streak> streaks{};
+  std::map<StageKey, std::vector<std::string>> needs{};
+  std::size_t settled =
+      0;  // Classes that were blocked, and jobs that were refined, after an attempt.
+  std::map<JobClass, Blockage> preempting{};      // These get a place only if other tasks end.
+  std::map<JobClass, std::size_t> with_places{};  // The value of `placed` when some were found.
 };
 
 // An instance for which resources are claimed.

@@ -7,6 +7,16 @@
 
 namespace cluster::jobs {
 
+namespace {
+
+// A round that has taken long ends only after some progress: a launch, or so many classes and jobs
+// that the next round need not visit.
+constexpr std::size_t settled_min = 8;
+// Choosing a role compares all of them. With more, those without a chance are removed in one pass.
+constexpr std::size_t unswept_roles_max = 16;
+
+}  // namespace
+
 // The jobs of one role and importance.
 struct JobCore::RoleQueue {
   std::string role;
@@ -16,16 +26,17 @@ struct JobCore::RoleQueue {
 };
 
 void JobCore::serve_all(Time now, Round& round) {
-  const auto were_parked = std::exchange(parked_, {});
+  const std::map<JobClass, bool> active = blocked_.active();
   const JobTurns no_turns(served_);
   std::map<Importance, std::vector<RoleQueue>, std::greater<>> levels;
-  for (const JobTurns::Class& jobs : instances_.update_waiting().classes()) {
+  for (const auto& [its_class, was_blocked] : active) {
+    const JobTurns::Class& jobs = *instances_.waiting().classes().find(its_class);
     std::vector<RoleQueue>& queues = levels[jobs.first.importance];
     const JobTurns::Rank first = no_turns.first_rank_in(jobs);
     if (queues.empty() || queues.back().role != jobs.first.role)
       queues.push_back({.role = jobs.first.role, .first_turns = no_turns, .first = first});
     queues.back().first = std::min(queues.back().first, first);
-    if (!were_parked.contains(jobs.first) || !park(jobs, round))
+    if (!was_blocked || !park(jobs, first.second, false, round))
       queues.back().first_turns.add(jobs);
   }
   for (auto& [importance, queues] : levels) {
@@ -40,10 +51,13 @@ void JobCore::serve(Time now, std::vector<RoleQueue>& queues, Round& round) {
   const auto comes_first = [&](const RoleQueue& a, const RoleQueue& b) {
     return round.market.allocator.goes_before(a.role, b.role);
   };
+  std::size_t swept_at = SIZE_MAX;
   while (!queues.empty()) {
-    const bool is_late = round.placed > 0 && !round.market.has_time();
+    const bool is_late =
+        (round.placed > 0 || round.settled >= settled_min) && !round.market.has_time();
     if (is_late || instances_.launching_count() >= tuning_.launching_max) {
       is_limited_ = true;
+      if (is_late && round.placed == 0) round.next = now;
       return;
     }
     const auto queue = std::ranges::min_element(queues, comes_first);
@@ -52,56 +66,34 @@ void JobCore::serve(Time now, std::vector<RoleQueue>& queues, Round& round) {
     ++counts_.visited;
     const bool is_placed = place_next(now, order, round);
     if (is_placed) queue->again.push_back(order);
+    const bool is_parked =
+        !is_placed && !turns.empty() && park(turns.job_class(), order, true, round);
     if (turns.empty()) {
       queue->again.pop_front();
-    } else if (!is_placed && park(turns.job_class(), round)) {
+    } else if (is_parked) {
       turns.pop_class();
     } else {
+      if (!is_placed && !turns.job_class().first.is_refined) {
+        instances_.refine(order.job);
+        ++round.settled;
+      }
       turns.pop_job();
     }
     if (turns.empty() && queue->again.empty()) queues.erase(queue);
+    if (is_parked && queues.size() > unswept_roles_max &&
+        std::exchange(swept_at, round.placed) != round.placed)
+      sweep(queues, round);
   }
 }
 
-// Returns true, and records why, if no job of the class can get a place in the rest of the round.
-bool JobCore::park(const JobTurns::Class& jobs, Round& round) {
-  if (jobs.first.shape.empty()) return false;
-  const StageKey stage = *jobs.second.begin();
-  const JobSpec& job = instances_.record(stage.first).spec;
-  const StageSpec& spec = job.stages[stage.second];
-  const Allocator& allocator = round.market.allocator;
-  const auto refusal = allocator.refusal_of(
-      {jobs_framework(), AgentId(), spec.resources, account_of(job, stage.second)});
-  if (refusal && !refusal->is_of_agent) {
-    parked_[jobs.first] = refusal->why;
-    return true;
+void JobCore::sweep(std::vector<RoleQueue>& queues, Round& round) {
+  for (RoleQueue& queue : queues) {
+    JobTurns& turns = queue.first_turns;
+    while (!turns.empty() && park(turns.job_class(), turns.job(), false, round)) turns.pop_class();
   }
-  if (is_within_guarantee(spec, allocator) || !rooms_.is_full_for(spec.resources)) return false;
-  parked_[jobs.first] = room_maker_.why_limit_is_kept(stage, spec);
-  return true;
-}
-
-// Returns the jobs that still wait, without those of parked classes, in the order of their turns.
-JobCore::JobsByImportance JobCore::jobs_in_turn() {
-  JobsByImportance all;
-  for (const auto& [its_class, jobs] : instances_.update_waiting().classes()) {
-    if (parked_.contains(its_class)) continue;
-    for (const auto& [order, stage] : jobs) all[its_class.importance].push_back(order);
-    counts_.visited += jobs.size();
-  }
-  for (auto& [importance, jobs] : all) {
-    std::ranges::sort(jobs);
-    std::ranges::rotate(jobs, std::ranges::upper_bound(jobs, served_));
-  }
-  return all;
-}
-
-std::string JobCore::why_refused(const StageKey& stage) const {
-  if (const auto own = refused_.find(stage); own != refused_.end()) return own->second;
-  const auto& waiting = instances_.waiting().jobs();
-  const auto job = waiting.find(stage.first);
-  const auto parked = job == waiting.end() ? parked_.end() : parked_.find(job->second);
-  return parked == parked_.end() ? "" : parked->second;
+  std::erase_if(queues, [](const RoleQueue& queue) {
+    return queue.first_turns.empty() && queue.again.empty();
+  });
 }
 
 }  // namespace cluster::jobs

@@ -31,6 +31,11 @@ std::set<std::string> manifests_of(const JobSpec& job) {
   return manifests;
 }
 
+IndexTerms uploading_terms(const JobRecord& job) {
+  return manifests_of(job.spec).empty() ? IndexTerms() : IndexTerms{""};
+}
+constexpr TableIndex<JobRecord> jobs_with_uploads{"jobs with uploads", uploading_terms};
+
 }  // namespace
 
 UploadCollector::UploadCollector(const ClusterState& state, Time now) : state_(state) {
@@ -110,7 +115,8 @@ bool UploadCollector::read_schedules() {
 
 std::map<std::string, WallTime> UploadCollector::last_uses() const {
   std::map<std::string, WallTime> uses;
-  for (const auto& [id, job] : state_.jobs()) {
+  for (const JobRecord* one : state_.jobs().lookup(jobs_with_uploads)) {
+    const JobRecord& job = *one;
     // The job of a version is active for as long as its service can roll back to it.
     const WallTime until = is_terminal(job.state) ? job.ended_at : WallTime::max();
     for (const std::string& manifest : manifests_of(job.spec))

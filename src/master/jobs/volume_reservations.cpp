@@ -130,6 +130,8 @@ void VolumeReservations::on(const ClusterEvent& event) {
     if (service) services_.insert(*service);
     if (!service) service = service_of_document(event.document);
     if (service && services_.contains(*service)) changed_.insert(*service);
+  } else if (event.kind == Kind::role_changed) {
+    for (const auto& [agent, services] : by_agent_) unsettled_.insert(agent);
   } else if (event.job) {
     const JobRecord* job = services_.empty() ? nullptr : state_.find(event.job);
     if (job != nullptr && services_.contains(job->spec.service)) changed_.insert(job->spec.service);
@@ -140,21 +142,36 @@ void VolumeReservations::on(const ClusterEvent& event) {
   }
 }
 
-void VolumeReservations::update(Allocator& allocator, const Hooks& hooks) {
+void VolumeReservations::update(Allocator& allocator, const Hooks& hooks,
+                                std::set<AgentId> agents) {
+  agents.merge(std::exchange(unsettled_, {}));
+  for (const std::string& service : std::exchange(changed_, {}))
+    recompute(service, allocator, agents);
   // The allocator forgets what is held on an agent that registers again, so all is charged anew.
-  for (const auto& [service, entries] : entries_) {
-    for (const Entry& entry : entries) {
-      allocator.recover(master::reservation_holder(entry.wanted.agent), entry.wanted.agent,
-                        entry.held, Time::min(), entry.wanted.account);
-    }
-  }
-  for (const std::string& service : std::exchange(changed_, {})) recompute(service);
+  // It never recovers more than is held, so an entry that `recompute` has released does no harm.
+  for_each_on(agents, [&](const std::string&, const Entry& entry) {
+    allocator.recover(master::reservation_holder(entry.wanted.agent), entry.wanted.agent,
+                      entry.held, Time::min(), entry.wanted.account);
+  });
   // If an agent has too little for all, instances that wait to start there come first.
   for (const bool is_first_pass : {true, false}) {
-    for (auto& [service, entries] : entries_) {
-      for (Entry& entry : entries) {
-        if (entry.wanted.is_waiting == is_first_pass) hold(service, entry, allocator, hooks);
-      }
+    for_each_on(agents, [&](const std::string& service, Entry& entry) {
+      if (entry.wanted.is_waiting == is_first_pass) hold(service, entry, allocator, hooks);
+    });
+  }
+}
+
+void VolumeReservations::for_each_on(
+    const std::set<AgentId>& agents,
+    const std::function<void(const std::string& service, Entry&)>& visit) {
+  std::set<std::string> services;
+  for (const AgentId& agent : agents) {
+    if (const auto its = by_agent_.find(agent); its != by_agent_.end())
+      services.insert(its->second.begin(), its->second.end());
+  }
+  for (const std::string& service : services) {
+    for (Entry& entry : entries_.at(service)) {
+      if (agents.contains(entry.wanted.agent)) visit(service, entry);
     }
   }
 }
@@ -166,18 +183,36 @@ void VolumeReservations::hold(const std::string& service, Entry& entry, Allocato
   if (hooks.is_preempting(wanted.agent)) part = common_resources(part, entry.held);
   // Beyond its role's quota, the instance could not start anyway.
   const auto refusal = allocator.refusal_of({jobs_framework(), AgentId(), part, wanted.account});
-  if (refusal && !refusal->is_of_agent) part = only_disk(part.scalar("disk"));
-  if (!wanted.is_move_target && hooks.is_launching(service, wanted.instance)) part = {};
+  if (refusal && !refusal->is_of_agent) {
+    part = only_disk(part.scalar("disk"));
+    unsettled_.insert(wanted.agent);
+  }
+  if (!wanted.is_move_target && hooks.is_launching(service, wanted.instance)) {
+    part = {};
+    unsettled_.insert(wanted.agent);
+  }
   CLUSTER_CHECK(wanted.resources.contains(part), "no more is held than is reserved", wanted.agent);
   allocator.charge(master::reservation_holder(wanted.agent), wanted.agent, part, wanted.account);
   entry.held = std::move(part);
 }
 
-void VolumeReservations::recompute(const std::string& service) {
+// Releases the service's reservations, and adds their agents and those of the new ones to `agents`.
+void VolumeReservations::recompute(const std::string& service, Allocator& allocator,
+                                   std::set<AgentId>& agents) {
+  for (const Entry& old : entries_[service]) {
+    const AgentId& agent = old.wanted.agent;
+    allocator.recover(master::reservation_holder(agent), agent, old.held, Time::min(),
+                      old.wanted.account);
+    agents.insert(agent);
+    by_agent_[agent].erase(service);
+    if (by_agent_[agent].empty()) by_agent_.erase(agent);
+  }
   std::vector<Entry> entries;
   const AgentId source = agent_of_evacuation(service);
   for (VolumeReservation& wanted :
        source ? reservations_of_sets(homes_, source) : reservations_of(state_, homes_, service)) {
+    agents.insert(wanted.agent);
+    by_agent_[wanted.agent].insert(service);
     const Entry* before = find(service, wanted.instance, wanted.agent);
     entries.push_back({std::move(wanted), before == nullptr ? Resources() : before->held});
   }

@@ -49,7 +49,9 @@ class VolumeReservations {
     std::function<bool(const AgentId&)> is_preempting;
   };
   // Call it before each round. A reservation takes what is free, and the rest when tasks end.
-  void update(Allocator&, const Hooks&);
+  // `agents`: their free resources have changed since the last call.
+  void update(Allocator&, const Hooks&, std::set<AgentId> agents);
+  bool is_idle() const { return entries_.empty() && changed_.empty(); }
 
   // Frees what is held for the instance on the agent, and returns it.
   Resources release(Allocator&, const std::string& service, std::uint32_t instance, const AgentId&);
@@ -67,8 +69,10 @@ class VolumeReservations {
     Resources held{};
   };
   Entry* find(const std::string& service, std::uint32_t instance, const AgentId&);
-  static void hold(const std::string& service, Entry&, Allocator&, const Hooks&);
-  void recompute(const std::string& service);
+  void for_each_on(const std::set<AgentId>&,
+                   const std::function<void(const std::string& service, Entry&)>&);
+  void hold(const std::string& service, Entry&, Allocator&, const Hooks&);
+  void recompute(const std::string& service, Allocator&, std::set<AgentId>& agents);
 
   const ClusterState& state_;
   const Homes& homes_;
@@ -76,6 +80,8 @@ class VolumeReservations {
   std::set<std::string> changed_;
   // The keys are services, and the documents of evacuations. No list is empty.
   std::map<std::string, std::vector<Entry>> entries_;
+  std::map<AgentId, std::set<std::string>> by_agent_;  // Keys of `entries_`.
+  std::set<AgentId> unsettled_;  // Their reservations depend on quotas or launches.
 };
 
 }  // namespace cluster::jobs

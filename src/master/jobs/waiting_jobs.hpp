@@ -3,9 +3,11 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "api/model/importance.hpp"
 #include "api/rules/job_names.hpp"
@@ -15,9 +17,12 @@ namespace cluster::jobs {
 struct JobClass {
   Importance importance;
   std::string role;
-  // The resources and the account of each waiting task. Empty: these jobs are tried one by one,
-  // because they may preempt, are tied to agents, or wait with tasks of several sizes.
-  std::string shape{};
+  std::string shape{};  // Describes the waiting tasks.
+  // The following are the same for equal shapes.
+  bool is_refined = false;     // The shape has more than resources and account.
+  bool is_simple = false;      // One kind of task waits, without a gang, a group or volumes.
+  bool may_hold_room = false;  // See backfill.hpp.
+
   friend bool operator==(const JobClass&, const JobClass&) = default;
   // The most important class comes first.
   friend bool operator<(const JobClass& a, const JobClass& b) {
@@ -25,8 +30,15 @@ struct JobClass {
   }
 };
 
-// Returns `JobClass::shape` for the tasks of one stage.
-std::string shape_of_stage(const JobSpec&, std::size_t stage);
+// Returns the class of a job of which these stages wait, apart from its importance. Most jobs wait
+// only for room or quota, so a class is refined only when that has not explained a failure.
+struct WaitingStage {
+  std::size_t number = 0;
+  std::size_t ready = 0;
+};
+JobClass class_of_job(const JobSpec&, const std::vector<WaitingStage>&, bool is_refined);
+// Returns the same text for stages that the same agents can run, whatever runs there.
+std::string demand_text(const JobSpec&, const WaitingStage&);
 
 class WaitingJobs {
  public:
@@ -36,11 +48,20 @@ class WaitingJobs {
   void add(const StageKey&, const JobClass&);  // The job must not be in a class.
   void remove(const JobQueueKey&);
 
+  // The classes that have gained or lost jobs since the last call, and those of the jobs that may
+  // hold room or have a group.
+  struct Changes {
+    std::set<JobClass> classes{};
+    std::set<JobQueueKey> jobs{};
+  };
+  Changes take_changes() { return std::exchange(changes_, {}); }
+
   const Classes& classes() const { return classes_; }
   const std::map<JobQueueKey, JobClass>& jobs() const { return jobs_; }
 
  private:
   Classes classes_;
+  Changes changes_;
   std::map<JobQueueKey, JobClass> jobs_;
 };
 

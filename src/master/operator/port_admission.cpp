@@ -49,18 +49,24 @@ std::vector<PublishedPort> ports_to_publish(const Request& request, const Cluste
   return ports;
 }
 
+IndexTerms agent_port_terms(const AgentRecord& agent) {
+  if (agent.state == AgentRecord::State::gone) return {};
+  return {"tcp" + number_term(agent.endpoint.port), "vxlan" + number_term(agent.network.vxlan_port),
+          "wireguard" + number_term(agent.network.wireguard_port)};
+}
+constexpr TableIndex<AgentRecord> agents_by_port{"agents by port", agent_port_terms};
+
 // Returns an empty text if the port is not reserved.
 std::string reserved_port_user(const PublishedPort& port, const ClusterState& state,
                                const std::vector<Endpoint>& masters) {
   const bool is_tcp = port.protocol == "tcp";
   if (is_tcp && port.port == ssh_port) return "SSH";
   if (is_tcp && std::ranges::count(masters, port.port, &Endpoint::port) > 0) return "a master";
-  for (const auto& [id, agent] : state.agents()) {
-    if (agent.state == AgentRecord::State::gone) continue;
-    if (is_tcp && port.port == agent.endpoint.port) return "an agent";
-    if (!is_tcp && port.port == agent.network.vxlan_port) return "VXLAN";
-    if (!is_tcp && port.port == agent.network.wireguard_port) return "WireGuard";
-  }
+  const auto& used = state.agents().terms(agents_by_port);
+  const std::string number = number_term(port.port);
+  if (is_tcp && used.contains("tcp" + number)) return "an agent";
+  if (!is_tcp && used.contains("vxlan" + number)) return "VXLAN";
+  if (!is_tcp && used.contains("wireguard" + number)) return "WireGuard";
   return {};
 }
 

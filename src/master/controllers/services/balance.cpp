@@ -122,11 +122,18 @@ Resources unused_on(const ClusterState& state, const AgentRecord& agent) {
 MovePlan find_moves(const ClusterState& state, const Instances& now, const jobs::Bookings& bookings,
                     WallTime at, std::uint32_t count) {
   const StageSpec& stage = now.job->spec.stages.front();
-  Places places = places_of(state, now, bookings, at);
-  const bool is_spread = std::ranges::all_of(
-      places, [](const auto& place) { return place.second.instances.size() <= 1; });
+  std::map<AgentId, std::uint32_t> used;
+  bool is_spread = true;
+  for (const Instance& one : now.all) {
+    if (one.is_wanted && one.is_running && ++used[one.agent] > 1) is_spread = false;
+  }
   if (is_spread && stage.settings.placement.empty()) return {};
   InstancePlaces ranks(state, *now.job);
+  const auto is_ideal = [&](const auto& one) {
+    return ranks.rank_of(one.first, one.first) == PlaceRank();
+  };
+  if (std::ranges::all_of(used, is_ideal)) return {};
+  Places places = places_of(state, now, bookings, at);
   MovePlan plan{.moves = {}, .unevenness = unevenness_of(places, ranks)};
   // All replacements start before the first instance that moves has gone.
   InstancePlaces with_both = ranks;

@@ -10,6 +10,7 @@
 #include "master/controllers/services/rollout.hpp"
 #include "master/jobs/stage_agents.hpp"
 #include "master/jobs/volume_reservations.hpp"
+#include "master/state/document_index.hpp"
 
 namespace cluster::services {
 namespace {
@@ -48,6 +49,15 @@ void subtract_if_compatible(Resources& from, const Resources& part) {
   if (from.compatible(part)) from -= part;
 }
 
+IndexTerms volume_place_terms(const ServiceVolumes& volumes) {
+  IndexTerms terms;
+  for (const VolumeHome& home : volumes.homes) terms.push_back(home.agent);
+  for (const VolumeMove& move : volumes.moves) terms.push_back(move.to);
+  return terms;
+}
+constexpr DocumentIndex<documents::volumes, volume_place_terms> volumes_by_place{
+    "volumes by present or next agent"};
+
 // Places the successors of running instances in what the service could use of each agent.
 class CapacityCheck {
  public:
@@ -65,7 +75,6 @@ class CapacityCheck {
     if (std::ranges::all_of(running_, [&](const auto& one) { return fits_in_place(one); }))
       return {};
     if (std::string why = exceeded_limit(); !why.empty()) return why;
-    collect_reservations();
     std::size_t movable = 0;
     for (std::size_t i = 0; i < replaced_; ++i) {
       const ReplacedInstance& one = running_[i];
@@ -127,13 +136,13 @@ class CapacityCheck {
     return "that agent lacks " + (missing.empty() ? "the ports" : missing.to_string());
   }
 
-  void collect_reservations() {
+  // Stopped instances of other services keep their room.
+  void subtract_reservations(Resources& available, const AgentId& agent) const {
     const jobs::Homes homes(state_);
-    for (const std::string& service : documents::volumes.keys(state_)) {
-      if (service == next_.service) continue;
-      for (const auto& one : jobs::reservations_of(state_, homes, service)) {
-        Resources& sum = reserved_[one.agent];
-        if (sum.compatible(one.resources)) sum += one.resources;
+    for (const auto& volumes : volumes_by_place.lookup(state_, agent.value())) {
+      if (volumes.key() == next_.service) continue;
+      for (const auto& one : jobs::reservations_of(state_, homes, volumes.key())) {
+        if (one.agent == agent) subtract_if_compatible(available, one.resources);
       }
     }
   }
@@ -151,7 +160,7 @@ class CapacityCheck {
     const auto [entry, is_new] = available_.try_emplace(agent.id, agent.total);
     Resources& available = entry->second;
     if (!is_new || !available.contains(stage_.resources)) return available;
-    subtract_if_compatible(available, reserved_[agent.id]);
+    subtract_reservations(available, agent.id);
     const TasksOfAgent* tasks = state_.tasks_of(agent.id);
     if (tasks == nullptr || tasks_read_ > tasks_read_max) return available;
     tasks_read_ += tasks->keys.size();
@@ -211,8 +220,7 @@ class CapacityCheck {
   const StageSpec& stage_;
   const std::vector<std::string> needs_;
   const std::vector<ReplacedInstance> running_;
-  const std::size_t replaced_;             // This many of the running instances get a successor.
-  std::map<AgentId, Resources> reserved_;  // For stopped instances of other services.
+  const std::size_t replaced_;  // This many of the running instances get a successor.
   std::map<AgentId, Resources> available_;
   std::size_t tasks_read_ = 0;
 };

@@ -119,7 +119,9 @@ void ServiceCore::on_agent(Time now, const ClusterEvent& event) {
   const bool is_lost = event.kind == ClusterEvent::Kind::agent_lost;
   if (follow_drain(event.agent, now) || is_lost) mark_all_on(event.agent, now);
   on_volumes(now, event.agent, {});
-  for (const std::string& service : agent_watchers_) wake(service, now);
+  // These compare all agents, so in a large cluster they handle several events at once.
+  const Duration delay = static_cast<int>(state_.agents().size() / 200) * tuning_.settle_interval;
+  for (const std::string& service : agent_watchers_) wake(service, now + delay);
   if (!is_lost) keys_.reschedule(master::own_key, now + tuning_.balance_after);  // It may be new.
 }
 

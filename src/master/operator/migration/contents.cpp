@@ -15,6 +15,7 @@
 #include "base/text/base64.hpp"
 #include "master/controllers/schedules/followers.hpp"
 #include "master/controllers/services/changes.hpp"
+#include "master/jobs/colocation_pages.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {
@@ -244,18 +245,17 @@ class ProjectReader {
   }
 
   void bind_groups() {
-    const auto stored = documents::colocations.find(state_, project_);
-    if (!stored) return;
+    const ColocationRecord stored = jobs::ColocationPages(state_, project_).merged();
     // A group without a name stands for all tasks that mount the volume.
-    for (const auto& [name, place] : stored->followed) {
+    for (const auto& [name, place] : stored.followed) {
       if (MigratedVolume* copy = find_copy(name, place.agent))
         copy->bindings.push_back({.kind = Binding::group});
     }
-    for (const auto& [name, agent] : stored->volumes) {
+    for (const auto& [name, agent] : stored.volumes) {
       MigratedVolume* copy = find_copy(name, agent);
       if (copy == nullptr) continue;
       tied_.insert(name);
-      for (const auto& [group, home] : stored->groups) {
+      for (const auto& [group, home] : stored.groups) {
         if (home == agent) copy->bindings.push_back({.kind = Binding::group, .name = group});
       }
     }

@@ -267,6 +267,8 @@ StateEdits edits_to_bind(const ClusterState& state, const master::VolumeReports:
                                                                  ? std::nullopt
                                                                  : std::optional(to_json(stored))));
   }
+  for (const DocumentRecord* page : documents::colocations.rows(state, project + '/'))
+    edits.push_back(document_edit(page->name, std::nullopt));
   edits.push_back(
       document_edit(colocation_documents + project,
                     groups == ColocationRecord() ? std::nullopt : std::optional(to_json(groups))));

@@ -183,6 +183,9 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
   const auto& documents = call.state.documents();
   if (request.action == ProjectAction::release &&
       changed_project(call.state, request, documents.get(document_of_project(request.name)))) {
+    for (const DocumentRecord* page :
+         documents_under(call.state, colocation_documents + request.name + '/'))
+      call.effects.propose(RemoveDocument{.name = page->name, .replaces = page->revision});
     for (const char* prefix : {colocation_documents, migration_documents}) {
       if (const DocumentRecord* its = documents.get(prefix + request.name))
         call.effects.propose(RemoveDocument{.name = its->name, .replaces = its->revision});

@@ -93,16 +93,11 @@ const std::array<char, wire::frame_header_size>& SessionContext::frame_header(
 }
 
 std::shared_ptr<void> SessionContext::count_anonymous(const std::string& host) {
-  constexpr long of_host_max = 500;
-  constexpr long total_max = 10'000;
-  std::erase_if(anonymous_, [](const auto& one) { return one.second.expired(); });
-  long total = 0;
-  for (const auto& one : anonymous_) total += one.second.use_count();
-  std::weak_ptr<void>& of_host = anonymous_[host];
-  if (total >= total_max || of_host.use_count() >= of_host_max) return nullptr;
-  std::shared_ptr<void> counted = of_host.lock();
-  if (!counted) of_host = counted = std::make_shared<char>();
-  return counted;
+  constexpr std::size_t of_host_max = 500;
+  constexpr std::size_t total_max = 10'000;
+  if (anonymous_->size() >= total_max || anonymous_->count(host) >= of_host_max) return nullptr;
+  return {anonymous_.get(),
+          [all = anonymous_, own = anonymous_->insert(host)](void*) { all->erase(own); }};
 }
 
 void SessionContext::flush_later(std::shared_ptr<TcpSession> session) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -134,7 +135,9 @@ class SessionContext {
   asio::steady_timer ack_timer_;  // Set while `unacknowledged_` is not empty.
   Bytes framed_;                  // The payload whose header is cached, until it is sent.
   std::array<char, wire::frame_header_size> frame_header_{};
-  std::map<std::string, std::weak_ptr<void>> anonymous_;  // The sessions of a host share one.
+  // The host of each anonymous session. Sessions may outlive this object.
+  std::shared_ptr<std::multiset<std::string>> anonymous_ =
+      std::make_shared<std::multiset<std::string>>();
   Time warned_at_ = Time::min();
   std::uint64_t unsaid_ = 0;
 };

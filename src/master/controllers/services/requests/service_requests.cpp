@@ -66,29 +66,33 @@ std::string problem_of_growth(const ClusterState& state, const ServiceRecord& be
 template <class Body>
 DocumentChange::Make make_document(const Call& call, const Body& request, std::string name,
                                    MakeService make) {
-  return [&state = call.state, features = call.core.all_features(), is_forced = request.is_forced,
-          wants_version = request.wants_version, name = std::move(name),
-          make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
-    const auto known = services::find_service(state, name);
-    if (!known && known.error().code != Errc::not_found) return known.error();
-    auto made = make(known ? &known->record : nullptr);
-    if (!made) return std::move(made).error();
-    const auto growth = registry::growth_by_service(state, name, made->record.instances);
-    if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
-    if (known) {
-      std::string problem = problem_of_growth(state, known->record, *made);
-      if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
-      if (!is_forced)
-        problem = services::problem_of_capacity(state, features, known->record, *made);
-      if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
-    }
-    ChangedDocument changed{.value =
-                                made->is_same ? document->value : Bytes(to_json(made->record))};
-    if (wants_version)
-      changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
-    changed.jobs = std::move(made->jobs);
-    return changed;
-  };
+  // Only running instances need a check of the capacity.
+  const bool is_new = !call.state.documents().contains(document_of_service(name));
+  return
+      [&state = call.state,
+       features = is_new ? services::FeaturesByAgent() : call.core.all_features(),
+       is_forced = request.is_forced, wants_version = request.wants_version, name = std::move(name),
+       make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
+        const auto known = services::find_service(state, name);
+        if (!known && known.error().code != Errc::not_found) return known.error();
+        auto made = make(known ? &known->record : nullptr);
+        if (!made) return std::move(made).error();
+        const auto growth = registry::growth_by_service(state, name, made->record.instances);
+        if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
+        if (known) {
+          std::string problem = problem_of_growth(state, known->record, *made);
+          if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
+          if (!is_forced)
+            problem = services::problem_of_capacity(state, features, known->record, *made);
+          if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
+        }
+        ChangedDocument changed{.value =
+                                    made->is_same ? document->value : Bytes(to_json(made->record))};
+        if (wants_version)
+          changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
+        changed.jobs = std::move(made->jobs);
+        return changed;
+      };
 }
 
 // A service without volumes has no document of them.
@@ -184,13 +188,16 @@ bool is_about_group_volume(const wire::ChangeServiceRequest& change) {
 
 void release_group_volume(const Call& call, const VolumeHome& home) {
   const auto needed = jobs::forget_group_volume(call.state, home.volume, home.agent);
-  if (!needed) return call.reply(wire::Done{});
+  if (needed.empty()) return call.reply(wire::Done{});
+  for (std::size_t i = 0; i + 1 < needed.size(); ++i) call.effects.propose(needed[i]);
   call.change_document(
-      needed->name, "forget volume " + home.volume,
-      [&state = call.state, home](const DocumentRecord*) -> Result<ChangedDocument> {
-        const auto next = jobs::forget_group_volume(state, home.volume, home.agent);
-        if (!next) return Error{Errc::not_found, "no group has the volume " + home.volume};
-        return ChangedDocument{.value = next->value};
+      needed.back().name, "forget volume " + home.volume,
+      [&state = call.state, home](const DocumentRecord* page) -> Result<ChangedDocument> {
+        for (const SetDocument& next : jobs::forget_group_volume(state, home.volume, home.agent)) {
+          if (page != nullptr && next.name == page->name)
+            return ChangedDocument{.value = next.value};
+        }
+        return Error{Errc::not_found, "no group has the volume " + home.volume};
       });
 }
 

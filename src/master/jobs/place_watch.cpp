@@ -1,0 +1,40 @@
+#include "master/jobs/place_watch.hpp"
+
+#include "api/rules/stage_needs.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+JobSpec watched_part_of(const StageSpec& stage) {
+  JobSpec job;
+  StageSpec& part = job.stages.emplace_back();
+  part.resources = stage.resources;
+  part.settings.network.ports = stage.settings.network.ports;
+  for (const PlacementRule& one : stage.settings.placement) {
+    using enum PlacementOperator;
+    if (one.weight == 0 && (one.rule == is || one.rule == like || one.rule == unlike))
+      part.settings.placement.push_back(one);
+  }
+  return job;
+}
+
+}  // namespace
+
+PlaceWatch::PlaceWatch(const JobSpec& job, const WaitingStage& stage)
+    : job_(watched_part_of(job.stages[stage.number])),
+      needs_(needs_of_stage(job, stage.number)),
+      wanted_(job.stages[stage.number].settings.gang ? stage.ready : 1),
+      rules_(job_, 0) {}
+
+void PlaceWatch::update(const ClusterState& state, const Rooms& rooms, const AgentId& id) {
+  if (const auto known = places_.extract(id)) sum_ -= known.mapped();
+  const AgentRoom* room = rooms.find(id);
+  if (room == nullptr || !has_room_for(job_.stages.front(), room->free)) return;
+  const AgentRecord* agent = state.find(id);
+  if (agent == nullptr || rules_.judge(rules_.class_of(*agent)).broken) return;
+  const std::vector<AgentFeature>* features = rooms.features_of(id);
+  if (features != nullptr && !unmet_need(needs_, *features).empty()) return;
+  sum_ += places_[id] = capacity_for(job_.stages.front(), room->free);
+}
+
+}  // namespace cluster::jobs
