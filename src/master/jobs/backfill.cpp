@@ -183,7 +183,7 @@ Time JobCore::hold_room(Time now, const Market& market) {
   const std::optional<AwaitedRoom> before = holds_.awaited();
   if (before && (!stalled_.contains(before->stage) || !lacks_only_room(before->stage))) {
     holds_.await(std::nullopt);
-    starved_.clear();
+    forget_starved();
     return now;  // Others may start where room was held.
   }
   if (first.empty()) return time_never;
@@ -213,7 +213,7 @@ Time JobCore::hold_room(Time now, const Market& market) {
   searched_at_ = now;
   holds_.await(std::move(room));
   if (before && before != holds_.awaited()) {
-    starved_.clear();
+    forget_starved();
     return now;
   }
   return now + search_interval;

@@ -2,6 +2,7 @@
 // active again when that may have changed, like a blocked evaluation of Nomad. Pure.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,6 +34,7 @@ struct Trigger {
     service,  // The agents of this service's volumes have changed.
     groups,   // The co-location entries of this project have changed.
     secrets,
+    holds,    // Agents are held for others than before.
     cluster,  // An agent's record, a pool or an evacuation has changed.
   };
   Kind kind = Kind::cluster;

@@ -34,6 +34,11 @@ void JobCore::unblock(const ClusterEvent& event) {
   }
 }
 
+void JobCore::forget_starved() {
+  starved_.clear();
+  blocked_.on({Trigger::Kind::holds});
+}
+
 void JobCore::update_classes(Time now) {
   const WaitingJobs::Changes changes = instances_.update_waiting();
   for (const JobClass& its_class : changes.classes) {
@@ -116,6 +121,13 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
     return true;
   }
   if (!was_tried || !its_class.is_refined) return false;
+  if (!holds_.empty() && its_class.is_simple && !blockage.preempts && starved_.contains(stage) &&
+      !room_maker_.keeps_room()) {
+    // All room that is large enough is held for others.
+    blockage.needs.emplace(spec.resources.to_string(), spec.resources);
+    blockage.triggers.insert({Trigger::Kind::holds});
+    return true;
+  }
   // Only a launch can use up the places that an earlier search of this round has found.
   if (const auto known = round.with_places.find(its_class);
       known != round.with_places.end() && known->second == round.placed)

@@ -70,7 +70,7 @@ void JobCore::on_time(Time now, JobEffects& effects) {
 
 void JobCore::on_holds_changed() {
   is_round_due_ = true;
-  starved_.clear();
+  forget_starved();
 }
 
 // The registry reports the ends of tasks that it knows; updates matter only for those that it never

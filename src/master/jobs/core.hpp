@@ -143,6 +143,7 @@ class JobCore {
 
   // blocking.cpp
   void unblock(const ClusterEvent&);
+  void forget_starved();
   void update_classes(Time now);
   bool park(const JobTurns::Class&, const JobQueueKey&, bool was_tried, Round&);
   bool add_blockage(const StageKey&, const JobClass&, bool was_tried, Blockage&, Round&);

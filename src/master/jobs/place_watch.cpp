@@ -1,5 +1,6 @@
 #include "master/jobs/place_watch.hpp"
 
+#include "api/rules/spot.hpp"
 #include "api/rules/stage_needs.hpp"
 
 namespace cluster::jobs {
@@ -15,6 +16,7 @@ JobSpec watched_part_of(const StageSpec& stage) {
     if (one.weight == 0 && (one.rule == is || one.rule == like || one.rule == unlike))
       part.settings.placement.push_back(one);
   }
+  if (avoids_spot(stage.settings)) part.settings.placement.push_back(rule_against_spot());
   return job;
 }
 

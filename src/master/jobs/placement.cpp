@@ -44,6 +44,8 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   room_maker_.review(now, waiting_of, market, effects.evictions);
   update_classes(now);
   if (!instances_.has_demand()) return;
+  // Room that was held for a job that no longer waits is open to others at once.
+  if (holds_.awaited() && !stalled_.contains(holds_.awaited()->stage)) forget_starved();
   rooms_.begin(now, market);
   blocked_.review(now, registry_, rooms_, market.allocator);
   addresses_.review();

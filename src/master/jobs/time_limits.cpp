@@ -34,14 +34,14 @@ std::optional<WallTime> failed_unstarted_at(const JobRecord& job) {
   return at;
 }
 
-bool has_limits(const JobSpec& job) {
+}  // namespace
+
+bool has_time_limits(const JobSpec& job) {
   return job.settings.job_time_max > Duration::zero() || !job.settings.deadline.empty() ||
          std::ranges::any_of(job.stages, [](const StageSpec& stage) {
            return stage.settings.stage_time_max > Duration::zero();
          });
 }
-
-}  // namespace
 
 std::optional<WallTime> latest_end(const JobRecord& job, std::size_t number, WallTime now) {
   const StageSpec& stage = job.spec.stages[number];
@@ -70,7 +70,7 @@ std::optional<WallTime> latest_end(const JobRecord& job, std::size_t number, Wal
 TimeLimits::TimeLimits(const ClusterState& registry, master::KeyQueue& keys)
     : registry_(registry), keys_(keys) {
   for (const auto& [id, job] : registry.jobs()) {
-    if (has_limits(job.spec)) keys_.wake(id.value());
+    if (has_time_limits(job.spec)) keys_.wake(id.value());
   }
 }
 
@@ -78,7 +78,7 @@ void TimeLimits::on(const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
     const JobRecord* job = event.kind == Kind::job_submitted ? registry_.find(event.job) : nullptr;
-    const bool is_new = job != nullptr && has_limits(job->spec);
+    const bool is_new = job != nullptr && has_time_limits(job->spec);
     const bool is_change = event.kind == Kind::job_changed && keys_.contains(event.job.value());
     if (is_new || is_change) keys_.wake(event.job.value());
   }

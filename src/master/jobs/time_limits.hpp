@@ -12,6 +12,8 @@
 
 namespace cluster::jobs {
 
+bool has_time_limits(const JobSpec&);  // For the whole job or a whole stage.
+
 // Returns when a task of the stage that begins now ends at the latest; none if it has no limit.
 std::optional<WallTime> latest_end(const JobRecord&, std::size_t stage, WallTime now);
 

@@ -1,8 +1,10 @@
 #include "master/jobs/waiting_jobs.hpp"
 
 #include "api/model/service_volumes.hpp"
+#include "api/rules/spot.hpp"
 #include "api/rules/stage_needs.hpp"
 #include "master/jobs/evacuations.hpp"
+#include "master/jobs/time_limits.hpp"
 
 namespace cluster::jobs {
 
@@ -27,13 +29,12 @@ std::string refined_shape(const JobSpec& job, const WaitingStage& stage) {
   const StageSpec& spec = job.stages[stage.number];
   const TaskSettings& settings = spec.settings;
   std::string shape = coarse_shape(job, stage.number) + ' ' + demand_text(job, stage);
-  if (may_evict(spec)) {
-    const Importance importance = importance_of_waiting(spec);
-    add_shape_part(shape, 'c', std::to_string(static_cast<int>(importance.task_class)));
-    add_shape_part(shape, 'i', std::to_string(importance.priority));
-  }
-  add_shape_part(shape, 't',
-                 std::to_string(settings.time_max.count()));  // Holds admit short tasks.
+  // These decide whom a task may preempt, and whether it may use room that is held for others.
+  for (const std::int64_t number : std::initializer_list<std::int64_t>{
+           static_cast<int>(job.kind), static_cast<int>(settings.task_class), settings.priority,
+           settings.time_max.count(), spec.kill_grace.count()})
+    add_shape_part(shape, 'i', std::to_string(number));
+  if (has_time_limits(job)) add_shape_part(shape, 'j', job.id.value());
   for (const SecretUse& secret : settings.secrets) add_shape_part(shape, 's', secret.name);
   add_shape_part(shape, 'g', settings.colocate);
   for (const VolumeMount& mount : settings.volumes) {
@@ -50,6 +51,7 @@ std::string demand_text(const JobSpec& job, const WaitingStage& stage) {
   std::string text = spec.resources.to_string();
   add_shape_part(text, 'p', std::to_string(spec.settings.network.ports.size()));
   if (spec.settings.gang) add_shape_part(text, 'm', std::to_string(stage.ready));
+  if (avoids_spot(spec.settings)) add_shape_part(text, 'o', "");
   for (const std::string& need : needs_of_stage(job, stage.number)) add_shape_part(text, 'n', need);
   for (const PlacementRule& rule : spec.settings.placement) {
     if (rule.weight > 0) continue;

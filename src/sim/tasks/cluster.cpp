@@ -126,7 +126,7 @@ void TaskCluster::start(SimMaster& master) {
                                  Position at, const std::vector<ClusterEvent>& events) mutable {
     // A second call only moves tasks to the history, which the next entry's digest covers.
     if (std::exchange(last, at) == at) return;
-    checker_.on_entry(at, events, master.registry->state());
+    if (options_.checks_entries) checker_.on_entry(at, events, master.registry->state());
     if (options_.on_entry) options_.on_entry(at, events, master.registry->state());
   });
   master.controllers = std::make_unique<master::ControllerHost>(

@@ -65,6 +65,7 @@ struct TaskClusterOptions {
   std::function<void(Position, const std::vector<ClusterEvent>&, const ClusterState&)> on_entry{};
   // Called when the masters were restored from a backup, before they start.
   std::function<void()> on_restore{};
+  bool checks_entries = true;  // The checker scans the state, which tests of costs cannot have.
 };
 
 struct SimMaster {

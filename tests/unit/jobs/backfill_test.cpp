@@ -103,6 +103,22 @@ TEST_CASE("a gang holds the room that it needs, and frameworks get no offers of 
   CHECK(world.allocator->allocate(world.now).size() == 1);
 }
 
+TEST_CASE("rounds skip the jobs that fit only into held room", "[jobs][backfill]") {
+  BackfillWorld world;
+  world.submit_batch("first", "cpus:3", {.time_max = minutes(10)});
+  world.submit_batch("gang", "cpus:2", {.gang = true}, 2);
+  for (int i = 0; i < 50; ++i) world.submit_batch("small" + std::to_string(i), "cpus:1");
+  const std::uint64_t visited = world.core->visited_jobs();
+
+  world.start();
+  world.start();
+  CHECK(world.core->visited_jobs() - visited <= 2);
+
+  world.apply(StopJob{JobId("gang"), "", world.wall});
+  world.start();
+  CHECK(world.runs("small0"));
+}
+
 TEST_CASE("services start where room is held for a batch without a class", "[jobs][backfill]") {
   BackfillWorld world;
   world.submit_batch("first", "cpus:3");

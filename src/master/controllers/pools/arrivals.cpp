@@ -62,6 +62,8 @@ void start_arriving_projects(const ClusterState& real, planner::Simulation& simu
     projects.insert(migration.key());
     remove(migration_documents + migration.key());
     remove(colocation_documents + migration.key());
+    for (const DocumentRecord* page : documents::colocations.rows(real, migration.key() + '/'))
+      remove(page->name);
   }
   if (projects.empty()) return;
   for (const auto& service : documents::services.all(real)) {
