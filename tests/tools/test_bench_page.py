@@ -69,7 +69,21 @@ class Rendering(unittest.TestCase):
         self.assertIn("2026-01-02: an abacus", after)
         self.assertNotIn("777,000,000", after)
         self.assertEqual(before.split("bench:arrays")[::2], after.split("bench:arrays")[::2])
-        self.assertIn("| 12,300 | release abc: 4,000 |", (root / "README.md").read_text())
+        self.assertNotIn("release abc", (root / "README.md").read_text())
+
+    def test_the_readme_compares_only_with_peers_and_limits(self) -> None:
+        headlines = page.render(ROOT)[ROOT / "README.md"].split("bench:headlines")[1]
+        self.assertRegex(headlines, r"\| [\d,]+ \| bare path: [\d,]+ \|")
+        self.assertNotIn("release", headlines)
+
+    def test_kubernetes_is_compared_only_on_the_same_tasks(self) -> None:
+        ours = {"bench": "fill", "agents": 10, "tasks": 300, "cpu_s": 1, "memory_mb": 20, "seconds": 2}
+        peer = ours | {"bench": "kubernetes", "version": "1", "cpu_s": 10}
+        self.assertIn("| 300 | 30 | 10 |", page.kubernetes([ours, peer]).text)
+        self.assertRaisesRegex(Failure, "different numbers", page.kubernetes, [ours, peer | {"tasks": 600}])
+
+    def test_a_cluster_that_lost_its_leader_under_load_is_not_published(self) -> None:
+        self.assertRaisesRegex(Failure, "step page", page.shape, [{"step": "page", "agents": 5, "same_leader": False}])
 
     def test_a_region_without_its_end_is_an_error(self):
         self.assertRaisesRegex(Failure, "/bench:log", page.replace_region, "<!-- bench:log -->\nprose", "log", "")

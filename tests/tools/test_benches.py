@@ -17,6 +17,7 @@ SHORT_RUNS = ("journal_bench DIR 1",
               "restart_bench DIR --state 1",
               "state_bench --tasks 10 --entries 1 --dir DIR",
               "service_bench --launches 0 --instances 0 --array 0 --graph 0 --tasks 0 --dir DIR",
+              "shape_bench DIR fill 10 1",
               "query_bench --scale 1 --dir DIR",
               "gateway_bench --idle 0 --launches 0 --subscribers 0 --tasks 0 --dir DIR")
 

@@ -103,6 +103,28 @@ def failover(setup: Setup) -> list[Record]:
     return beside_baseline(setup, "--array", 0, "--tasks", 1000 if setup.quick else 1_000_000)
 
 
+def shape_bench(setup: Setup, *arguments: object) -> list[Record]:
+    return setup.run(programs.path_of(setup.build, "shape_bench"), "DIR", *arguments)
+
+
+def growth(setup: Setup) -> list[Record]:
+    sizes = (10, 10, 100) if setup.quick else (1000, 100, 10_000)
+    return [record for kind in ("services", "waiting", "groups") for record in shape_bench(setup, kind, *sizes)]
+
+
+def shape(setup: Setup) -> list[Record]:
+    sizes = (10, 20) if setup.quick else (50, 500, 5000)
+    return [record | {"mode": mode} for agents in sizes for mode in ("churn", "plain")
+            for record in shape_bench(setup, mode, agents)]
+
+
+def kubernetes(setup: Setup) -> list[Record]:
+    agents, projects, seconds = (10, 1, 1) if setup.quick else (500, 50, 300)
+    [peer] = setup.run(sys.executable, "-B", Path(__file__).with_name("kubernetes_peer.py"), programs.kubernetes(),
+                       programs.etcd(), agents, projects, seconds)
+    return [peer | {"version": programs.KUBERNETES_VERSION}, *shape_bench(setup, "fill", agents, peer["projects"])]
+
+
 @dataclasses.dataclass
 class Part:
     target: str
@@ -113,7 +135,9 @@ class Part:
 PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
          "state": Part("restart_bench", state), "keys": Part("registry_bench", keys),
          "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
-         "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover)}
+         "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
+         "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),
+         "kubernetes": Part("shape_bench", kubernetes)}
 
 
 def describe_machine(directory: Path) -> str:

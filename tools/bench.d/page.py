@@ -20,6 +20,8 @@ class Section:
 
     @property
     def text(self) -> str:
+        if not self.peer:
+            return self.details
         return f"{comparison(self.peer, self.plotted + self.others)}\n\n{self.details}".strip()
 
 
@@ -119,7 +121,7 @@ def arrays(records: list[Record]) -> Section:
         raise Failure("the leader changed during the array; repeat this part on an idle machine")
     rate = pair(f"tasks per second in an array of {both[0]['tasks']:,}, simulated agents", both, "per_s")
     cpu = pair("leader CPU time per task (µs)", both, "leader_cpu_us")
-    return Section(f"release {both[1]['version']}", [rate, cpu], [pair("leader memory (MiB)", both, "leader_mb")], rate)
+    return Section(f"release {both[1]['version']}", [rate, cpu], [pair("leader memory (MiB)", both, "leader_mb")])
 
 
 def failover(records: list[Record]) -> Section:
@@ -128,11 +130,65 @@ def failover(records: list[Record]) -> Section:
                 both, "agents_back_s")
     memory = pair("leader memory (MiB)", with_baseline(records, "service_memory"), "leader_mb")
     commit = pair("failover until the next commit (s)", both, "seconds")
-    return Section(f"release {both[1]['version']}", [commit, back], [memory], back)
+    return Section(f"release {both[1]['version']}", [commit, back], [memory])
+
+
+def growth(records: list[Record]) -> Section:
+    few, many = sorted({one["count"] for one in records})
+    pairs = [pair(f"{change} beside {many:,} {others} (ms)",
+                  [find(records, "growth", kind=kind, count=count) for count in (many, few)], key)
+             for change, key in (("a deployment", "deploy_cpu_ms"), ("a small job", "job_cpu_ms"))
+             for kind, others in (("services", "services"), ("waiting", "waiting jobs"),
+                                  ("groups", "co-location groups"))]
+    return Section(f"beside {few:,}", pairs[:3], pairs[3:])
+
+
+def shape_column(records: list[Record], agents: int) -> dict[str, float]:
+    steps = {one["step"]: one for one in records if one["agents"] == agents and one["mode"] == "churn"}
+    fill, churn, killed = steps["fill"], steps["churn"], steps["failover"]
+    plain = find(records, "shape", agents=agents, mode="plain", step="failover")
+    phases = {"under churn, with queries and the loss": ("churn", "deployment", "job", "metrics", "page", "loss"),
+              "while filling": ("fill", "queue", "follow"), "in the failover": ("failover",)}
+    return {
+        "running instances": fill["tasks"],
+        "instances placed per CPU second of the leader": fill["tasks"] / fill["leader_cpu_s"],
+        "leader memory (MiB)": steps["loss"]["leader_mb"],
+        "leader CPU under churn (% of a core)": 100 * churn["leader_cpu_s"] / churn["total_s"],
+        **{f"{label} (ms)": 1000 * steps[step]["median_s"] for step, label in (
+            ("deployment", "deploy 5 instances, until healthy"), ("job", "run a job of one task"),
+            ("metrics", "scrape the metrics"), ("page", "load the data of the UI's first page"))},
+        "lose 2% of the agents, until their instances are replaced (s)": steps["loss"]["total_s"],
+        "failover, until discovery is current on all agents (s)": killed["total_s"],
+        "the same without TLS (s)": plain["total_s"],
+        "discovery data for each agent, at its start (KiB)": steps["follow"]["discovery_bytes_per_agent"] / 1024,
+        "discovery data for each agent, after the failover (KiB)": killed["discovery_bytes_per_agent"] / 1024,
+        **{f"longest pause {phase} ({unit})": max(steps[name][key] for name in names)
+           for phase, names in phases.items() for key, unit in (("pause_ms", "ms"), ("pause_cpu_ms", "ms of CPU"))}}
+
+
+def shape(records: list[Record]) -> Section:
+    for one in records:
+        if not one["same_leader"] and one["step"] != "failover":
+            raise Failure(f"the leader changed in the step {one['step']} with {one['agents']} agents")
+    sizes = sorted({one["agents"] for one in records})
+    columns = [shape_column(records, agents) for agents in sizes]
+    return Section("", [], [], details=table(["", *(f"{agents:,} agents" for agents in sizes)],
+                                             [[label, *(one[label] for one in columns)] for label in columns[0]]))
+
+
+def kubernetes(records: list[Record]) -> Section:
+    both = [one | {"rate": one["tasks"] / one["cpu_s"]} for one in (find(records, "fill"), find(records, "kubernetes"))]
+    if both[0]["tasks"] != both[1]["tasks"]:
+        raise Failure("the two systems ran different numbers of tasks")
+    size = f"{both[0]['tasks']:,} tasks on {both[0]['agents']:,} simulated agents"
+    rate = pair(f"tasks placed per CPU second of the control plane, {size}", both, "rate")
+    return Section(f"Kubernetes {both[1]['version']}", [rate, pair("its memory (MiB)", both, "memory_mb")],
+                   [pair("until all are ready (s)", both, "seconds")], rate)
 
 
 SECTIONS = {section.__name__: section
-            for section in (log, propose, state, keys, allocator, launches, arrays, failover)}
+            for section in (log, propose, state, keys, allocator, launches, arrays, failover, growth, shape,
+                            kubernetes)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:
@@ -155,10 +211,10 @@ def render(root: Path) -> dict[Path, str]:
             continue
         result = json.loads(path.read_text(encoding="utf-8"))
         section = section_of(result["records"])
-        image = f"images/bench-{name}.svg"
-        files[page.parent / image] = chart(section.peer, section.plotted)
+        plots = {f"images/bench-{name}.svg": chart(section.peer, section.plotted)} if section.plotted else {}
+        files |= {page.parent / image: text for image, text in plots.items()}
         files[page] = replace_region(files[page], name, "\n\n".join([
-            f"![The first rows of the table as bars]({image})", section.text,
+            *(f"![The first rows of the table as bars]({image})" for image in plots), section.text,
             f"`tools/bench --only {name}` took {result['seconds']} s on {result['date']}: {result['machine']}."]))
         if section.headline:
             label, ours, theirs = section.headline

@@ -1,6 +1,5 @@
 """Builds the programs to measure, and fetches their peers without installing them on the system."""
 import os
-import shutil
 import subprocess
 import tempfile
 import zlib
@@ -11,7 +10,8 @@ from installation import Cache
 from records import Failure
 
 ROOT = Path(__file__).resolve().parents[2]
-BASELINE = "73b64981"
+BASELINE = "29d5c231"
+KUBERNETES_VERSION = "1.34.3"
 NOMAD_VERSION = "1.11.3"
 
 
@@ -42,13 +42,11 @@ def build_tree(targets: list[str], source: Path = ROOT) -> Path:
 
 
 def build_baseline(targets: list[str]) -> Path:
-    source = ROOT / "build/bench-baseline"
+    source = ROOT / f"build/bench-{BASELINE}"
     source.mkdir(parents=True, exist_ok=True)
     # The files get the time of the commit, so unpacking them again rebuilds nothing.
     archive = subprocess.check_output(["git", "archive", BASELINE], cwd=ROOT)
     subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
-    # Both versions get the same simulated agents.
-    shutil.copytree(ROOT / "bench/service", source / "bench/service", dirs_exist_ok=True)
     return build_tree(targets, source)
 
 
@@ -82,6 +80,12 @@ def etcd() -> Path:
                 raise Failure(f"cannot fetch etcd ({error}); run apt-get update, or copy it to {program}") from error
             (folder / "usr/bin/etcd").replace(program)
     return program
+
+
+def kubernetes() -> Path:
+    """Returns the folder of its programs."""
+    package = f"kubernetes-server={KUBERNETES_VERSION}"
+    return Cache(offline=False).conda(f"kubernetes-{KUBERNETES_VERSION}", package).resolve() / "bin"
 
 
 def nomad() -> Path:
