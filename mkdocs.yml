@@ -74,6 +74,7 @@ nav:
           - Default resources and disk limits: quotas.md
           - Task network: network.md
           - Firewalls and NAT: connectivity.md
+          - Cluster size: scale.md
           - Network partitions: partitions.md
           - Node pools: pools.md
           - Several clusters: migration.md

@@ -69,6 +69,13 @@ class SmallCluster {
                       .at = WallTime(std::chrono::hours(1))});
   }
 
+  void add_waiting_job(const char* name, std::uint32_t tasks) {
+    StageSpec stage{.name = "main", .instances = tasks, .resources = resources(1)};
+    stage.command.argv = {"true"};
+    apply(SubmitJob{
+        .job = {.id = JobId(name), .name = name, .kind = JobKind::batch, .stages = {stage}}});
+  }
+
   void add_schedule(const char* name, const char* times) {
     const ScheduleRecord schedule{.name = name, .settings = {.times = times}};
     apply(SetDocument{.name = document_of_schedule(name), .value = Bytes(to_json(schedule))});
@@ -114,6 +121,13 @@ std::vector<std::string> ids_in(const Json& page) {
 using Ids = std::vector<std::string>;
 
 }  // namespace
+
+TEST_CASE("the first page counts waiting tasks without their rows", "[gateway][web]") {
+  SmallCluster cluster;
+  cluster.add_waiting_job("later", 2);
+  CHECK(cluster.overview()["tasks"]["waiting"] == 2);
+  CHECK(cluster.list("tasks", {{"state", "failed"}})["total"] == 5);
+}
 
 TEST_CASE("a task that had to make room for others counts as evicted, not as failed",
           "[gateway][web]") {
