@@ -139,6 +139,13 @@ groups:
         annotations:
           summary: Certificates of agents expire soon
           description: "`cluster doctor` says when, and how to renew."
+      - alert: ClusterVolumeBackupLate
+        expr: time() - cluster_volume_backup_last_success_timestamp_seconds > 2 * cluster_volume_backup_interval_seconds + 600
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of volume {{ $labels.volume }} is late"
+          description: "`cluster volumes protection` says why."
       - alert: ClusterBackupFailing
         expr: max(cluster_backup_failing) > 0
         for: 30m

@@ -1,11 +1,12 @@
 // link: cluster::backups cluster_operator cluster::agentlib
-// Manifests, names of backup files, credentials for S3, and the stamps of a move.
+// Manifests, records and names of backups, credentials for S3, and the stamps of a move.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "agentlib/volumes/file_stamps.hpp"
+#include "api/model/volume_backups.hpp"
 #include "base/check.hpp"
 #include "client/volume_backups/catalog.hpp"
 #include "client/volume_backups/manifest.hpp"
@@ -19,6 +20,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CLUSTER_CHECK(backups::parse_manifest(to_json(*manifest)).value() == *manifest,
                   "it is read again");
   }
+  if (const auto history = parse_volume_backup_history(text))
+    CLUSTER_CHECK(parse_volume_backup_history(to_json(*history)).has_value(), "it is read again");
+  if (const auto recovery = parse_volume_recovery(text))
+    CLUSTER_CHECK(parse_volume_recovery(to_json(*recovery)).has_value(), "it is read again");
   if (const auto stamps = agentlib::decode_stamps(text)) {
     CLUSTER_CHECK(agentlib::decode_stamps(agentlib::encode_stamps(*stamps)) == stamps,
                   "they are read again");
@@ -39,6 +44,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 std::vector<std::string> fuzz_corpus() {
   return {to_json(backups::Manifest{
               .format = 1, .size = 9, .sha256 = std::string(64, 'a'), .parts = {"db.0"}}),
-          "17 4 1\n18 0 0\n", "db.0-20250131T020000Z.dump",
+          to_json(VolumeBackupHistory{.volume = "data", .backups = {{.number = 1, .holder = "a"}}}),
+          to_json(VolumeRecovery{.to = "a", .volumes = {{.volume = "data"}}}),
+          "17 4 1\n18 0 0\n",
+          "db.0-20250131T020000Z.dump",
           "AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b"};
 }

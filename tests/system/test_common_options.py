@@ -35,6 +35,7 @@ def commands(text):
 
 # These replace the default arguments, which are "ghost" for each required one.
 ARGUMENTS = {
+    "volumes recover": "ghost",
     "agents label": "ghost a=b", "apis disable": "ecs", "apis enable": "ecs", "ca set": "--lifetime 1h", "can-i": "run",
     "cp": "ghost:a b", "deploy": "web.toml", "exec": "ghost true", "import": "compose.yaml",
     "join-tokens create": "user ghost --rights view", "kv compact": "1", "kv leases remove": "1", "logs": "ghost",
@@ -67,10 +68,11 @@ NAMING = commands("""
     retry, rights grant, rights remove, rights revoke, rollback, run, scale, scaling, schedules pause, schedules remove,
     schedules resume, schedules run, secrets remove, secrets set, services remove, submit, task, tasks remove, usage,
     versions, volumes assign, volumes backup, volumes copy, volumes forget-backup, volumes grow, volumes move,
-    volumes remove, volumes restore, volumes snapshot, volumes use, why""")
+    volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, why""")
 # They print this text for the project shop, and not for blog.
 SHOWING = dict.fromkeys(commands("""
-    events, instances, jobs, rights, routes, schedules, secrets, services, tasks, top, volumes, volumes backups"""), "shop~") | {
+    events, instances, jobs, rights, routes, schedules, secrets, services, tasks, top, volumes, volumes backups,
+    volumes protection"""), "shop~") | {
     "apis env": "/projects/shop", "can-i": "yes", "import": '"shop"', "join-tokens": "project=shop", "projects": "shop",
     "quota": "team-a", "quota show": "team-a", "reservations": "team-a", "roles": "team-a", "status": "running",
     "plan": "nothing would change"}

@@ -89,7 +89,7 @@ class StateTest(ClusterTest):
         for page in (MANUAL, os.path.join(os.path.dirname(MANUAL), "backups.md")):
             with open(page, encoding="utf-8") as file:
                 examples += re.findall(r"```toml\n(.*?)```", file.read(), re.DOTALL)
-        self.assertEqual(len(examples), 2)
+        self.assertEqual(len(examples), 3)
         for example in examples:
             done = program("submit", "--check", self.write("example.toml", example), check=True)
             self.assertIn("is right", done.stdout)

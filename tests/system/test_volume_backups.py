@@ -73,7 +73,8 @@ class BackupTest(ClusterTest):
         until(lambda: self.running() == self.tasks, 30, "the same tasks run")
         self.assertNotIn("wait", self.cluster("why", self.name, check=True).stdout)
         for finding in self.cluster("doctor").stdout.split("\n\n"):
-            if not finding.startswith("The permission host is not enforced"):  # It lists every plain task.
+            # These two list every plain task and volume.
+            if not finding.startswith(("The permission host is not enforced", "No backups are scheduled")):
                 self.assertNotIn(self.name, finding)
 
     def test_a_viewer_can_neither_read_nor_replace_data(self):
@@ -174,7 +175,7 @@ class BackupTest(ClusterTest):
         self.volumes("backup", "--snapshot", "renewed", self.folder, check=True)
         for path in sorted(self.data.parent.glob("renewed.*")):
             path.rename(Path(self.cluster.base, path.name))
-        until(lambda: "renewed.0.data" in self.cluster("doctor").stdout, 30, "the loss is noticed")
+        until(lambda: "Volume renewed.0.data" in self.cluster("doctor").stdout, 30, "the loss is noticed")
 
         self.volumes("restore", "--force", "renewed", self.folder, check=True)
 

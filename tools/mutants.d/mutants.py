@@ -10,6 +10,7 @@ dialogues in tests/script, and other names are test files of tests/unit/replog (
 another suite, sim/NAME for tests/sim), one of which must fail.
 """
 
+from backup_mutants import MUTANTS as BACKUP_MUTANTS
 from batch_mutants import MUTANTS as BATCH_MUTANTS
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
@@ -456,6 +457,7 @@ MUTANTS = [
 MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
 MUTANTS += MIGRATION_MUTANTS
+MUTANTS += BACKUP_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS

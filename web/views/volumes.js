@@ -8,7 +8,7 @@ import { TableSearch } from "../parts/plain_table.js";
 /**
  * @typedef {{name: string, agent: string, hostname: string, service: string, instance?: number,
  *   state: string, bytes: number, bytes_max: number, used_at: string, driver: string,
- *   problem: string, snapshot_of: string}} Volume
+ *   problem: string, snapshot_of: string, backed_up_at?: string}} Volume
  * @typedef {{name: string, service: string, place: string, machine: string, size: number,
  *   is_dump: boolean, created_at: string, created_by: string}} Backup
  * @typedef {{volumes: Volume[], skipped: {agent: string}[], warnings: string[]}} Volumes
@@ -21,7 +21,7 @@ import { TableSearch } from "../parts/plain_table.js";
 const PAUSE = 30_000; // Each refresh asks every agent.
 const NO_VOLUMES = "No volumes. A job file creates one with kind = “persistent” in volumes.";
 const NO_SNAPSHOTS = "No snapshots. Take one with “cluster volumes snapshot NAME”.";
-const NO_BACKUPS = "No backups are recorded. Make one with “cluster volumes backup NAME PLACE”.";
+const NO_BACKUPS = "No manual backups. Make one with “cluster volumes backup NAME PLACE”.";
 
 /** @type {Record<string, string>} The state of a task that has the same colour. */
 const LIKE = { in_use: "running", needed: "waiting", conflict: "failed", no_answer: "lost" };
@@ -39,10 +39,11 @@ function sizeOf({ state, bytes, bytes_max: limit, driver }) {
 }
 
 /** @param {Volume} volume @param {Backup[] | null} backups The newest first. */
-function lastBackup({ name, service, instance }, backups) {
-  if (!backups) return "–";
+function lastBackup({ name, service, instance, backed_up_at: scheduled }, backups) {
+  if (!backups) return since(scheduled ?? "");
   const dumps = [service, `${service}.${instance}`];
   const last = backups.find((one) => (one.is_dump ? dumps.includes(one.name) : one.name === name));
+  if (scheduled && !(last && last.created_at > scheduled)) return since(scheduled);
   return last ? since(last.created_at) : "none";
 }
 

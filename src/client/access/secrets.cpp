@@ -52,7 +52,9 @@ Op<SecretInfo> store_secret(Call call, wire::SetSecretRequest request, ChangeOpt
 bool uses_secret(const JobSpec& job, const std::string& secret) {
   return std::ranges::any_of(job.stages, [&](const StageSpec& stage) {
     const auto& secrets = stage.settings.secrets;
-    return std::ranges::find(secrets, secret, &SecretUse::name) != secrets.end();
+    const auto of_backup = [](const VolumeMount& one) { return one.backup.credentials_secret; };
+    return std::ranges::find(secrets, secret, &SecretUse::name) != secrets.end() ||
+           std::ranges::count(stage.settings.volumes, secret, of_backup) > 0;
   });
 }
 

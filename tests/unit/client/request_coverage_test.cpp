@@ -56,6 +56,8 @@ void call_for_services(const Client& client, const std::string& folder) {
   const std::string volume = value_of(client.volumes()).volumes.at(0).name;
   value_of(client.back_up_volumes("web", folder + "/dump", {.command = {"echo", "data"}}));
   value_of(client.volume_backups());
+  CHECK(error_of(client.recover_volumes("saved")).code == Errc::not_found);
+  CHECK(error_of(client.remove_recovery_points("saved")).code == Errc::not_found);
   value_of(client.copy_volume(volume, "copy"));
   value_of(client.assign_volume("copy", "eng"));
   value_of(client.remove_volume("copy"));
@@ -213,6 +215,13 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
         return Op<wire::AdminBody>::ready(wire::AdminBody(wire::AuthorityAnswer{
             .authority = {.fingerprint = std::string(64, 'a')}, .identities = {{.id = "laptop"}}}));
       }
+      // Nor has it a second agent, which scheduled backups need.
+      if (request.body.is<wire::GetVolumeProtection>()) {
+        const VolumeProtection saved{.name = "saved", .points = {{.place = "other"}}};
+        return Op<wire::AdminBody>::ready(wire::AdminBody(VolumeProtectionList{{saved}}));
+      }
+      if (request.body.is<wire::RecoverVolumeRequest>())
+        return Op<wire::AdminBody>::ready(wire::AdminBody(wire::RecoveryStatus()));
       return send_as_if_with_containers(std::move(request), &network);
     };
     const Client client =

@@ -77,6 +77,7 @@ const std::vector<SettingRow> contained_settings = {
     {"volumes.",
      "target read_only size_max shared map_ids create sub_path mode owner containers keep "
      "per_instance no_exec"},
+    {"volumes.backup.", "every keep to credentials_secret disabled"},
     {"volumes.csi.", "driver file_system"},
     {"downloads.", "path sha256 extract keep_archive executable cache"},
     {"checks.",

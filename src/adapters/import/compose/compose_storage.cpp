@@ -184,11 +184,12 @@ class StorageReader {
 }  // namespace
 
 VolumeBackupPolicy read_backup_policy(ObjectReader& parent, const VolumeBackupPolicy& otherwise) {
-  // Other files may use this key for an anchor.
   const Json* given = parent.take("x-cluster");
-  if (given == nullptr || !given->contains("backup")) return otherwise;
+  // A file may define the routes of its services here, as an anchor.
+  if (given == nullptr || (given->size() == 1 && given->contains("expose"))) return otherwise;
   FieldReader<storage_extension_fields> extension(*given, parent.place_of("x-cluster"),
                                                   parent.findings());
+  if (!extension.has("backup")) return otherwise;
   FieldReader<backup_fields> in(extension, "backup");
   VolumeBackupPolicy policy;
   policy.every = duration_of(in, "every", {});

@@ -9,6 +9,7 @@
 #include "base/metrics/metrics.hpp"
 #include "base/task/backup_policy.hpp"
 #include "cluster/project_names.hpp"
+#include "master/controllers/services/move_requests.hpp"
 #include "master/core.hpp"
 #include "master/state/backup_holders.hpp"
 #include "master/state/document_index.hpp"
@@ -24,7 +25,8 @@ constexpr Duration review_interval = std::chrono::minutes(1);
 constexpr Duration retry_pause_min = std::chrono::seconds(2);
 constexpr Duration retry_pause_max = std::chrono::minutes(10);
 
-// An agent that registers may have a stale copy of these, or be able to hold their backups.
+// An agent that registers or changes may have a stale copy of these, or be able to hold their
+// backups.
 IndexTerms agent_interest_terms(const VolumeBackupHistory& history) {
   return history.restored != 0 || !history.problem.empty() ? IndexTerms{""} : IndexTerms();
 }
@@ -72,7 +74,8 @@ void VolumeBackupScheduler::on_applied(const std::vector<ClusterEvent>& events) 
     if (event.kind == agent_lost || event.kind == agent_changed) {
       for (const auto& history : registry::backup_histories_on(state, event.agent))
         wake_soon(history->volume);
-    } else if (event.kind == agent_registered) {
+    }
+    if (event.kind == agent_registered || event.kind == agent_changed) {
       for (const auto& history : awaiting_agents.lookup(state)) wake_soon(history->volume);
     } else if (event.kind != document_changed) {
       continue;
@@ -228,8 +231,11 @@ bool VolumeBackupScheduler::back_up(const BackupFacts& facts, const LiveVolume& 
   };
   if (now < retry.backup_at) return wait_until(retry.backup_at);
   const AgentId present(history.holder);
-  if (!facts.is_gone(present) && !facts.can_serve(present) && now < began_at_ + reconnect_time)
-    return wait_until(now + settle_time);
+  // A holder that is reconnecting is worth a wait, because another one needs a full copy.
+  if (services::absence_of(facts.state, history.holder).empty() && !facts.can_serve(present)) {
+    if (!is_due(live, history, present)) return false;
+    if (now < began_at_ + reconnect_time) return wait_until(now + settle_time);
+  }
   Result<AgentId> holder =
       backs_up_to_s3(policy) ? AgentId() : choose_holder(facts, live, present, retry.failed);
   if (!facts.can_serve(live.agent))

@@ -1,0 +1,141 @@
+// The rules of scheduled backups: whose policy applies, what expires, and what a restore replaces.
+#include "base/task/backup_policy.hpp"
+#include "master/controllers/volume_backups/histories.hpp"
+#include "master/state/backup_holders.hpp"
+#include "tests/unit/planner/world.hpp"
+
+namespace cluster::protection {
+namespace {
+
+using Numbers = std::vector<std::uint64_t>;
+constexpr Duration hourly = std::chrono::hours(1);
+
+struct BackupWorld : planner::PlannerWorld {
+  BackupWorld() {
+    apply(RaiseFormat{format_of_volume_backups, "test"});
+    for (const char* agent : {"a", "b", "c"}) {
+      add(agent);
+      VolumeReport report{.stores_backups = true};
+      if (*agent == 'a') report.copies["data"] = {.identity = history.identity, .exists = true};
+      inventory.set(AgentId(agent), to_json(report));
+    }
+  }
+
+  void store(const VolumeBackupHistory& record) {
+    const std::string key = key_of_backups(record.volume, record.identity.id);
+    apply(documents::volume_backups.write(key, record,
+                                          documents::volume_backups.find(state, key).revision()));
+  }
+  Numbers kept_of(std::uint32_t keep) {
+    expire_backups(history, state, keep);
+    Numbers numbers;
+    for (const StoredVolumeBackup& one : history.backups) numbers.push_back(one.number);
+    return numbers;
+  }
+
+  VolumeBackupHistory history{.volume = "data",
+                              .identity = {.id = "1", .generation = 1, .role = "shop"},
+                              .agent = "a",
+                              .holder = "b"};
+  master::VolumeReports inventory;
+  const BackupFacts known{state, inventory};
+};
+
+TEST_CASE("a wrong backup policy is refused with its key", "[backups]") {
+  const auto problem = [](const VolumeBackupPolicy& policy) {
+    return problem_of_backup_policy("backup", policy);
+  };
+  CHECK(problem({.every = hourly, .to = "s3://b/", .credentials_secret = "s3"}).empty());
+  CHECK(problem({.disabled = true}).empty());
+  CHECK(problem({.keep = 5}).starts_with("backup.every"));
+  CHECK(problem({.every = hourly, .keep = 0}).starts_with("backup.keep"));
+  for (const char* to : {"/srv/backups", "s3://", "s3:///a", "s3://a\nb"})
+    CHECK(problem({.every = hourly, .to = to}).starts_with("backup.to"));
+  CHECK(problem({.every = hourly, .to = "s3://b"}).starts_with("backup.credentials_secret"));
+  CHECK(problem({.every = hourly, .credentials_secret = "s3"})
+            .starts_with("backup.credentials_secret"));
+}
+
+TEST_CASE_METHOD(BackupWorld, "only a job that may mount a volume sets its policy", "[backups]") {
+  const std::string role = GENERATE("shop", "blog");
+  JobSpec job = planner::service_job("job", 1);
+  job.kind = JobKind::batch;
+  TaskSettings& settings = job.stages.front().settings;
+  settings.role = role;
+  settings.volumes = {{.kind = VolumeKind::persistent,
+                       .source = "data",
+                       .target = "/data",
+                       .backup = {.every = hourly}}};
+
+  apply(SubmitJob{job});
+
+  CHECK(takes_backups(live_volumes(state, inventory, "data").at(0).policy.settings) ==
+        (role == "shop"));
+  CHECK_FALSE(has_backup_setting(mounts_of(settings, "", 0).at(0).backup));
+}
+
+TEST_CASE_METHOD(BackupWorld, "a copy from before a restore is not backed up", "[backups]") {
+  history.restored = 2;
+  store(history);
+
+  CHECK(live_volumes(state, inventory, "data").empty());
+}
+
+TEST_CASE_METHOD(BackupWorld, "the last backup with files outlasts empty ones", "[backups]") {
+  history.backups = {
+      {.number = 4}, {.number = 3}, {.number = 2, .bytes = 9}, {.number = 1, .bytes = 9}};
+
+  CHECK(kept_of(1) == Numbers{4, 2});
+  CHECK(history.expired.size() == 2);
+}
+
+TEST_CASE_METHOD(BackupWorld, "a snapshot counts once all its volumes have recorded it",
+                 "[backups]") {
+  history.backups = {{.number = 2, .with = {"wal/2"}}, {.number = 1, .with = {"wal/2"}}};
+  store({.volume = "wal", .identity = {.id = "2"}, .backups = {{.number = 1}}});
+  CHECK_FALSE(is_available(known, history.backups.front()));
+  CHECK(kept_of(1) == Numbers{2, 1});
+
+  store({.volume = "wal", .identity = {.id = "2"}, .backups = {{.number = 2}, {.number = 1}}});
+
+  CHECK(kept_of(1) == Numbers{2});
+}
+
+TEST_CASE_METHOD(BackupWorld, "backups stay with their holder until it fails", "[backups]") {
+  const LiveVolume volume = live_volumes(state, inventory, "data").at(0);
+  const AgentId b("b");
+  const AgentId c("c");
+  CHECK(choose_holder(known, volume, b, {}).value() == b);
+  CHECK(choose_holder(known, volume, c, {}).value() == c);
+  CHECK(choose_holder(known, volume, b, {b}).value() == c);
+
+  inventory.remove(b);
+  inventory.set(c, to_json(VolumeReport()));  // An earlier version.
+
+  CHECK_FALSE(choose_holder(known, volume, b, {}));
+}
+
+TEST_CASE_METHOD(BackupWorld, "only the holder and a restore's target read backups", "[backups]") {
+  using Agents = std::vector<std::string>;
+  history.backups = {{.number = 1, .holder = "b"}};
+  store(history);
+  CHECK(registry::readers_of_backup(state, "data/1", AgentId("a")) == Agents{"b"});
+  CHECK(registry::readers_of_backup(state, "data/1", AgentId("b")).empty());
+  CHECK(registry::needed_backup_on(state, AgentId("b")) == "data");
+
+  apply(documents::volume_recoveries.write(
+      "data/1", {.to = "c", .volumes = {{"data", history.identity, history.backups.front()}}}, 0));
+
+  CHECK(registry::readers_of_backup(state, "data/1", AgentId("b")) == Agents{"c"});
+}
+
+TEST_CASE("a restore takes effect once, and only for its own role", "[backups]") {
+  const VolumeIdentity wanted{.id = "1", .generation = 3, .role = "shop"};
+  CHECK(identity_after_recovery({}, wanted).value() == wanted);
+  CHECK(identity_after_recovery({.id = "1", .superseded_by = 5}, wanted).value().generation == 6);
+  CHECK_FALSE(identity_after_recovery(wanted, wanted));
+  CHECK_FALSE(identity_after_recovery({.id = "2", .role = "blog"}, wanted));
+}
+
+}  // namespace
+}  // namespace cluster::protection
