@@ -69,6 +69,7 @@ Result<Variables> settings_of_s3(const Variables& variables) {
                 {"RCLONE_S3_UPLOAD_CONCURRENCY", "2"},
                 // With KMS, ETags are no MD5 sums. The server still verifies that of each request.
                 {"RCLONE_IGNORE_CHECKSUM", "true"},
+                {"RCLONE_SIZE_ONLY", "true"},
                 {"RCLONE_S3_USE_MULTIPART_ETAG", "false"},
                 {"RCLONE_RETRIES", "1"},  // Each request is repeated, but not the whole stream.
                 {"RCLONE_LOW_LEVEL_RETRIES", "5"}});
