@@ -87,12 +87,21 @@ Result<bool> tell_masters(const MachineDirectory& directory, LeaveChoices choice
 }
 
 Result<void> check_no_volumes(const MachineDirectory& directory) {
+  bool has_backups = false;
   std::string names;
   std::error_code ignored;
   for (const auto& entry :
        std::filesystem::directory_iterator(directory.agent_path() + "/volumes", ignored)) {
-    if (entry.is_directory(ignored))
+    if (entry.path().filename() == "backups,") {
+      has_backups = !std::filesystem::is_empty(entry.path(), ignored);
+    } else if (entry.is_directory(ignored)) {
       names += (names.empty() ? "" : ", ") + entry.path().filename().string();
+    }
+  }
+  if (names.empty() && has_backups) {
+    return Error{Errc::failed,
+                 "this would delete backups of other machines' volumes; see `cluster volumes "
+                 "protection`, and confirm with --yes"};
   }
   if (names.empty()) return {};
   return Error{Errc::failed, "this would delete the volumes " + names +
