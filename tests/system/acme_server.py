@@ -18,31 +18,32 @@ from ingress_probes import self_signed
 HAS_ACME = shutil.which("lego") and shutil.which("pebble")
 
 
-def resolve(query):
-    """Gives every name the address 127.0.0.1, except for those with "unknown"."""
+def resolve(query, address):
+    """Gives every name this address, except for those with "unknown"."""
     question = query[12:query.index(0, 12) + 5]
     found = question.endswith(b"\0\1\0\1") and b"unknown" not in question
-    record = struct.pack("!HHHIH4B", 0xC00C, 1, 1, 0, 4, 127, 0, 0, 1)
+    record = struct.pack("!HHHIH", 0xC00C, 1, 1, 0, 4) + socket.inet_aton(address)
     return query[:2] + struct.pack("!5H", 0x8580, 1, found, 0, 0) + question + record * found
 
 
 class UdpResolver(socketserver.DatagramRequestHandler):
     def handle(self):
-        self.wfile.write(resolve(self.rfile.read()))
+        self.wfile.write(resolve(self.rfile.read(), self.server.site))
 
 
 class TcpResolver(socketserver.StreamRequestHandler):
     def handle(self):
-        response = resolve(self.rfile.read(int.from_bytes(self.rfile.read(2), "big")))
+        response = resolve(self.rfile.read(int.from_bytes(self.rfile.read(2), "big")), self.server.site)
         self.wfile.write(len(response).to_bytes(2, "big") + response)
 
 
 class AcmeServer:
     def __init__(self, test, base, log_path, challenge_port, needs_binding=False):
-        """The server ends with the test. Ingresses need its `options`."""
+        """The server ends with the test. Ingresses need its `options`. It finds all hosts at `site`."""
         directory, management, dns = free_ports(3)
         for kind, handler in ((socketserver.UDPServer, UdpResolver), (socketserver.TCPServer, TcpResolver)):
             server = test.enterContext(kind(("127.0.0.1", dns), handler))
+            server.site = site
             threading.Thread(target=server.serve_forever, args=(0.05,)).start()
             test.addCleanup(server.shutdown)
         certificate = self_signed(base + "/pebble", "pebble.test")
@@ -51,7 +52,7 @@ class AcmeServer:
         binding.write_text(f"customer\r\n{key}\r\n")
         settings.write_text(json.dumps({"pebble": {
             "externalAccountBindingRequired": needs_binding, "externalAccountMACKeys": {"customer": key},
-            "listenAddress": f"127.0.0.1:{directory}", "managementListenAddress": f"127.0.0.1:{management}",
+            "listenAddress": f"{listen}:{directory}", "managementListenAddress": f"127.0.0.1:{management}",
             "certificate": certificate, "privateKey": certificate + ".key", "httpPort": challenge_port}}))
         with log_path.open("wb") as log:
             pebble = test.enterContext(subprocess.Popen(
@@ -71,13 +72,14 @@ class AcmeServer:
             return True
 
         until(load_root, 30, "pebble answers")
+        self.port, self.certificate = directory, certificate
         self.options = ["--acme", "ops@example.test", "--acme-server", f"https://127.0.0.1:{directory}/dir",
                         "--acme-ca", certificate, *(["--acme-eab", str(binding)] if needs_binding else [])]
 
-    def serial(self, port, host):
+    def serial(self, port, host, address="127.0.0.1"):
         """Returns the serial number of a certificate that the CA has issued for this host."""
         try:
-            with self.trust.wrap_socket(socket.create_connection(("127.0.0.1", port), 5), server_hostname=host) as tls:
+            with self.trust.wrap_socket(socket.create_connection((address, port), 5), server_hostname=host) as tls:
                 return tls.getpeercert()["serialNumber"]
         except OSError:
             return None

@@ -33,8 +33,11 @@ class Customer(threading.Thread):
         self.last_error = ""
         self.is_done = False
 
+    def connect(self) -> http.client.HTTPConnection:
+        return http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=5)
+
     def request(self, method: str, path: str, body: str | None = None) -> str:
-        connection = http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=5)
+        connection = self.connect()
         try:
             connection.request(method, path, body, {"Host": f"{self.project}.test"})
             response = connection.getresponse()
