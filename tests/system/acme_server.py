@@ -38,7 +38,7 @@ class TcpResolver(socketserver.StreamRequestHandler):
 
 
 class AcmeServer:
-    def __init__(self, test, base, log_path, challenge_port, needs_binding=False):
+    def __init__(self, test, base, log_path, challenge_port, needs_binding=False, listen="127.0.0.1", site="127.0.0.1"):
         """The server ends with the test. Ingresses need its `options`. It finds all hosts at `site`."""
         directory, management, dns = free_ports(3)
         for kind, handler in ((socketserver.UDPServer, UdpResolver), (socketserver.TCPServer, TcpResolver)):

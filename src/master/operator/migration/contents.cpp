@@ -44,6 +44,7 @@ class ProjectReader {
     if (!workloads) return workloads.error();
     workloads_ = std::move(workloads->all);
     for (const Workload& one : workloads_) check_portability(one);
+    check_backup_place("the project", project->backup);
     if (is_planned()) check_dependents();
     read_jobs();
     read_agents();
@@ -111,6 +112,7 @@ class ProjectReader {
     const std::string& name = workload.job.name;
     for (const StageSpec& stage : workload.job.stages) {
       for (const VolumeMount& mount : stage.settings.volumes) {
+        check_backup_place("volume " + mount.source, mount.backup);
         const bool is_time_zone =
             mount.source == "/etc/localtime" || mount.source == "/etc/timezone";
         if (mount.kind == VolumeKind::host && !is_time_zone) {
@@ -122,6 +124,12 @@ class ProjectReader {
         }
       }
     }
+  }
+
+  void check_backup_place(const std::string& owner, const VolumeBackupPolicy& policy) {
+    if (policy.to.empty() || policy.to.starts_with("s3://") || !is_planned()) return;
+    report_.warnings.push_back(owner + " is backed up to agent " + policy.to +
+                               "; change that unless the target has an agent of this name");
   }
 
   // The user may not be allowed to see the dependents, so they are not named.
