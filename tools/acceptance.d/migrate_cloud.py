@@ -107,7 +107,7 @@ class Story:
     def await_backups(self, when: str) -> None:
         """The second one should expire the first."""
         def count() -> int:
-            return sum(name.endswith(".json") for name in list(self.bucket.objects))
+            return sum(name.endswith(".manifest") for name in list(self.bucket.objects))
 
         before = count()
         until(lambda: count() >= before + 2, PATIENCE, f"the bucket gets backups {when}")
@@ -165,7 +165,7 @@ class Story:
         expect("migration" in self.doctor(), False, "doctor finds no unfinished migration")
 
     def restore_from_bucket(self) -> None:
-        backup = max(name for name in list(self.bucket.objects) if name.endswith(".json")).removesuffix(".json")
+        backup = max(name for name in list(self.bucket.objects) if name.endswith(".manifest")).removesuffix(".manifest")
         self.laptop.run("cluster exec --context us books~db -- psql -U shop -c 'DELETE FROM orders'")
         keys = " ".join(f"{name}={value}" for name, value in self.bucket.variables().items())
         self.type(f"{keys} cluster volumes restore --context us --force books~db s3://backups/{backup}")

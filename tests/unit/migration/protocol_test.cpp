@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "api/model/project.hpp"
+#include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/core.hpp"
@@ -251,6 +252,18 @@ TEST_CASE("nothing stops while a drain switches a volume to another agent", "[mi
   CHECK_THAT(world.order(world.a, {.force = true}), Catch::Contains("shop~files is moving"));
 
   CHECK(world.a.migration() == MigrationState::draining);
+}
+
+TEST_CASE("nothing stops while the cluster restores a volume", "[migration]") {
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = MigrationStep::copy}) == "");
+  world.a.apply(documents::volume_recoveries.write(key_of_backups("shop~files"),
+                                                   {.from = "a1", .to = "a1"}, 0));
+
+  CHECK_THAT(world.order(world.a, {.force = true}),
+             Catch::Contains("shop~files is being restored"));
+
+  CHECK(world.runs_in(world.a));
 }
 
 TEST_CASE("a task on an unreachable agent does not count as stopped", "[migration]") {

@@ -7,6 +7,7 @@
 
 #include "api/model/colocation.hpp"
 #include "api/model/restart_policy.hpp"
+#include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
 #include "api/rules/workloads.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -48,6 +49,7 @@ class ProjectReader {
     if (is_planned()) check_dependents();
     read_jobs();
     read_agents();
+    check_recoveries();
     bind_instances();
     bind_groups();
     choose_volumes();
@@ -209,6 +211,15 @@ class ProjectReader {
           report_.problems.push_back("volume " + name +
                                      " is moving to another agent; try again soon");
       }
+    }
+  }
+
+  // None begins once the gate has closed, and the step `drain` checks this again.
+  void check_recoveries() {
+    for (const auto& recovery : documents::volume_recoveries.all(state_)) {
+      const std::string volume = recovery.key().substr(0, recovery.key().find('/'));
+      if (recovery->is_active() && owns(volume))
+        report_.problems.push_back("volume " + volume + " is being restored; try again soon");
     }
   }
 
