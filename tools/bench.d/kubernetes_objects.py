@@ -42,7 +42,8 @@ def service(namespace: str, index: int) -> Objects:
                     "template": {"metadata": {"labels": labels}, "spec": pod}}
     yield f"api/{scope}/services", named(name, spec={"selector": labels, "ports": [{"port": 80}]})
     if index < STATEFUL_SERVICES:
-        size, access = {"storage": "1Gi"}, {"accessModes": ["ReadWriteOnce"]}
+        size = {"storage": "1Gi"}
+        access: Record = {"accessModes": ["ReadWriteOnce"]}
         for instance in range(SERVICE_SIZES[index]):
             yield "api/v1/persistentvolumes", named(f"{namespace}-{name}-{instance}", spec={
                 **access, "capacity": size, "hostPath": {"path": "/data"}})
