@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/volume_backups.hpp"
 #include "tests/unit/pools/fixture.hpp"
 
 namespace cluster::pools {
@@ -63,6 +64,13 @@ TEST_CASE_METHOD(OneMachinePool, "a silent agent is not dead before the masters 
 
 TEST_CASE_METHOD(OneMachinePool, "a dead machine with data is replaced but kept", "[pools]") {
   SECTION("a volume") { deploy(database(1)); }
+  SECTION("a backup") {
+    VolumeBackupHistory history;
+    history.volume = "db.0.data";
+    history.backups.emplace_back().holder = "i-1";
+    simulation().apply(
+        documents::volume_backups.write(key_of_backups(history.volume) + "x", history, 0));
+  }
   SECTION("a replaced copy") {
     live.volumes[AgentId("i-1")] =
         std::make_shared<const VolumeReport>(VolumeReport{.others = {"db.0.data.replaced-1"}});

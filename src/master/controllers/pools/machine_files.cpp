@@ -5,6 +5,7 @@
 #include <string>
 
 #include "master/controllers/pools/fleet.hpp"
+#include "master/state/backup_holders.hpp"
 
 namespace cluster::pools {
 namespace {
@@ -34,6 +35,10 @@ std::string track_files(const Step& step, const Pool& pool, Machine& machine) {
         .append(names_host_path(file) ? "the writable host path " : "the volume copy ")
         .append(file);
   }
+  if (machine.agent == nullptr) return text;
+  const std::string saved = registry::needed_backup_on(step.workload.state(), machine.agent->id);
+  if (!saved.empty())
+    text.append(text.empty() ? "it has " : ", ").append("the newest backup of volume " + saved);
   return text;
 }
 
