@@ -11,7 +11,7 @@
 namespace cluster::registry {
 namespace {
 
-using StoredLaunch = schema::registry::LaunchTasks::Launch;
+using StoredLaunch = cluster::schema::registry::LaunchTasks::Launch;
 
 // Returns the record of another instance of the same stage.
 TaskRecord sibling_of(const TaskRecord& base, const TaskId& task, const AgentId& agent,
@@ -70,7 +70,7 @@ TaskRecord read_batched_launch(wire::Decoding& decoding, StoredLaunch::Reader in
 }
 
 // Ids that equal those of `before` share its memory.
-EndTask read_end_after(wire::Decoding& decoding, schema::registry::EndTask::Reader in,
+EndTask read_end_after(wire::Decoding& decoding, cluster::schema::registry::EndTask::Reader in,
                        const EndTask& before) {
   const auto stored_key = in.getKey();
   const TaskKey key{
@@ -88,7 +88,8 @@ bool fits_batch(wire::Decoding& decoding, std::size_t tasks) {
 
 }  // namespace
 
-void write_launches(schema::registry::LaunchTasks::Builder out, const LaunchTasks& command) {
+void write_launches(cluster::schema::registry::LaunchTasks::Builder out,
+                    const LaunchTasks& command) {
   auto list = out.initTasks(wire::list_size(command.tasks));
   // The last complete task of each stage and size of spec.
   std::map<std::tuple<JobId, std::uint32_t, std::size_t>, std::uint32_t> bases;
@@ -110,7 +111,8 @@ void write_launches(schema::registry::LaunchTasks::Builder out, const LaunchTask
   }
 }
 
-LaunchTasks read_launches(wire::Decoding& decoding, schema::registry::LaunchTasks::Reader in) {
+LaunchTasks read_launches(wire::Decoding& decoding,
+                          cluster::schema::registry::LaunchTasks::Reader in) {
   const auto list = in.getTasks();
   if (!fits_batch(decoding, list.size())) return {};
   LaunchTasks command;
@@ -125,7 +127,7 @@ LaunchTasks read_launches(wire::Decoding& decoding, schema::registry::LaunchTask
   return command;
 }
 
-void write_end(schema::registry::EndTask::Builder out, const EndTask& command) {
+void write_end(cluster::schema::registry::EndTask::Builder out, const EndTask& command) {
   wire::write(out.initKey(), command.key);
   wire::write(out.initStatus(), command.status);
   if (!command.steps.empty()) {
@@ -133,18 +135,18 @@ void write_end(schema::registry::EndTask::Builder out, const EndTask& command) {
   }
 }
 
-EndTask read_end(wire::Decoding& decoding, schema::registry::EndTask::Reader in) {
+EndTask read_end(wire::Decoding& decoding, cluster::schema::registry::EndTask::Reader in) {
   return read_end_after(decoding, in, {});
 }
 
-void write_ends(schema::registry::EndTasks::Builder out, const EndTasks& command) {
+void write_ends(cluster::schema::registry::EndTasks::Builder out, const EndTasks& command) {
   auto keys = out.initAcknowledged(wire::list_size(command.acknowledged));
   for (unsigned i = 0; i < keys.size(); ++i) wire::write(keys[i], command.acknowledged[i]);
   auto ends = out.initEnds(wire::list_size(command.ends));
   for (unsigned i = 0; i < ends.size(); ++i) write_end(ends[i], command.ends[i]);
 }
 
-EndTasks read_ends(wire::Decoding& decoding, schema::registry::EndTasks::Reader in) {
+EndTasks read_ends(wire::Decoding& decoding, cluster::schema::registry::EndTasks::Reader in) {
   const auto keys = in.getAcknowledged();
   const auto ends = in.getEnds();
   if (!fits_batch(decoding, std::size_t{keys.size()} + ends.size())) return {};
