@@ -1,6 +1,7 @@
 // Lists the types that messages contain and that have their own functions for Cap'n Proto.
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
@@ -31,6 +32,19 @@ void read_resource_list(Decoding& decoding, capnp::AnyPointer::Reader in, void* 
   *static_cast<Resources*>(value) = read(decoding, in.getAs<ResourceList>());
 }
 
+using WideNumbers = std::vector<std::uint64_t>;
+
+void write_wide_numbers(capnp::AnyPointer::Builder out, const void* value) {
+  const WideNumbers& numbers = *static_cast<const WideNumbers*>(value);
+  if (numbers.empty()) return;
+  auto list = out.initAs<capnp::List<std::uint64_t>>(static_cast<unsigned>(numbers.size()));
+  for (unsigned i = 0; i < list.size(); ++i) list.set(i, numbers[i]);
+}
+void read_wide_numbers(Decoding&, capnp::AnyPointer::Reader in, void* value) {
+  for (const std::uint64_t number : in.getAs<capnp::List<std::uint64_t>>())
+    static_cast<WideNumbers*>(value)->push_back(number);
+}
+
 // Uses the functions of common_codec.hpp.
 template <class T, class Wire>
 CustomForm form_of() {
@@ -50,6 +64,9 @@ std::span<const CustomForm> common_forms() {
                  .read_pointer = read_resource_list},
       CustomForm{
           .shape = &shape_of<Hash>(), .write_pointer = write_hash, .read_pointer = read_hash},
+      CustomForm{.shape = &shape_of<WideNumbers>(),
+                 .write_pointer = write_wide_numbers,
+                 .read_pointer = read_wide_numbers},
       form_of<Error, schema::spec::Error>(),
       form_of<TaskStatus, schema::spec::TaskStatus>(),
       form_of<JobSpec, schema::spec::JobInfo>(),
