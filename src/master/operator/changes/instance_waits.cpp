@@ -8,6 +8,7 @@
 
 #include "api/model/caller.hpp"
 #include "api/model/job_network.hpp"
+#include "api/model/migration.hpp"
 #include "master/state/access_control.hpp"
 
 namespace cluster::operators {
@@ -73,6 +74,8 @@ void InstanceWaits::on(const std::vector<ClusterEvent>& events) {
       // A machine may have another address or none, and callers may see other services.
       table_.mark(event.agent);
       mark_all();
+    } else if (event.document.starts_with(migration_documents)) {
+      mark_all();  // Routes say whether their project is fenced.
     } else if (event.document.starts_with(service_documents)) {
       const std::string service = event.document.substr(service_documents.size());
       table_.mark(service);
