@@ -214,7 +214,9 @@ struct DiscoveryWorld {
         for (const wire::DiscoveryBucket& bucket : update->buckets)
           agent.instances_sent += wire::decode_bucket(bucket.rows.view())->instances.size();
       }
-      transmit([promise, response] { promise->complete(response); });
+      transmit([promise, bytes = wire::encode(wire::AdminMessage{1, response})] {
+        promise->complete(wire::decode_admin_message(bytes.view()).value().body);
+      });
     };
     transmit([this, request = std::move(request), reply]() mutable {
       if (is_old_leader) request.get<wire::GetInstances>().agent.clear();
