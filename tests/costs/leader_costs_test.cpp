@@ -79,6 +79,7 @@ class CountedCluster {
       const std::uint64_t request = all_visits() - before;
       const auto visits = static_cast<std::int64_t>(request + pass(2s));
       if (i >= 0) sum += visits;
+      INFO(scene_.why_waiting(job.value()));
       REQUIRE(state().find(job) != nullptr);
       REQUIRE(state().find(job)->tasks.front().front().state ==
               (kind == JobKind::service ? JobTask::State::launched : JobTask::State::succeeded));
@@ -93,6 +94,8 @@ class CountedCluster {
     chosen.agents = 4;
     chosen.zones = 2;
     chosen.pace = 10;
+    chosen.network = {
+        .subnet = 0x0a700000, .subnet_bits = 20, .range_bits = 16, .vxlan_port = 4789};
     chosen.checks_entries = false;
     chosen.snapshots.after_entries = 1'000'000;
     chosen.services.healthy_for = 100ms;

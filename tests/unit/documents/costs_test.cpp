@@ -29,9 +29,10 @@ std::pair<std::uint64_t, std::uint64_t> reads_of(const auto& action) {
 void check_constant_cost(const auto& step) {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> costs;
   for (std::uint32_t i = 0; i < 100; ++i) costs.push_back(reads_of([&] { step(i); }));
-  CHECK(costs[5].first > 0);
-  CHECK(costs.back().first == costs[5].first);
-  CHECK(costs.back().second == costs[5].second);
+  constexpr std::size_t early = 19;  // The first page of co-location groups is full by then.
+  CHECK(costs[early].first > 0);
+  CHECK(costs.back().first == costs[early].first);
+  CHECK(costs.back().second == costs[early].second);
 }
 
 AgentNetwork subnet_in_range(std::uint32_t offset, std::uint32_t bits) {
