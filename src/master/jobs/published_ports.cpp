@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/model/project_scope.hpp"
 #include "base/task/task_ports.hpp"
 
 namespace cluster::jobs {
