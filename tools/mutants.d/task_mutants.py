@@ -7,7 +7,7 @@ TASKS = ("tasks",)
 
 MASTER = [
     ("a pool deletes a dead machine with data", "src/master/controllers/pools/lifecycle.cpp",
-     '    if (!data.empty()) return await_operator(why + ", but " + data);\n', "",
+     '    if (!data.empty()) return await_operator(why + "; " + data);\n', "",
      (), ("pools/recovery_test",)),
     ("a pool replaces dead machines without a limit", "src/master/controllers/pools/fleet.cpp",
      "++dead <= spec().machines_max", "++dead > 0",

@@ -132,6 +132,7 @@ TEST_CASE_METHOD(SpotPool, "a volume stays off spot machines unless its job asks
   REQUIRE(types() == Types{"small"});
   JobSpec job = database(1);
   job.stages[0].settings.colocate = GENERATE("", "group");
+  job.stages[0].settings.ordered = job.stages[0].settings.colocate.empty();
   const bool asks = GENERATE(false, true);
   if (asks)
     job.stages[0].settings.placement = {{.attribute = "pool_spot", .value = "true", .weight = 1}};

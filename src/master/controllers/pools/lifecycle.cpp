@@ -230,7 +230,8 @@ class Lifecycle {
     if (is_stopped()) why = "it has stopped" + provider_reason();
     std::string data = machine_.record.data;
     if (!machine_.files.empty()) data += (data.empty() ? "" : ", and ") + machine_.files;
-    if (!data.empty()) return await_operator(why + ", but " + data);
+    if (!data.empty() && !is_gone) why += " and may return";
+    if (!data.empty()) return await_operator(why + "; " + data);
     if (is_gone) return enter(State::deleting, why);
     const bool is_leaving = !pool_.why_leaving(machine_).empty();
     // Tasks with `unreachable_max` stay open, and may still run.
