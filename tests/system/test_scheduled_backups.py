@@ -65,6 +65,7 @@ class BackupTest(ClusterTest):
 
 class PolicyTest(BackupTest):
     def test_a_team_schedules_restores_and_deletes_its_own_backups(self) -> None:
+        self.ok("rights", "grant", "local", "admin")
         tokens = {}
         for project in ("shop", "blog"):
             self.ok("projects", "create", project, "--role", project)
@@ -82,7 +83,7 @@ class PolicyTest(BackupTest):
         self.ok("projects", "set", "shop", "--backup-every", "1h", "--backup-keep", "100")
         self.assertNotIn(name, self.cluster("doctor").stdout)
         self.assertIn("BACKUP AGE", self.ok("volumes", *own))
-        self.assertIn(f'cluster_volume_backup_failing{{volume="{name}"}} 0', self.ok("metrics"))
+        self.assertIn(f'cluster_volume_backup_failing{{volume="{name}",process="master-1"}} 0', self.ok("metrics"))
         with table.open("r+b") as file:
             for page in range(0, 1000, 100):
                 file.seek(page << 12)
@@ -169,7 +170,7 @@ class SilentMachineTest(BackupTest):
     up = ("--masters", "3", "--agents", "3")
 
     def test_volumes_and_groups_leave_a_lost_machine_which_keeps_its_stale_data(self) -> None:
-        self.ok("rights", "grant", "victor", "viewer")  # Agents need a permission to read from each other.
+        self.ok("rights", "grant", "local", "admin")  # Agents need a permission to read from each other.
         for agent in ("agent-2", "agent-3"):
             self.ok("agents", "deactivate", agent)
         self.deploy("db", [mount("data", backup=OFTEN), mount("wal", backup=OFTEN)], shell=WRITER)
@@ -242,8 +243,9 @@ class StaleCopyTest(BackupTest):
         self.ok("agents", "deactivate", first["agent"])
         self.lose(second)
         self.ok("agents", "gone", second["agent"])
+        until(lambda: "--agent chooses an earlier copy" in self.refused(*restore), 30, "the instance has no agent")
 
-        self.ok(*restore)
+        self.ok(*restore, "--agent", first["agent"])
 
         self.ok("agents", "reactivate", first["agent"])
         until(lambda: self.cluster("exec", "db", "--", "cat", "data/table").stdout == "rows", 30, "it runs on the backup")

@@ -107,6 +107,12 @@ Result<VolumePlace> find_volume(const KnownVolumes& known, const std::string& ag
   // A copy that a move has left behind must not be taken for the volume.
   const VolumeUser* user = find_user(known.users, name);
   if (prefers_home && agent.empty() && user != nullptr && user->is_needed) {
+    if (user->home.agent.empty()) {
+      std::string text = fmt::format("the volume {} has no agent yet; `cluster why {}` says why",
+                                     name, user->service);
+      if (!places.empty()) text += ", and --agent chooses an earlier copy (" + agents + ")";
+      return Error{Errc::unreachable, text};
+    }
     return Error{
         Errc::unreachable,
         fmt::format("the volume {} belongs on agent {}, which does not answer or does not have it",
