@@ -49,7 +49,7 @@ class RecoveryTest(TwoClusters):
         self.expect_starts("eu", "shop", 1)
         backup = str(self.folder / "shop.tar.zst")
         ok("eu", "volumes", "backup", "--snapshot", "shop~db", backup)
-        ok("eu", "volumes", "snapshot", "shop~db", "--name", "old")
+        ok("eu", "volumes", "snapshot", "shop~db", "old")
         ok("eu", "exec", "shop~db", "--", "sh", "-c", "head -c 30M /dev/urandom >data/big; chmod u+s data/big")
         checksum = ok("eu", "exec", "shop~db", "--", "cksum", "data/big")
         migrate = ("eu", "migrate", "shop", "--to", "us")
@@ -147,7 +147,7 @@ class RecoveryTest(TwoClusters):
         with subprocess.Popen([PROGRAM, "migrate", "slow", "--context", "eu", "--to", "us"], text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
             self.assertTrue(any(line.startswith("stop:") for line in process.stdout or ()))
-            process.send_signal(signal.SIGINT)
+            process.terminate()  # A test in the background inherits an ignored SIGINT.
             self.assertIn("the project is down", process.communicate()[1])
         for path in pathlib.Path(self.clusters["eu"].directory).glob("**/ready"):
             path.unlink()

@@ -2,9 +2,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
+#include <stop_token>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "cli.hpp"
@@ -13,6 +17,7 @@
 #include "cluster/migration.hpp"
 #include "jobs/progress.hpp"
 #include "listing.hpp"
+#include "signals.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -66,18 +71,31 @@ std::string whereabouts_after(MigrationStep step, bool is_interrupted) {
   return is_interrupted && is_at_edge ? "the project may be down; " : "";
 }
 
+void report_interruption(MigrationStep step) {
+  complain(whereabouts_after(step, true) + "the migration rests until you repeat the command");
+}
+
 int cmd_migrate(const MigrateCommand& options) {
+  SignalWait signals;
+  std::atomic<MigrationStep> step{MigrationStep::plan};
+  // The clusters have the whole progress, so a signal needs no cleanup.
+  const std::jthread watcher([&](const std::stop_token& finished) {
+    const std::stop_callback wake(finished, [&] { signals.wake(); });
+    const int number = signals.wait();
+    if (number == 0) return;
+    report_interruption(step);
+    std::_Exit(128 + number);
+  });
   const auto target = open_migration_target(options);
   if (!target) return fail(target.error());
   const auto source = CliClient::open(options.client);
   if (!source) return fail(source.error());
   const WaitLimit limited(**source, options.wait.limit);
   auto events = start_migration(limited.client(), target->get(), options);
-  MigrationStep step = MigrationStep::plan;
   for (;;) {
     const auto next = events.next().get();
     if (!next && (next.error().code == Errc::cancelled || next.error().code == Errc::timed_out))
-      complain(whereabouts_after(step, true) + "the migration rests until you repeat the command");
+      report_interruption(step);
     if (!next) return limited.fail(next.error());
     if (!*next) break;
     const MigrationEvent& event = **next;
