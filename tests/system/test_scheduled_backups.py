@@ -253,5 +253,22 @@ class StaleCopyTest(BackupTest):
         self.assertNotIn("empty volume", self.ok("why", "db"))
 
 
+class EmptySuccessorTest(BackupTest):
+    def test_an_archive_ends_the_notice_of_an_empty_volume(self) -> None:
+        self.deploy("db", [mount("data")])
+        first, file = self.used("db.0.data"), self.cluster.base + "/db.tar.zst"
+        (self.path(first) / "table").write_text("rows")
+        self.ok("volumes", "backup", "--snapshot", "db.0.data", file)
+        self.lose(first)
+        self.ok("agents", "gone", first["agent"])
+        until(lambda: self.cluster("exec", "db", "--", "true").returncode == 0, 30, "it runs elsewhere")
+        self.assertIn("empty volume", self.ok("why", "db"))
+
+        self.ok("volumes", "restore", "--force", "db.0.data", file)
+
+        self.assertEqual((self.path(self.used("db.0.data")) / "table").read_text(), "rows")
+        until(lambda: "empty volume" not in self.ok("why", "db"), 30, "the notice ends")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -100,6 +100,8 @@ class InstanceVolumes {
     const bool is_pending = home.origin != VolumeOrigin::current;
     if (found.id.empty() || (is_pending && found.generation < home.generation)) return;
     if (home.origin == VolumeOrigin::empty && found.id == home.id) home.note.clear();
+    const bool was_restored = found.id == home.id && found.generation > home.generation;
+    if (was_restored) home.note.clear();
     const std::uint64_t generation = generation_of(found, found.id);
     home.origin = generation < home.generation ? VolumeOrigin::chosen : VolumeOrigin::current;
     home.generation = std::max(home.generation, generation);
