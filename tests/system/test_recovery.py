@@ -47,10 +47,10 @@ class Recovery(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout.strip()
 
-    def refused(self, says: str, *arguments: str) -> None:
+    def refused(self, says: str, *arguments: str, code: int = 1) -> None:
         done = self.call(*arguments)
         self.assertIn(says, done.stderr)
-        self.assertEqual(done.returncode, 1)
+        self.assertEqual(done.returncode, code)
 
     def rows(self, *arguments: str) -> typing.Any:
         return json.loads(self.ok(*arguments, "--json"))
@@ -162,7 +162,7 @@ class Recovery(unittest.TestCase):
         self.deploy()
         self.join("b", "agent")
         self.assertIn("--move-volumes", self.ok("plan", "--drain", "a"))
-        self.refused("--move-volumes", "volumes", "move", "rows")
+        self.refused("--move-volumes", "volumes", "move", "rows", code=2)
         self.assertIn("--move-volumes", self.call("agents", "drain", "a").stderr)
 
         command = until(lambda: re.search("`cluster (agents drain .*?)`", self.ok("why", "db")), 30, "the advice")[1]
