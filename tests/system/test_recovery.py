@@ -161,6 +161,7 @@ class Recovery(unittest.TestCase):
     def test_a_drain_that_leaves_a_volume_names_the_command_that_moves_it(self) -> None:
         self.deploy()
         self.join("b", "agent")
+        self.assertNotRegex(self.ok("volumes", "protection"), r" \d+d ")  # It has no backup, and so no age.
         self.assertIn("--move-volumes", self.ok("plan", "--drain", "a"))
         self.refused("--move-volumes", "volumes", "move", "rows", code=2)
         self.assertIn("--move-volumes", self.call("agents", "drain", "a").stderr)

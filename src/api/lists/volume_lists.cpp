@@ -29,6 +29,11 @@ WithText<WallTime> shown_last_use(const VolumeInfo& volume, WallTime now) {
   return {volume.used_at, volume.tasks > 0 ? "now" : with_age(volume.used_at, now).text + " ago"};
 }
 
+std::optional<WithText<WallTime>> shown_backup_age(WallTime at, WallTime now) {
+  if (at == WallTime()) return std::nullopt;
+  return with_age(at, now);
+}
+
 const FieldTable<VolumeInfo>& volume_table() {
   using Row = VolumeInfo;
   const OnlyIf reported([](const Row& row) { return row.state != VolumeState::no_answer; });
@@ -44,7 +49,8 @@ const FieldTable<VolumeInfo>& volume_table() {
       {"used_at", shown_last_use, "LAST USE", reported},
       {"tasks", &Row::tasks, reported},
       {"state", shown_volume_state, "STATE"},
-      {"backed_up_at", age_of(&Row::backed_up_at),
+      {"backed_up_at",
+       [](const Row& row, WallTime now) { return shown_backup_age(row.backed_up_at, now); },
        HeadingIfAny("BACKUP AGE", [](const Row& row) { return row.backed_up_at != WallTime(); })},
       {"driver", or_null(&Row::driver)},
       {"id", or_null(&Row::id)},
@@ -95,7 +101,8 @@ const FieldTable<VolumeProtection>& volume_protection_table() {
       {"instance", &Row::instance},
       {"policy", [](const Row& row) { return backup_policy_text(row.policy); }, "POLICY"},
       {"count", [](const Row& row) { return row.points.size(); }, "BACKUPS"},
-      {"backed_up_at", age_of(&Row::backed_up_at), "AGE"},
+      {"backed_up_at",
+       [](const Row& row, WallTime now) { return shown_backup_age(row.backed_up_at, now); }, "AGE"},
       {"points", &Row::points, recovery_point_table()},
       {"problem", or_null(&Row::problem), "PROBLEM"}};
   return table;
