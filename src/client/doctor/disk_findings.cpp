@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <string>
 
 #include "api/wire/resource_messages.hpp"
 #include "client/steps/on_thread.hpp"
+#include "client/volumes/protection.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "cluster/text.hpp"
 
@@ -72,15 +74,25 @@ Result<std::vector<Finding>> examine_full_disks(const Call& call,
   return findings;
 }
 
+// Backups need more room than tasks, so they fail before the agent reports a full disk.
+bool lacks_room_for_backups(const VolumeProtectionList& list, const AgentId& agent) {
+  const std::string words = "on agent " + agent.value() + ": not enough free space";
+  return std::ranges::any_of(
+      list.volumes, [&](const VolumeProtection& one) { return one.problem.starts_with(words); });
+}
+
 }  // namespace
 
 Op<std::vector<Finding>> check_full_disks(Call call) {
   const auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
   if (!agents) co_return agents.error();
+  const std::string all;
+  const auto backups = co_await get_volume_protection(call, all);
   std::vector<AgentRecord> full;
   for (const wire::AgentRow& row : agents->rows) {
-    if (row.connected && full.size() < full_agents_max &&
-        std::ranges::count(row.problems, std::string("disk"), &AgentProblem::kind) > 0)
+    if (!row.connected || full.size() == full_agents_max) continue;
+    if (std::ranges::count(row.problems, std::string("disk"), &AgentProblem::kind) > 0 ||
+        (backups && lacks_room_for_backups(*backups, row.record.id)))
       full.push_back(row.record);
   }
   if (full.empty()) co_return std::vector<Finding>();
