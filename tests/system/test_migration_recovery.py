@@ -147,7 +147,7 @@ class RecoveryTest(TwoClusters):
         with subprocess.Popen([PROGRAM, "migrate", "slow", "--context", "eu", "--to", "us"], text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
             self.assertTrue(any(line.startswith("stop:") for line in process.stdout or ()))
-            process.terminate()  # A test in the background inherits an ignored SIGINT.
+            process.send_signal(signal.SIGINT)
             self.assertIn("the project is down", process.communicate()[1])
         for path in pathlib.Path(self.clusters["eu"].directory).glob("**/ready"):
             path.unlink()
