@@ -171,6 +171,14 @@ class Recovery(unittest.TestCase):
 
         self.expect_row()
 
+    def test_a_machine_is_replaced_although_its_connection_is_still_open(self) -> None:
+        self.join("b", "agent")
+        self.nodes["b"].send_signal(signal.SIGSTOP)
+
+        self.ok("replace-machine", "b")
+
+        self.assertEqual(sorted(self.agents().values()), ["gone", "registered"])
+
     def test_a_host_name_in_use_is_reported(self) -> None:
         first, second = (self.start(name, "join", self.ok("join-tokens", "create"), "--dir", name, *LOCAL)
                          for name in "bc")

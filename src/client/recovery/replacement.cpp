@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/wire/access_messages.hpp"
+#include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "client/masters/reports.hpp"
 #include "client/recovery/machine_finder.hpp"
@@ -73,12 +74,21 @@ class MachineReplacer {
     return find_machine(known, name_);
   }
 
+  // The connection of a machine that has lost its power stays open for a while.
+  bool agent_responds(const AgentRecord& agent) const {
+    const auto response = call_
+                              .ask_agent<wire::VolumeRows>({agent.id, agent.endpoint},
+                                                           wire::GetVolumes(), report_timeout)
+                              .get();
+    return response || response.error().code == Errc::permission;
+  }
+
   // After a failover or a restart, a healthy agent is disconnected for a moment.
   Result<bool> confirm_loss() {
     const auto machine = read_machine();
     if (!machine) return machine.error();
     const auto& [hostname, agent, member] = *machine;
-    if (agent && agent->connected) {
+    if (agent && agent->connected && agent_responds(agent->record)) {
       return Error{Errc::failed,
                    fmt::format("{} is not lost: its agent is connected; `cluster agents drain "
                                "--move-volumes {}` empties it without losing data",
@@ -98,6 +108,10 @@ class MachineReplacer {
              .member = member ? member->id : NodeId()};
     is_gone_ = !agent || agent->record.state == AgentRecord::State::gone;
     if (options_.dry_run) return true;
+    if (agent && agent->connected) {
+      return steps_.wait("the agent of " + hostname + " is still connected to the leader",
+                         {.patience = std::chrono::minutes(2)});
+    }
     if (member && member->is_heard) {
       return steps_.wait("the leader still hears the master of " + hostname,
                          {.patience = 2 * report_timeout});
