@@ -1,4 +1,5 @@
 """The size limits are options of the masters, and bind users and the autoscaler alike."""
+import subprocess
 import unittest
 
 from harness import ClusterTest, until
@@ -13,10 +14,15 @@ REFUSAL = "limit for service instances is 1"
 
 class SizeLimitsTest(ClusterTest):
     up = ("--masters", "1", "--agents", "1")
+    master: subprocess.Popen[bytes] | None = None
 
     def restart(self, *options: str) -> None:
-        self.cluster.kill("master-1")
-        self.cluster.start("master-1", *options)
+        if self.master is None:
+            self.cluster.kill("master-1")  # Knows only the process that `cluster up` started.
+        else:
+            self.master.kill()
+            self.master.wait()
+        self.master = self.cluster.start("master-1", *options)
 
     def test_a_limit_outlives_the_master_until_it_is_raised(self) -> None:
         self.restart("--max-instances", "1")
