@@ -117,7 +117,8 @@ class Story:
         return {one["id"]: one["type"] for one in self.laptop.query("pools show cloud --context us")["machines"]}
 
     def open_shop(self) -> None:
-        self.create(self.target, "--no-agent")
+        self.create(self.target, "")
+        self.laptop.run("cluster agents deactivate us")  # Its agent serves only the ingress.
         self.laptop.run(f"cluster pools set --wait - <<'END'\n{POOL}END")
         self.create(self.source, f"{self.options} --resources 'cpus:8;mem:8GiB'")
         credentials = "".join(f"{name}={value}\n" for name, value in self.bucket.variables().items())
