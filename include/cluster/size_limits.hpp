@@ -6,7 +6,7 @@
 namespace cluster {
 
 // Requests that would exceed a limit fail with `too_large`; nothing that exists is stopped. 0 keeps
-// the cluster's value, which at first is the largest tested one.
+// the cluster's value, whose default stands beside each field.
 struct ClusterSizeLimits {
   std::uint32_t agents = 0;     // Registered agents: 10,000.
   std::uint32_t services = 0;   // 10,000.
