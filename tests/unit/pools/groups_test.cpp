@@ -32,6 +32,17 @@ TEST_CASE_METHOD(PoolFixture, "a group gets a machine for all members", "[pools]
   CHECK(state().open_tasks() == 4);
 }
 
+TEST_CASE_METHOD(PoolFixture, "a group with ports needs no host network", "[pools][colocate]") {
+  JobSpec db = in_group(service("db", 1, "cpus:1"));
+  db.stages[0].settings.network.mode = NetworkMode::cluster;
+  db.stages[0].settings.network.ports.emplace_back().name = "sql";
+
+  deploy(db);
+  run(minutes(1));
+
+  CHECK(created > 0);
+}
+
 TEST_CASE_METHOD(PoolFixture, "others leave a group's room free for a while", "[pools][colocate]") {
   JobSpec db = in_group(service("db", 1, "cpus:1"));
   db.stages[0].settings.colocate_resources = "cpus:7";

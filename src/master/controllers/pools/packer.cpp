@@ -74,10 +74,11 @@ Packer::Packer(const Workload& workload, const ClusterState& state, const std::v
   groups_.reserve(needs.size());
   for (const Need& need : needs) {
     const StageSpec& stage = stage_of(need);
+    // A job that stands in for others has their ports, but not their network mode.
     Group group{.need = need,
-                .features = jobs::needs_of_stage(*need.job, need.stage),
+                .features = need.features.empty() ? jobs::needs_of_stage(*need.job, need.stage)
+                                                  : need.features,
                 .amounts = amounts_of(stage.resources, stage.settings.network.ports.size())};
-    group.features.insert(group.features.end(), need.features.begin(), need.features.end());
     for (std::size_t i = 0; i < offers.size(); ++i) {
       const Offer& offer = offers[i];
       const std::uint32_t most = capacity_on(group, offer.agent, offer.features, offer.agent.total);

@@ -26,7 +26,7 @@ struct Need {
   const JobSpec* job = nullptr;
   std::size_t stage = 0;
   std::uint32_t count = 0;
-  std::vector<std::string> features{};  // They need these beside those of their settings.
+  std::vector<std::string> features{};  // If the job stands in for others: what those need.
 };
 
 // A machine type of a pool, with the agent that is expected of it.
