@@ -38,6 +38,10 @@ std::optional<std::string> foreign_name(const ProjectWorkloads& workloads,
   for (const wire::MigratedSecret& secret : contents.secrets) {
     if (!is_own(secret.name)) return secret.name;
   }
+  // The leader would sign the project's backups with it.
+  if (const std::string& secret = project.backup.credentials_secret;
+      !secret.empty() && !is_own(secret))
+    return secret;
   for (const MigratedVolume& volume : contents.volumes) {
     if (!is_own(volume.name)) return volume.name;
     for (const VolumeBinding& binding : volume.bindings) {

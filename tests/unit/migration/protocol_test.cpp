@@ -8,6 +8,7 @@
 #include "api/model/project.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
+#include "api/rules/workloads.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/core.hpp"
 #include "master/state/project_gate.hpp"
@@ -382,6 +383,19 @@ TEST_CASE("a late abort that fails says that the project runs in the target", "[
   CHECK_THAT(world.order(world.a, {}, true), Catch::Contains("still runs in the target"));
 
   CHECK(world.runs_in(world.b));
+}
+
+TEST_CASE("an arriving project cannot back up with another project's secret", "[migration]") {
+  const auto arrives_with = [](const std::string& secret) {
+    ProjectRecord project{.name = "shop", .role = "*"};
+    project.backup = {
+        .every = std::chrono::hours(1), .to = "s3://backups/shop/", .credentials_secret = secret};
+    return operators::decode_workloads("shop", {.project = to_json(project)}).has_value();
+  };
+
+  CHECK(arrives_with("shop~bucket"));
+  CHECK(!arrives_with("blog~bucket"));
+  CHECK(!arrives_with("bucket"));
 }
 
 TEST_CASE("the state refuses launches and runs of a migrated project", "[migration]") {
