@@ -108,6 +108,22 @@ class RecoveryTest(TwoClusters):
         ok("eu", "volumes", "remove", "lab~scrap", "--agent", first)
         until(lambda: rows("eu", "instances", "lab~web"), 30, "it starts")
 
+    def test_a_late_abort_returns_to_a_volume_that_is_a_link(self) -> None:
+        self.deactivate("eu", "agent-2")
+        self.create("wiki", DB)
+        self.expect_starts("eu", "wiki", 1)
+        volume = pathlib.Path(self.clusters["eu"].directory, "agent-1/volumes/wiki~db.0.data")
+        volume.symlink_to(volume.rename(self.folder / "other-disk"))
+        ok("eu", "migrate", "wiki", "--to", "us", "--until", "start")
+        self.expect_starts("us", "wiki", 2)
+
+        ok("eu", "migrate", "wiki", "--to", "us", "--abort")
+
+        self.expect_starts("eu", "wiki", 3)
+        [kept] = volume.parent.glob(f"{volume.name}.replaced-*/starts")
+        self.assertTrue(kept.samefile(self.folder / "other-disk/starts"))
+        self.assertEqual(kept.read_text(), "sesame hello!\n")
+
     def test_a_pool_grows_from_zero_before_the_source_stops(self) -> None:
         self.create("farm", DB)
         self.create("barn")

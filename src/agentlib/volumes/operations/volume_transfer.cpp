@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <functional>
 #include <utility>
 
@@ -40,6 +41,17 @@ Result<void> run_passes(OperationChannel& channel,
     if (!is_last && word->view() != sync_pass_word) return damaged_sync_stream();
     if (auto done = pass(is_last); !done || is_last) return done;
   }
+}
+
+// A project may return to a volume that was moved to another disk. As in a move, its link is set
+// aside. A link that no volume has used yet says where an operator wants the data, so it is
+// refused.
+Result<void> check_adoptable(const std::string& directory, const std::string& volume) {
+  std::error_code ignored;
+  const auto earlier = read_identity(directory, volume);
+  const bool is_linked_copy = earlier && !earlier->id.empty() &&
+                              std::filesystem::is_symlink(directory + "/" + volume, ignored);
+  return is_linked_copy ? Result<void>() : check_replaceable(directory, volume);
 }
 
 Error ended_transfer() { return {Errc::conflict, "this copy of the volume was given up"}; }
@@ -82,7 +94,7 @@ Result<bool> VolumeProcedure::open_incoming() {
       note->state > (exists ? ArrivalNote::State::copying : ArrivalNote::State::complete))
     return false;
   ::unlink(name_of_trust_mark(path_of(copy)).c_str());
-  Result<void> done = check_replaceable(directory_, part.volume);
+  Result<void> done = check_adoptable(directory_, part.volume);
   if (done) done = protect_from_move(directory_, part.volume, request_.move);
   if (done)
     done = may_write(part.disk_bytes - std::min(part.disk_bytes, disk_use(path_of(copy) + "/.")));
