@@ -26,6 +26,7 @@ unreachable_max = "8760h"
 volumes = [{ kind = "persistent", source = "rows", target = "data", backup = { %s } }]
 deployment = { healthy_for = "1ms" }
 """
+WORKER = 'name = "worker"\nkind = "service"\nshell = "exec sleep 600"\ndeployment.healthy_for = "1500ms"'
 
 
 class Recovery(unittest.TestCase):
@@ -173,10 +174,15 @@ class Recovery(unittest.TestCase):
 
     def test_a_machine_is_replaced_although_its_connection_is_still_open(self) -> None:
         self.join("b", "agent")
+        self.ok("agents", "deactivate", "a")
+        (self.base / "worker.toml").write_text(WORKER)
+        self.ok("deploy", "--wait", "worker.toml")
+        self.ok("agents", "reactivate", "a")
         self.nodes["b"].send_signal(signal.SIGSTOP)
 
         self.ok("replace-machine", "b")
 
+        self.assertNotIn("worker", self.call("doctor").stdout)
         self.assertEqual(sorted(self.agents().values()), ["gone", "registered"])
 
     def test_a_host_name_in_use_is_reported(self) -> None:

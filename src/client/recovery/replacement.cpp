@@ -232,6 +232,8 @@ class MachineReplacer {
       auto ready = std::ranges::count_if(*instances, [&](const InstanceInfo& one) {
         return one.is_ready && one.agent != plan_.agent;
       });
+      // The service counts an instance only after `healthy_for`, so not one that crashes at once.
+      ready = std::min<std::ptrdiff_t>(ready, service->ready);
       for (const VersionCount& count : service->counts) ready += count.completed;
       if (ready >= service->instances || (ready > 0 && !stateful_.contains(name))) continue;
       if (host_.now() - *waits_since_ < options_.ready_timeout) return steps_.wait({}, polling);
