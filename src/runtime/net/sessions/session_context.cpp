@@ -112,6 +112,20 @@ void SessionContext::flush_now() {
   flushing_.clear();
 }
 
+void SessionContext::shake_hands_later(std::function<void()> step) {
+  handshakes_.add(steady_now(), std::move(step));
+  post_handshakes();
+}
+
+void SessionContext::post_handshakes() {
+  if (handshakes_.empty() || std::exchange(are_handshakes_posted_, true)) return;
+  asio::post(io, [this] {
+    are_handshakes_posted_ = false;
+    handshakes_.run_turn(steady_now);
+    post_handshakes();
+  });
+}
+
 void SessionContext::watch_acks(std::weak_ptr<TcpSession> session) {
   unacknowledged_.push_back(std::move(session));
   if (unacknowledged_.size() > 1) return;

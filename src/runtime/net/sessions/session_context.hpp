@@ -20,6 +20,7 @@
 #include "runtime/net/asio.hpp"
 #include "runtime/net/name_lookups.hpp"
 #include "runtime/net/sessions/dialing.hpp"
+#include "runtime/net/sessions/handshake_queue.hpp"
 #include "runtime/net/tls/tls_context.hpp"
 #include "runtime/transport.hpp"
 
@@ -31,7 +32,9 @@ struct TcpOptions {
   std::size_t queue_bytes_max = 64u << 20;  // For each session.
   // How long a peer's machine may leave sent data unanswered.
   Duration unanswered_max = std::chrono::seconds(10);
-  std::size_t accepted_max = 15'000;  // Sessions; more wait in the system's backlog.
+  // Sessions; more wait in the system's backlog. The limits of a master's lanes sum to less, so
+  // that agents cannot lock out other masters.
+  std::size_t accepted_max = 50'000;
   Duration dial_timeout = std::chrono::seconds(3);
   // The time before the next address is tried as well.
   Duration attempt_delay = std::chrono::milliseconds(250);
@@ -99,6 +102,8 @@ class SessionContext {
   void flush_later(std::shared_ptr<TcpSession>);
   void flush_now();
 
+  void shake_hands_later(std::function<void()> step);  // See `HandshakeQueue`.
+
   // Checks regularly whether the peer's machine still acknowledges sent data, until everything is
   // acknowledged.
   void watch_acks(std::weak_ptr<TcpSession>);
@@ -126,9 +131,12 @@ class SessionContext {
 
  private:
   void look_at_acks();
+  void post_handshakes();
 
   bool is_chosen_;                    // True if a kind of security was chosen.
   std::unique_ptr<TlsContexts> tls_;  // None: plain text.
+  HandshakeQueue handshakes_;
+  bool are_handshakes_posted_ = false;
   std::vector<std::shared_ptr<TcpSession>> to_flush_;
   std::vector<std::shared_ptr<TcpSession>> flushing_;
   std::vector<std::weak_ptr<TcpSession>> unacknowledged_;

@@ -150,7 +150,10 @@ void TcpSession::on_socket(Result<WatchedSocket> socket) {
   auto self = shared_from_this();  // The call may remove the session from the transport's table.
   if (!socket) return fail(std::move(socket).error());
   socket_ = *std::move(socket);
-  on_connected();
+  if (!context_.uses_tls()) return on_connected();
+  context_.shake_hands_later([self] {
+    if (self->state_ == State::connecting) self->on_connected();
+  });
 }
 
 void TcpSession::on_connected() {
@@ -174,14 +177,15 @@ void TcpSession::note_address(bool has_worked) {
 
 void TcpSession::wait_readable() {
   socket_.wait_readable([self = shared_from_this()](const asio::error_code&) {
-    if (self->state_ != State::over) self->on_readable();
+    if (self->state_ != State::greeting || !self->tls_) return self->on_readable();
+    self->context_.shake_hands_later([self] { self->on_readable(); });
   });
 }
 
 // Reads once, into the buffer that all sessions share. So no session can starve the others, and an
 // idle session needs no memory.
 void TcpSession::on_readable() {
-  if (state_ == State::failing) return;
+  if (state_ == State::failing || state_ == State::over) return;
   auto& buffer = context_.read_buffer;
   ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
   if (size > 0) {

@@ -1,0 +1,37 @@
+#include "runtime/net/sessions/handshake_queue.hpp"
+
+#include <string>
+
+#include "tests/catch.hpp"
+
+namespace cluster::net {
+
+TEST_CASE("handshakes run in short turns, the newest first", "[net][tls]") {
+  HandshakeQueue queue;
+  Time now{};
+  std::string done;
+  const auto add = [&](const std::string& names) {
+    for (const char name : names) {
+      queue.add(now, [&, name] {
+        now += HandshakeQueue::turn_max / 2;
+        done += name;
+      });
+    }
+  };
+  const auto turn = [&] {
+    queue.run_turn([&] { return now; });
+    return std::exchange(done, "");
+  };
+
+  add("abcd");
+  CHECK(turn() == "dc");
+  add("e");
+  CHECK(turn() == "eb");
+  now += HandshakeQueue::age_max;
+  add("fg");
+  CHECK(turn() == "ag");
+  CHECK(turn() == "f");
+  CHECK(queue.empty());
+}
+
+}  // namespace cluster::net
