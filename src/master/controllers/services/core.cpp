@@ -165,9 +165,16 @@ void ServiceCore::reconcile(const std::string& key, master::Timestamp at, const 
               .effects = effects,
               .service = *live.stored};
   examine(round);
-  wake(live, round.next);
   live.interval_end =
       at.now + tuning_.settle_interval + live.instances * tuning_.settle_interval_each;
+  if (round.has_silent_agent) {
+    // After a failover all services are in this state. Examining them for each agent that returns
+    // would keep the leader from registering the others. The last report still wakes it at once.
+    const Duration rest = std::ssize(services_) * std::chrono::microseconds(500);
+    live.interval_end = std::max(live.interval_end, at.now + rest);
+    round.wake(at.now + std::max(tuning_.silence_interval, rest));
+  }
+  wake(live, round.next);
   agent_watchers_.erase(name);
   evacuation_watchers_.erase(name);
   if (live.follows_agents || !live.volume_moves.empty()) agent_watchers_.insert(name);
@@ -235,7 +242,7 @@ void ServiceCore::count_instances(Round& round) {
       if (bookings_.that_ends(task.agent, role) != nullptr) one.must_leave = true;
       const std::optional<TaskStatus> status = round.status_of(task);
       if (!status) {
-        round.wake(round.at.now + tuning_.silence_interval);
+        round.has_silent_agent = true;
         one.health = Instance::Health::doubtful;
         return;
       }

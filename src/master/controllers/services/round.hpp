@@ -24,6 +24,7 @@ struct ServiceCore::Round {
   std::map<std::uint32_t, Instances> versions{};  // Whose job is active.
   std::vector<Goal> goals{};
   bool is_ordered = false;
+  bool has_silent_agent = false;
   bool is_alone = false;  // See `writes_alone`: its versions must not run at the same time.
   bool is_even = false;   // All instances are there, and none has to leave.
   bool are_homes_changing = false;  // A committed move of a `VolumeSet` is about to change them.
