@@ -145,6 +145,20 @@ TEST_CASE("a new leader sends no changes until agents have reported", "[operator
   CHECK(world.who_knows("blog~cache") == "1");
 }
 
+TEST_CASE("a new leader waits longer while many agents are returning", "[operator][discovery]") {
+  TwoProjects world;
+  for (std::uint32_t agent = 10; agent < 1'000; ++agent) world.join(agent);
+  world.lead();
+  world.set_connected(0, false);
+  for (std::uint32_t agent = 10; agent < 40; ++agent) {
+    world.set_connected(agent, true);
+    world.run(400ms);
+  }
+  CHECK(world.agents[2].known.addressed().empty());
+  world.run();
+  CHECK(world.agents[2].known.addressed() == Followed{"shop~db"});
+}
+
 TEST_CASE("a change costs the same beside 10 and 1,000 services", "[operator][discovery]") {
   const auto cost_beside = [](std::uint32_t services) {
     DiscoveryWorld world(2 + services / 10);

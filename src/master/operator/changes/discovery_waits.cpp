@@ -12,6 +12,9 @@ constexpr Duration rest_per_cost = std::chrono::microseconds(10);
 constexpr Duration round_pause_max = std::chrono::seconds(1);
 // When no agent has connected for this long, the first pass does not wait for the others.
 constexpr Duration return_gap_max = std::chrono::milliseconds(500);
+constexpr Duration return_gap_per_agent = std::chrono::milliseconds(1);
+// Many agents take longer than `return_max` to connect.
+constexpr Duration return_time_per_agent = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -52,10 +55,17 @@ void DiscoveryWaits::on_connection(const AgentId& agent) {
   table_.mark(agent);
 }
 
+// Returns when the agents that are still missing count as absent, unless another one connects. All
+// agents get the tasks of absent ones, so giving up too early would overload the leader.
+Time DiscoveryWaits::end_of_returns() const {
+  const auto agents = std::ssize(state_.agents());
+  return std::min(connected_at_ + std::max(return_gap_max, agents * return_gap_per_agent),
+                  began_at_ + std::max(limits_.return_max, agents * return_time_per_agent));
+}
+
 // Each agent that returns to a new leader would have the groups of all its tasks listed again.
 bool DiscoveryWaits::are_agents_returning(Time now, const InstanceSources& sources) {
-  if (std::exchange(has_connections_, false)) connected_at_ = now;
-  if (now >= connected_at_ + return_gap_max || now >= began_at_ + limits_.return_max) return false;
+  if (now >= end_of_returns()) return false;
   for (auto one = state_.agents().lower_bound(awaited_); one != state_.agents().end(); ++one) {
     awaited_ = one->first;
     if (one->second.state == AgentRecord::State::registered && !sources.has_reported(awaited_))
@@ -78,6 +88,7 @@ Time DiscoveryWaits::deadline() const {
 
 std::vector<DiscoveryAnswer> DiscoveryWaits::answer_due(Time now, const InstanceSources& sources) {
   if (deadline() > now) return {};
+  if (std::exchange(has_connections_, false)) connected_at_ = now;
   if (pass_ == 0 && are_agents_returning(now, sources)) {
     next_round_ = now + limits_.pause;
     return {};
@@ -142,7 +153,7 @@ void DiscoveryWaits::serve(Time now, Id id, std::ptrdiff_t& budget,
   for (const auto& [project, until] : follower.projects) projects.push_back(&project);
   const std::vector<std::uint64_t> topics = table_.topics().topics_for(projects);
 
-  const Time settled_at = began_at_ + limits_.return_max;
+  const Time settled_at = std::max(began_at_ + limits_.return_max, end_of_returns());
   const bool is_held = instances_.awaits_agents() && now < settled_at;
   Time wake_at = now + limits_.wait_max;
   waiting_ -= std::erase_if(follower.polls, [&](Poll& poll) {

@@ -62,6 +62,7 @@ class DiscoveryWaits {
     Time wake_at{};               // Its entry in `timers_`.
   };
 
+  Time end_of_returns() const;
   bool are_agents_returning(Time now, const InstanceSources&);
   bool has_round_work() const;
   void end_pass();
@@ -94,7 +95,7 @@ class DiscoveryWaits {
   bool is_round_ = false;
   Time next_round_ = Time::min();
 
-  // These are used before the first pass.
+  // These are used while agents return to a new leader.
   AgentId awaited_;  // All agents before this one have connected.
   bool has_connections_ = false;
   Time connected_at_;
