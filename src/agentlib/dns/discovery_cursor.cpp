@@ -25,10 +25,12 @@ Result<void> DiscoveryCursor::on(const wire::DiscoveryUpdate& update) {
   for (const auto [id] : update.dropped) topics_.erase(id);
   for (const wire::DiscoveryBucket& bucket : update.buckets) {
     Topic& topic = topics_[bucket.topic];
-    std::erase_if(topic.buckets, [&](const auto& one) { return one.first == bucket.index; });
+    std::erase_if(topic.buckets, [&](const auto& one) {
+      if (one.first == bucket.index) topic.digest -= one.second;
+      return one.first == bucket.index;
+    });
     if (bucket.digest != 0) topic.buckets.emplace_back(bucket.index, bucket.digest);
-    topic.digest = 0;
-    for (const auto& [index, digest] : topic.buckets) topic.digest += digest;
+    topic.digest += bucket.digest;
     if (topic.buckets.empty()) topics_.erase(bucket.topic);
   }
   digest_ = 0;

@@ -128,6 +128,7 @@ const AgentRecord* JobCore::choose_emptiest(const StageKey& stage, Round& round)
     const AgentId& id = rank.second;
     if (room->is_closed || room->has_problem) continue;
     if (++candidates > candidates_max || room->free.cpus() < spec.resources.cpus()) break;
+    if (room->free.scalar("gpus") > Scalar()) continue;  // These tend to be the emptiest.
     if (!has_room_for(spec, room->free) || !unmet_by(id, needs->second).empty()) continue;
     const AgentRecord* agent = registry_.find(id);
     if (!is_open_for(stage, agent) || agent->total.scalar("gpus") > Scalar() ||
