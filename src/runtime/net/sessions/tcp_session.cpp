@@ -1,5 +1,8 @@
 #include "runtime/net/sessions/tcp_session.hpp"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -15,6 +18,20 @@ namespace {
 constexpr std::size_t flush_at_once_min = 1 << 20;
 constexpr std::size_t unverified_message_max = 16 << 10;
 constexpr std::size_t anonymous_message_max = 4u << 20;
+
+// Linux reports a socket as writable only when a third of its buffer is free. On a long link, that
+// buffer limits the rate, so a blocked session also refills it at this interval. Returns zero for a
+// near peer, or one that does not read.
+Duration refill_interval_of(int socket) {
+  constexpr std::chrono::milliseconds round_trip_min{20};
+  constexpr int refills_per_round_trip = 16;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_unacked == 0)
+    return {};
+  const Duration round_trip = std::chrono::microseconds(info.tcpi_rtt);
+  return round_trip < round_trip_min ? Duration() : round_trip / refills_per_round_trip;
+}
 
 }  // namespace
 
@@ -345,7 +362,9 @@ void TcpSession::on_write_failed(int number) {
 }
 
 void TcpSession::wait_writable() {
-  is_blocked_ = true;
+  const Duration refill = state_ == State::open ? refill_interval_of(socket_.get()) : Duration();
+  if (refill > Duration()) set_timer(refill);
+  if (std::exchange(is_blocked_, true)) return;
   socket_.wait_writable([self = shared_from_this()](const asio::error_code&) {
     self->is_blocked_ = false;
     self->flush();
@@ -443,6 +462,9 @@ void TcpSession::on_timer() {
       return set_timer(context_.options.linger_timeout);
     case State::lingering: return finish();
     case State::open:
+      // The session stays blocked, so later messages need the next refill too.
+      if (is_blocked_ && !is_mute_ && (tls_ ? flush_tls() : flush_plain())) wait_writable();
+      return;
     case State::failing:
     case State::over: return;
   }
