@@ -77,6 +77,7 @@ def measure(build: pathlib.Path, megabytes: int) -> dict[str, object]:
         sites = Sites(network)
         one, ten = ([round(sites.pause_of(f"p{volumes}-{i}", volumes), 2) for i in range(3)] for volumes in (1, 10))
         download, copy = sites.speeds_of(megabytes)
-    return {"megabytes": megabytes, "download_mib_s": round(download, 1), "copy_mib_s": round(copy, 1),
-            "copy_ratio": round(copy / download, 2), "pauses_of_one_volume_s": one, "pauses_of_ten_volumes_s": ten,
+    return {"bench": "migration_link", "megabytes": megabytes, "download_mib_s": round(download, 1),
+            "copy_mib_s": round(copy, 1), "copy_ratio": round(copy / download, 2),
+            "pauses_of_one_volume_s": one, "pauses_of_ten_volumes_s": ten,
             "pause_ratio": round(statistics.median(ten) / statistics.median(one), 2)}

@@ -85,6 +85,14 @@ class Rendering(unittest.TestCase):
     def test_a_cluster_that_lost_its_leader_under_load_is_not_published(self) -> None:
         self.assertRaisesRegex(Failure, "step page", page.shape, [{"step": "page", "agents": 5, "same_leader": False}])
 
+    def test_copies_of_volumes_are_shown_as_ratios(self) -> None:
+        backup = {"megabytes": 200, "page_kib": 8, "changed_bytes": 2 << 20, "sent_bytes": 5 << 20}
+        self.assertIn("| 2 | 5 | 2.5 |", page.backups([backup]).text)
+        link = {"bench": "migration_link", "megabytes": 9, "copy_mib_s": 30, "download_mib_s": 40,
+                "pauses_of_one_volume_s": [2, 1, 9], "pauses_of_ten_volumes_s": [3, 3, 8]}
+        for row in ("| 30 | 40 | 0.75 |", "| 3 | 2 | 1.5 |"):
+            self.assertIn(row, page.migration([link]).text)
+
     def test_a_region_without_its_end_is_an_error(self):
         self.assertRaisesRegex(Failure, "/bench:log", page.replace_region, "<!-- bench:log -->\nprose", "log", "")
 

@@ -27,14 +27,15 @@ class Setup:
     directory: Path
     quick: bool
 
-    def run(self, *command: object, tools: Path | None = None) -> list[Record]:
+    def run(self, *command: object, tools: Path | None = None, isolates_itself: bool = False) -> list[Record]:
         """Runs a program in a new directory, which the argument DIR stands for. Adds `tools` to its PATH."""
         self.directory.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=self.directory) as folder:
             words = [folder if word == "DIR" else str(word) for word in command]
             path = ":".join(str(one) for one in (tools, os.environ["PATH"], "/usr/sbin") if one)
+            prefix = [] if isolates_itself else ISOLATED
             try:
-                done = subprocess.run([*ISOLATED, *words], cwd=folder, env={"PATH": path, "HOME": folder}, text=True,
+                done = subprocess.run([*prefix, *words], cwd=folder, env={"PATH": path, "HOME": folder}, text=True,
                                       stdout=subprocess.PIPE, timeout=SECONDS_MAX, check=False)
             except subprocess.TimeoutExpired as error:
                 raise Failure(f"{' '.join(words)}: not done after {SECONDS_MAX} s") from error
@@ -125,6 +126,18 @@ def kubernetes(setup: Setup) -> list[Record]:
     return [peer | {"version": programs.KUBERNETES_VERSION}, *shape_bench(setup, "fill", agents, peer["projects"])]
 
 
+def backups(setup: Setup) -> list[Record]:
+    script = [sys.executable, "-B", programs.ROOT / "bench/backup_bench.py", setup.build, 16 if setup.quick else 1024]
+    return [record for page_kib in (8, 4) for record in setup.run(*script, page_kib)]
+
+
+def migration(setup: Setup) -> list[Record]:
+    if os.geteuid() != 0:
+        raise Failure("the delayed link needs root")
+    return setup.run(sys.executable, "-B", programs.ROOT / "bench/migration_bench.py", "--link", setup.build,
+                     16 if setup.quick else 1024, isolates_itself=True)
+
+
 @dataclasses.dataclass
 class Part:
     target: str
@@ -137,7 +150,8 @@ PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("
          "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),
-         "kubernetes": Part("shape_bench", kubernetes)}
+         "kubernetes": Part("shape_bench", kubernetes), "backups": Part("cluster_program", backups),
+         "migration": Part("cluster_program", migration)}
 
 
 def describe_machine(directory: Path) -> str:

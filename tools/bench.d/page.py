@@ -1,6 +1,7 @@
 """Renders results into the marked regions of docs/benchmarks.md and the README."""
 import dataclasses
 import json
+import statistics
 from pathlib import Path
 
 from figures import Pair, chart, comparison, number, table
@@ -186,9 +187,23 @@ def kubernetes(records: list[Record]) -> Section:
                    [pair("until all are ready (s)", both, "seconds")], rate)
 
 
+def backups(records: list[Record]) -> Section:
+    return Section("", [], [], details=table(["", "changed (MiB)", "sent (MiB)", "sent (% of the volume)"], [
+        [f"{one['megabytes']:,} MiB, pages of {one['page_kib']} KiB", one["changed_bytes"] / 2**20,
+         one["sent_bytes"] / 2**20, 100 * one["sent_bytes"] / (one["megabytes"] << 20)] for one in records]))
+
+
+def migration(records: list[Record]) -> Section:
+    link = find(records, "migration_link")
+    copy = (f"copy {link['megabytes']:,} MiB (MiB/s)", link["copy_mib_s"], link["download_mib_s"])
+    one, ten = (statistics.median(link[f"pauses_of_{volumes}_s"]) for volumes in ("one_volume", "ten_volumes"))
+    return Section("download by curl", [copy], [], details=table(
+        ["", "ten volumes", "one volume", "ratio"], [["pause of the service (s)", ten, one, ten / one]]))
+
+
 SECTIONS = {section.__name__: section
             for section in (log, propose, state, keys, allocator, launches, arrays, failover, growth, shape,
-                            kubernetes)}
+                            kubernetes, backups, migration)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:
