@@ -111,6 +111,20 @@ class PolicyTest(BackupTest):
         self.ok("volumes", "remove-backups", "db", *own)
         until(lambda: not self.stored(name), 30, "all backups are deleted")
 
+    def test_the_next_owner_of_a_name_inherits_no_backups(self) -> None:
+        self.ok("rights", "grant", "local", "admin")
+        self.ok("projects", "create", "wiki")
+        self.deploy("db", [mount("data", backup={"every": "1h"})], "--project", "wiki")
+        until(lambda: any(row["points"] for row in self.protection("wiki~db")), 30, "there is a backup")
+        self.ok("projects", "remove", "--volumes", "wiki")
+        self.ok("projects", "create", "wiki", "--role", "other")
+        self.ok("rights", "grant", "heir", "developer", "--project", "wiki")
+        heir = ("wiki~db.0.data", "--token", self.ok("tokens", "make", "heir").strip())
+
+        self.assertEqual(self.cluster.json("volumes", "protection", *heir), [])
+        self.refused("volumes", "recover", "--force", *heir)
+        self.ok("volumes", "remove-backups", "wiki~db.0.data")
+
     def test_doctor_says_why_backups_fail(self) -> None:
         self.deploy("lonely", [mount("data", backup={"every": "1h", "to": "nowhere"})])
         until(lambda: "lonely.0.data has no backup on another machine: agent nowhere" in self.cluster("doctor").stdout,
