@@ -26,7 +26,13 @@ unreachable_max = "8760h"
 volumes = [{ kind = "persistent", source = "rows", target = "data", backup = { %s } }]
 deployment = { healthy_for = "1ms" }
 """
-WORKER = 'name = "worker"\nkind = "service"\nshell = "exec sleep 600"\ndeployment.healthy_for = "1500ms"'
+WORKER = """
+name = "worker"
+kind = "service"
+shell = "exec sleep 600"
+unreachable_max = "8760h"
+deployment = { healthy_for = "1s" }
+"""
 
 
 class Recovery(unittest.TestCase):
