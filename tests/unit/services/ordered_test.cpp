@@ -132,7 +132,7 @@ TEST_CASE("an instance's resources stay reserved during a move, and its disk for
     allocator.add_agent(AgentId(agent), all);
     const jobs::Homes homes(world.state);
     const auto never = [](const auto&...) { return false; };
-    jobs::VolumeReservations(world.state, homes).update(allocator, {never, never});
+    jobs::VolumeReservations(world.state, homes).update(allocator, {never, never}, {});
     return allocator.available(AgentId(agent)).to_string();
   };
   CHECK(free_on("a0") == all.to_string());  // The task holds them.
