@@ -58,7 +58,7 @@ ClusterSize growth_by_job(const JobSpec& job) {
 ClusterSize growth_by_service(const ClusterState& state, const std::string& name,
                               std::uint32_t instances) {
   const auto known = documents::services.find(state, name);
-  const std::int64_t more = std::int64_t{instances} - known.or_empty().instances;
+  const std::int64_t more = std::int64_t{instances} - (known ? known->instances : 0);
   return {.services = known.exists() ? 0 : 1, .instances = more, .tasks = more};
 }
 
