@@ -56,7 +56,7 @@ class RunInputTest(ClusterTest):
         with subprocess.Popen([PROGRAM, "run", "--dir", self.cluster.directory, "--", "sh", "-c", script],
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as run:
             try:
-                self.assertEqual(run.stdout.readline(), "1\n")
+                self.assertEqual(run.stdout.buffer.raw.readline(), b"1\n")  # communicate() skips buffered lines.
                 for name in daemons:
                     self.cluster.kill(name)
                 restarted = [self.cluster.start(name) for name in daemons]
