@@ -171,6 +171,7 @@ class StateTest(ClusterTest):
         until(lambda: not self.cluster.json("services"), 60, "the service is removed")
         self.deploy(4, "--wait")
         self.assertGreater(len(self.starts(0)), 3)
+        until(lambda: os.path.exists(self.volumes()["db.2.data"] + "/starts") and self.starts(2), 30, "db.2 has started")
         self.assertEqual(len(self.starts(2)), 1)
 
 
