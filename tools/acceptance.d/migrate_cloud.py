@@ -36,8 +36,8 @@ from shipped_machines import ShippedNetwork
 
 sys.path.append(str(steps.ROOT / "tests/system"))
 
-import acme_server  # noqa: E402
-import s3_server  # noqa: E402
+import acme_server  # type: ignore[import]  # noqa: E402
+import s3_server  # type: ignore[import]  # noqa: E402
 
 OUTSIDE = machines.address(254)  # It has the registry, the CA and the bucket.
 HOST = "books.test"
@@ -102,7 +102,8 @@ class Story:
         reader.type(self.laptop, f"cluster login --context {machine.name} TOKEN")
 
     def await_certificate(self, machine: Machine) -> str:
-        return str(until(lambda: self.ca.serial(443, HOST, machine.address), PATIENCE, f"{machine.name} serves HTTPS"))
+        return until(lambda: str(self.ca.serial(443, HOST, machine.address) or ""), PATIENCE,
+                     f"{machine.name} serves HTTPS")
 
     def await_backups(self, when: str) -> None:
         """The second one should expire the first."""
