@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "cluster/text.hpp"
+
 namespace bench {
 namespace {
 
@@ -69,7 +71,7 @@ void SimulatedAgents::leave(Agent& agent) {
   on_close(agent.session, Error{Errc::closed, "it left"});
 }
 
-void SimulatedAgents::on_close(runtime::SessionId session, const Error&) {
+void SimulatedAgents::on_close(runtime::SessionId session, const Error& why) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
   Agent* agent = found->second;
@@ -78,6 +80,10 @@ void SimulatedAgents::on_close(runtime::SessionId session, const Error&) {
     --registered_;
     leader_.reset();
   }
+  // Until the election, a follower may still name the dead leader.
+  if (leader_ && why.context.find(to_string(*leader_)) != std::string::npos &&
+      why.context.find("refused") != std::string::npos)
+    leader_.reset();
   waiting_.push_back(agent);
   alarm_->set(host_.now() + dial_pause);
 }
