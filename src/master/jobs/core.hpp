@@ -259,7 +259,7 @@ class JobCore {
   // Why the role of a stage got no more in the last round.
   std::map<StageKey, std::string> refused_;
   BlockedClasses blocked_;
-  std::set<JobClass> holding_classes_;    // Those with `may_hold_room`.
+  std::set<JobClass> holding_classes_;    // These classes have `may_hold_room`.
   std::map<StageKey, Time> stalled_;      // Since when stages wait of which no task has started.
   std::optional<StageKey> searched_for_;  // The first stage for which `hold_room` looked for room.
   Time searched_at_{};

@@ -55,7 +55,7 @@ class GroupRooms {
   const GroupSizer& sizer_;
   const WallTime now_;
   const std::set<GroupKey>& begun_;
-  GroupDemands groups_;  // Those that this round has needed.
+  GroupDemands groups_;  // This round has needed these groups.
   bool has_promised_ = false;
   bool has_pools_ = false;
   std::optional<std::vector<AgentRecord>> machine_types_;  // They are read when they are needed.

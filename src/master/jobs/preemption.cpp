@@ -94,7 +94,7 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
     const std::optional<AgentId> home = homes_.home_of(job, index);
     if (!home) continue;
     homes.insert(*home);
-    // What is reserved for the instance need not be taken from other tasks.
+    // The instance's reserved resources need not be taken from other tasks.
     Resources own = reservations_.release(round.market.allocator, job.service, index, *home);
     if (own.empty()) continue;
     released[{index, *home}] = std::move(own);

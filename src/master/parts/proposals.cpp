@@ -9,7 +9,7 @@ namespace {
 // Maximum size of the commands that are being appended. It is well below the log's queue limit,
 // which also counts some bytes for each entry, and far above the size of a group commit.
 constexpr std::size_t appending_max = 8u << 20;
-// What is committed together is applied without a pause, and a task takes long for its few bytes.
+// The entries of a commit are applied without a pause, and a task takes long for its few bytes.
 constexpr std::size_t appending_tasks_max = 2048;
 
 }  // namespace

@@ -196,7 +196,7 @@ void DiscoveryWaits::update_projects(Time now, Id id, Follower& follower) {
     for (const std::string& project : table_.projects_for(follower.agent))
       follow(project, time_never);
   }
-  // What has lingered under the last leader goes on doing so.
+  // The agent keeps following the projects that it followed under the last leader.
   if (std::exchange(follower.is_new, false) && !projects.contains(every_project)) {
     const auto is_followed = [&](const std::string& one) { return projects.contains(one); };
     for (const wire::KnownTopic& known : follower.polls.front().known) {

@@ -44,7 +44,7 @@ AgentSums sums_of_agents(const ClusterState& state) {
   return sums;
 }
 
-// Of what the roles use, the rows have only processors and memory.
+// The rows contain only the roles' use of CPUs and memory.
 RolesByName roles_with_totals(const ClusterState& state) {
   HeldByRole held;
   for (const auto& [owner, totals] : state.held_by_owner()) {
