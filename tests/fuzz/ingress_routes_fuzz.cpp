@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "agentlib/proxy/ingress/ingress_plan.hpp"
+#include "agentlib/proxy/ingress/login_queue.hpp"
 #include "api/model/password_cost.hpp"
 #include "api/model/route_owners.hpp"
 #include "base/check.hpp"
@@ -17,6 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace cluster;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   password_cost(text);
+  proxy::parse_login_attempt(text);
   is_client_network(text);
   route_prefix(text);
   const auto settings = parse_service_settings(text);
@@ -38,6 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 std::vector<std::string> fuzz_corpus() {
   return {"$y$j9T$salt$hash",
           "$7$CU..../....salt$hash",
+          "web 10.0.0.1 $2b$12$hash pass word",
           "fd00::1/64",
           R"({"expose":[{"host":["a.org"],"path":"/a%22","strip_path":true},{"tcp":5000}]})",
           R"({"expose":{"protocol":"grpcs","tls_name":"a.org","allow_addresses":["10.0.0.0/8"]}})",

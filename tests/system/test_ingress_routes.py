@@ -2,9 +2,12 @@
 """A real HAProxy applies the settings of routes, and no service can harm the routes of another."""
 
 import base64
+import contextlib
+import http.client
 import json
 import os
 import pathlib
+import select
 import signal
 import socket
 import unittest
@@ -15,10 +18,11 @@ from test_discovery import HAPROXY
 
 PROXY = "127.0.0.9"
 HASH = "$2b$10$aaaaaaaaaaaaaaaaaaaaae1z6M6rss96YtTRU/aX1O6meXGmKpT2."  # The password is "secret".
+SLOW_HASH = "$2b$11$aaaaaaaaaaaaaaaaaaaaaeVkFi2Rma1vrWcX/J0SNvCl7SZx44Ugy"  # So is this one.
 
 
-def login(password):
-    return {"Authorization": "Basic " + base64.b64encode(b"ann:" + password.encode()).decode()}
+def login(password, user="ann"):
+    return {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
 
 
 @unittest.skipUnless(HAPROXY, "needs the package haproxy")
@@ -92,8 +96,29 @@ class Routes(ClusterTest):
         statuses = {self.ingress.status("shop.test/admin", headers=login(str(i))) for i in range(20)}
         self.assertEqual(statuses, {401, 429})
         self.assertEqual(self.ingress.status("shop.test/admin", headers=login("secret")), 200)
-        slow = deploy(self.cluster, "slow", ['path = "/a"', f'auth = {{ a = "$2b$16${"a" * 53}" }}'], check=False)
+        slow = deploy(self.cluster, "slow", ['path = "/a"', f'auth = {{ a = "$2b$18${"a" * 53}" }}'], check=False)
         self.assertIn("expose[1].auth.a takes so long", slow.stderr)
+
+    def test_slow_hashes_work_and_delay_no_other_site(self) -> None:
+        deploy(self.cluster, "vault", [f'host = ["vault.test"]\nauth = {{ ann = "{SLOW_HASH}", bob = "{HASH}" }}'])
+        deploy(self.cluster, "heavy", [f'host = ["heavy.test"]\nauth = {{ ann = "$2b$15${"a" * 53}" }}'])
+        until(lambda: self.ingress.status("heavy.test/") == 401, 20, "both routes are served")
+        self.answer("vault.test/", headers=login("secret", "bob"))
+        for number, wrong in enumerate(("", "secret ", "secret\nx"), 2):
+            self.assertEqual(self.ingress.status("vault.test/", headers=login(wrong), source=f"127.0.0.{number}"), 401)
+
+        waiting = []
+        for guess in "abc":
+            connection = http.client.HTTPConnection("127.0.0.1", self.ingress.port)
+            self.enterContext(contextlib.closing(connection))
+            connection.request("GET", "/", headers={"Host": "heavy.test", **login(guess)})
+            waiting.append(connection.sock)
+        [refused] = select.select(waiting, [], [], 20)[0]
+        self.assertIn(b" 429 ", refused.recv(100))
+        waiting.remove(refused)
+        self.assertEqual(self.ingress.status("shop.test/"), 200)
+        self.assertEqual(self.ingress.status("vault.test/", headers=login("secret")), 200)
+        self.assertLess(len(select.select(waiting, [], [], 0)[0]), 2, "the slow site's checks have not ended yet")
 
     def test_an_ingress_serves_only_its_groups(self):
         internal = Ingress(self.cluster, "--group", "internal")

@@ -61,8 +61,9 @@ std::string problem_of_passwords(const std::map<std::string, std::string>& auth)
     }
     if (!password_cost(hash)) {
       return "expose.auth." + user +
-             " takes so long to check that it would delay other sites; use `openssl passwd -6`, or "
-             "bcrypt with a cost of at most 10";
+             " takes so long to check, or so much memory, that logins would fail; use `openssl "
+             "passwd -6`, or "
+             "bcrypt with a cost of at most 17";
     }
   }
   return {};

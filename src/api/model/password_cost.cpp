@@ -8,8 +8,10 @@
 namespace cluster {
 namespace {
 
-// All costs are milliseconds of libxcrypt on an AMD EPYC. This one admits bcrypt with cost 10.
-constexpr double password_cost_max = 70;
+// All costs are milliseconds of libxcrypt on an AMD EPYC. This one admits bcrypt with cost 17,
+// the highest that htpasswd writes.
+constexpr double password_cost_max = 8192;
+constexpr double password_blocks_max = 1 << 21;  // Blocks have 128 bytes, so this is 256 MiB.
 constexpr double unknown_password_cost = HUGE_VAL;
 
 double hash_parameter(std::string_view text) {
@@ -28,6 +30,11 @@ double crypt_number(std::string_view text) {
   return number;
 }
 
+double limited_hash_blocks(double log_n, double r) {
+  const double blocks = std::exp2(log_n) * r;
+  return blocks <= password_blocks_max ? blocks : unknown_password_cost;
+}
+
 double estimate_password_cost(std::string_view method, std::string_view rest) {
   if (method == "1") return 1;
   if (method == "5" || method == "6") {
@@ -37,13 +44,16 @@ double estimate_password_cost(std::string_view method, std::string_view rest) {
   if (method.starts_with('2')) return std::exp2(hash_parameter(rest) - 4);
   // yescrypt has a flavour, log2(N) - 1 and r - 1. Further parameters would multiply the time.
   if ((method == "y" || method == "gy") && rest.find('$') == 3) {
-    return std::exp2(crypt_number(rest.substr(1, 1)) + 1) * (crypt_number(rest.substr(2, 1)) + 1) /
+    return limited_hash_blocks(crypt_number(rest.substr(1, 1)) + 1,
+                               crypt_number(rest.substr(2, 1)) + 1) /
            5000;
   }
   // scrypt has log2(N), r and p.
   if (method == "7" && rest.size() > 11) {
-    return std::exp2(crypt_number(rest.substr(0, 1))) * crypt_number(rest.substr(1, 5)) *
-           crypt_number(rest.substr(6, 5)) / 2000;
+    const double r = crypt_number(rest.substr(1, 5));
+    const double p = crypt_number(rest.substr(6, 5));
+    if (r * p > password_blocks_max) return unknown_password_cost;
+    return limited_hash_blocks(crypt_number(rest.substr(0, 1)), r) * p / 2000;
   }
   return unknown_password_cost;
 }

@@ -8,7 +8,7 @@
 namespace cluster {
 
 // Returns the approximate processor time for a hash of crypt(5). Returns nothing if its parameters
-// are unknown, or if it takes so long that other sites would notice.
+// are unknown, or if it needs too much time or memory for a login.
 std::optional<std::chrono::milliseconds> password_cost(std::string_view hash);
 
 }  // namespace cluster

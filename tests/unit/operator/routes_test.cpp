@@ -129,12 +129,13 @@ TEST_CASE("an older ingress gets no route whose protection it would ignore",
 }
 
 TEST_CASE("expensive hashes and malformed networks are refused", "[operator][ingress]") {
-  for (const char* hash : {"$6$s$h", "$5$rounds=20000$s$h", "$2y$10$h", "$y$j9T$s$h", "$1$s$h"}) {
+  for (const char* hash : {"$6$s$h", "$5$rounds=20000$s$h", "$2y$10$h", "$y$j9T$s$h", "$1$s$h",
+                           "$6$rounds=656000$s$h", "$2b$12$h", "$2b$17$h", "$7$CU..../....s$h"}) {
     CAPTURE(hash);
     CHECK(password_cost(hash));
   }
-  for (const char* hash : {"$6$rounds=656000$s$h", "$6$rounds=99999999999$s$h", "$2b$12$h",
-                           "$2b$x$h", "$y$jFT$s$h", "$y$j9T/z$s$h", "$7$CU..../....s$h", ""}) {
+  for (const char* hash : {"$6$rounds=99999999999$s$h", "$2b$18$h", "$2b$x$h", "$y$jFT$s$h",
+                           "$y$j9T/z$s$h", "$7$GU..../....s$h", ""}) {
     CAPTURE(hash);
     CHECK_FALSE(password_cost(hash));
   }

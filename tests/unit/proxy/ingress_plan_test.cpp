@@ -155,8 +155,18 @@ TEST_CASE("a TCP port belongs to one service, within the range of the ingress",
   CHECK_THAT(refused.at("d"), Contains("takes HTTP"));
 }
 
+TEST_CASE("HAProxy does not check slow hashes itself", "[proxy][ingress]") {
+  const auto with_cost = [](const std::string& cost) {
+    const ExposeSettings route{.auth = {{"ann", "$2b$" + cost + "$0123456789abcdefghijkl"}}};
+    return configuration(
+        choose_services({.exposed = {{.service = "a", .expose = route}}}, {}).published);
+  };
+  CHECK_THAT(with_cost("10"), Contains("  user ann") && !Contains("lua"));
+  CHECK_THAT(with_cost("11"), !Contains("  user ann") && Contains("lua.check_password a "));
+}
+
 TEST_CASE("an expensive hash from an older master locks out only its user", "[proxy][ingress]") {
-  const std::string slow = "$2b$16$0123456789abcdefghijkl";
+  const std::string slow = "$2b$18$0123456789abcdefghijkl";
   const auto services = choose_services(
       {.exposed = {{.service = "a",
                     .expose = {.path = "/a",

@@ -11,6 +11,15 @@ namespace {
 
 // A service may use this much processor time in each second for checking new passwords.
 constexpr std::chrono::milliseconds hashing_budget{130};
+// HAProxy itself checks hashes up to bcrypt with cost 10.
+constexpr std::chrono::milliseconds inline_hashing_max{70};
+// A call to the `PasswordChecker` counts as this much of the budget.
+constexpr std::chrono::milliseconds checker_call_cost{5};
+
+bool is_slow_hash(const std::string& hash) {
+  const auto cost = password_cost(hash);
+  return !cost || *cost > inline_hashing_max;
+}
 
 std::string allowed_clients_acl(const ExposeSettings& route, const std::string& address) {
   std::string text;
@@ -22,9 +31,27 @@ std::string allowed_clients_acl(const ExposeSettings& route, const std::string& 
 std::string user_list(const IngressService& service) {
   if (service.expose.auth.empty()) return {};
   std::string text = "userlist " + backend_of(service) + "\n";
-  for (const auto& [user, hash] : service.expose.auth)
-    text.append("  user ").append(user).append(" password ").append(hash) += '\n';
+  for (const auto& [user, hash] : service.expose.auth) {
+    if (!is_slow_hash(hash))
+      text.append("  user ").append(user).append(" password ").append(hash) += '\n';
+  }
   return text;
+}
+
+// Adds accepted users to the ACL `known`. Rejected ones go on to the user list, which lacks them.
+std::string slow_login_rules(const IngressService& service) {
+  if (!needs_password_checker(service)) return {};
+  std::string text;
+  for (const auto& [user, hash] : service.expose.auth) {
+    if (!is_slow_hash(hash)) continue;
+    text.append("  http-request set-var-fmt(txn.hash) ").append(hash);
+    text.append(" if !known { http_auth_user -m str -- ").append(user).append(" }\n");
+  }
+  return text + "  http-request lua.check_password " + service.name +
+         " if { var(txn.hash) -m found }\n"
+         "  acl known var(txn.verdict) -m int 200\n"
+         "  http-request deny deny_status 429 if { var(txn.verdict) -m int 429 }\n"
+         "  http-request deny deny_status 503 if { var(txn.verdict) -m int 503 }\n";
 }
 
 // Hashing blocks a thread that all sites share. So accepted credentials are cached until the next
@@ -32,7 +59,7 @@ std::string user_list(const IngressService& service) {
 std::string login_rules(const IngressService& service) {
   std::chrono::milliseconds cost{1};
   for (const auto& [user, hash] : service.expose.auth)
-    cost = std::max(cost, password_cost(hash).value_or(hashing_budget));
+    cost = std::max(cost, is_slow_hash(hash) ? checker_call_cost : *password_cost(hash));
   const auto attempts = 5 * hashing_budget / cost;  // The counters span five seconds.
   const std::string backend = backend_of(service);
   const std::string challenge = "  http-request auth realm " + service.name;
@@ -53,7 +80,7 @@ std::string login_rules(const IngressService& service) {
          " }\n"
          "  http-request sc-inc-gpc0(0) if !known\n"
          "  http-request sc-inc-gpc0(1) if !known\n" +
-         challenge + " if !known !{ http_auth(" + backend +
+         slow_login_rules(service) + challenge + " if !known !{ http_auth(" + backend +
          ") }\n"
          "  http-request track-sc2 var(txn.login) table logins\n";
 }
@@ -107,6 +134,12 @@ std::string cookie_of(const IngressService& service) {
 }
 
 std::string ca_file_of(const ExposeSettings& route) { return sha256_hex(route.tls_ca) + ".pem"; }
+
+bool needs_password_checker(const IngressService& service) {
+  return service.state == RouteState::served &&
+         std::ranges::any_of(service.expose.auth,
+                             [](const auto& user) { return is_slow_hash(user.second); });
+}
 
 std::string http_backend(const IngressService& service, const IngressPlaces& places) {
   const ExposeSettings& route = service.expose;

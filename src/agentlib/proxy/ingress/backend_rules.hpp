@@ -14,6 +14,11 @@ std::string cookie_of(const IngressService&);
 // The name of the file in the directory "ca" that must hold `tls_ca`.
 std::string ca_file_of(const ExposeSettings&);
 
+// True if the route has a hash that is too slow for HAProxy's threads. Its rules then need
+// `PasswordChecker::lua_script` in this file.
+bool needs_password_checker(const IngressService&);
+constexpr const char* password_script_file = "passwords.lua";
+
 // These return whole sections, which the lines of the servers must follow.
 std::string http_backend(const IngressService&, const IngressPlaces&);
 std::string tcp_backend(const IngressService&);

@@ -163,6 +163,19 @@ Result<void> Ingress::write_files(const std::vector<IngressService>& services) c
   return {};
 }
 
+Result<void> Ingress::start_password_checker() {
+  if (!password_checker_) {
+    auto checker = PasswordChecker::open(logger_);
+    // After any other code, `publish` would blame the routes.
+    if (!checker) return Error{Errc::storage, checker.error().context};
+    password_checker_ = *std::move(checker);
+  }
+  const int error = agentlib::write_file(settings_.directory, password_script_file,
+                                         password_checker_->lua_script(), {});
+  if (error == 0) return {};
+  return Error{Errc::storage, "cannot write " + settings_.directory + ": " + std::strerror(error)};
+}
+
 Result<void> Ingress::tell_haproxy(std::vector<IngressService>& services,
                                    const IngressOptions& options) {
   for (IngressService& service : services) {
@@ -174,6 +187,9 @@ Result<void> Ingress::tell_haproxy(std::vector<IngressService>& services,
   }
   const std::string id = "ingress-" + std::to_string(system_random());
   IngressPlan next;
+  if (std::ranges::any_of(services, needs_password_checker)) {
+    if (auto done = start_password_checker(); !done) return done;
+  }
   if (auto done = write_files(services); !done) return done;
   if (auto done = haproxy_.configure(next.configure(services, options, id), id); !done) return done;
   plan_ = std::move(next);

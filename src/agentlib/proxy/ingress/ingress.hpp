@@ -18,6 +18,7 @@
 #include "agentlib/proxy/ingress/access_log.hpp"
 #include "agentlib/proxy/ingress/acme.hpp"
 #include "agentlib/proxy/ingress/ingress_plan.hpp"
+#include "agentlib/proxy/ingress/password_checker.hpp"
 #include "agentlib/proxy/ingress/site_certificates.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/result.hpp"
@@ -58,6 +59,7 @@ class Ingress {
   bool may_open(const IngressService&);
   IngressOptions plan_options() const;
   Result<void> write_files(const std::vector<IngressService>&) const;
+  Result<void> start_password_checker();
   Result<void> tell_haproxy(std::vector<IngressService>&, const IngressOptions&);
   Result<void> check_configuration(const std::vector<IngressService>&, const IngressOptions&) const;
   bool find_rejected(const std::vector<IngressService>&, const IngressOptions&);
@@ -73,6 +75,7 @@ class Ingress {
   std::condition_variable_any pause_;
   std::optional<IngressServices> wanted_;
   std::vector<IngressService> rejected_;  // HAProxy does not accept the settings of these routes.
+  std::unique_ptr<PasswordChecker> password_checker_;  // Starts when a route first needs it.
   Haproxy haproxy_;
   SiteCertificates certificates_;
   SiteCertificates acme_certificates_;

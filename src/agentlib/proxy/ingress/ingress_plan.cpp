@@ -1,5 +1,6 @@
 #include "agentlib/proxy/ingress/ingress_plan.hpp"
 
+#include <algorithm>
 #include <functional>
 
 #include "agentlib/proxy/haproxy_plan.hpp"
@@ -97,6 +98,8 @@ std::string text_of(const std::vector<IngressService>& services, const IngressOp
       "  expose-experimental-directives\n  max-spread-checks 1s\n  hard-stop-after " +
       std::to_string(options.drain_timeout / std::chrono::seconds(1)) + "s\n  # certificates " +
       options.certificates + "\n";
+  if (std::ranges::any_of(services, needs_password_checker))
+    text.append("  lua-load ").append(password_script_file) += '\n';
   text.append(http_defaults).append(passive_checks).append(http);
   return text.append(tcp_defaults).append(passive_checks).append(tcp);
 }
