@@ -1,4 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
+# After changing the version, run tools/bindings.
 project(cluster VERSION 0.1.0 LANGUAGES C CXX
         DESCRIPTION "A cluster manager as a library")
 

@@ -1,6 +1,6 @@
 # The program `cluster`.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-list(FILTER sources EXCLUDE REGEX "/apps/cluster/(main|omitted_commands|jobs/import|import/[^/]*|sim/[^/]*)\\.cpp$")
+list(FILTER sources EXCLUDE REGEX "/apps/cluster/(main|omitted_commands|test_version|jobs/import|import/[^/]*|sim/[^/]*)\\.cpp$")
 
 # `cluster completion` prints the same scripts that the packages install.
 foreach(shell bash zsh fish)
@@ -27,11 +27,11 @@ cluster_install_completions(cluster site-functions COMPONENT program)
 add_library(cluster_commands OBJECT ${sources})
 # Headers of common/ are included by their name alone, others of another folder as folder/name.hpp.
 target_include_directories(cluster_commands PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/common)
-target_compile_definitions(cluster_commands PUBLIC CLUSTER_VERSION="${PROJECT_VERSION}")
 target_link_libraries(cluster_commands PUBLIC cluster_node cluster_gateway_base cluster_dns cluster_proxy cluster_backups cluster_transfers)
 
 # Contains everything except `main`, so that tests can use it.
-add_library(cluster_app STATIC omitted_commands.cpp)
+add_library(cluster_app STATIC omitted_commands.cpp test_version.cpp)
+set_source_files_properties(test_version.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(cluster_app PUBLIC cluster_commands cluster_gateway)
 if(CLUSTER_ADAPTERS)
   file(GLOB importing CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/import/*.cpp)
@@ -67,9 +67,27 @@ foreach(source IN LISTS sources)
   set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
 endforeach()
 
+# Git appends to the log of HEAD at each commit and checkout.
+set(git_head "")
+if(EXISTS ${PROJECT_SOURCE_DIR}/.git)
+  execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --absolute-git-dir
+    OUTPUT_VARIABLE git_directory OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  if(git_directory)
+    file(GLOB git_head CONFIGURE_DEPENDS ${git_directory}/HEAD ${git_directory}/logs/HEAD)
+  endif()
+endif()
+set(version_source ${CMAKE_CURRENT_BINARY_DIR}/program_version.cpp)
+set(version_script ${PROJECT_SOURCE_DIR}/cmake/program_version.cmake)
+add_custom_command(OUTPUT ${version_source} VERBATIM
+  COMMAND ${CMAKE_COMMAND} -Dsource=${PROJECT_SOURCE_DIR} -Dversion=${PROJECT_VERSION} -Doutput=${version_source}
+          -P ${version_script}
+  DEPENDS ${version_script} ${PROJECT_SOURCE_DIR}/cmake/commit.txt ${git_head})
+add_library(cluster_program_version OBJECT ${version_source})
+target_include_directories(cluster_program_version PRIVATE common)
+
 add_executable(cluster_program main.cpp)
 set_target_properties(cluster_program PROPERTIES OUTPUT_NAME cluster)
-target_link_libraries(cluster_program PRIVATE cluster_malloc cluster_app)
+target_link_libraries(cluster_program PRIVATE cluster_program_version cluster_malloc cluster_app)
 # A cluster cannot run tasks without the supervisor, so building the program also builds it.
 add_dependencies(cluster_program cluster_supervisor)
 install(TARGETS cluster_program RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)

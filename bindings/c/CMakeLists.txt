@@ -13,7 +13,12 @@ if(NOT CLUSTER_SANITIZE)
   target_link_options(cluster_c PRIVATE -Wl,--no-undefined)
 endif()
 cluster_unity(cluster_c)
-set_target_properties(cluster_c PROPERTIES OUTPUT_NAME cluster VERSION ${PROJECT_VERSION} SOVERSION 1
+# The file is named after its ABI, not after the release.
+set(header ${PROJECT_SOURCE_DIR}/include/cluster/c.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${header})
+file(STRINGS ${header} abi REGEX "^#define CLUSTER_ABI_VERSION ")
+string(REGEX MATCH "[0-9]+" abi "${abi}")
+set_target_properties(cluster_c PROPERTIES OUTPUT_NAME cluster VERSION 1.${abi}.0 SOVERSION 1
   EXPORT_NAME c CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cluster.map)
 cluster_precompiled(cluster_c cluster_precompiled_library)

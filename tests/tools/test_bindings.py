@@ -20,6 +20,7 @@ class Bindings(unittest.TestCase):
         """Returns a copy of the headers, with one more method whose options have these members."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "include", root / "include")
+        shutil.copy(ROOT / "CMakeLists.txt", root)
         header = root / "include/cluster/client.hpp"
         header.write_text(header.read_text().replace(" private:", "  // Walls.\n\n" + METHOD + " private:").replace(
             "class Client {", f"struct PaintOptions {{\n  {members}\n}};\n\nclass Client {{"))
@@ -45,6 +46,14 @@ class Bindings(unittest.TestCase):
         done = generate(root, "--check")
         self.assertEqual(1, done.returncode)
         self.assertRegex(done.stderr, r"(?s)client_walls.go.*all.inc")
+
+    def test_the_version_reaches_each_language(self) -> None:
+        root = self.tree_with("bool is_wet = false;")
+        (root / "CMakeLists.txt").write_text("project(cluster VERSION 4.5.6 LANGUAGES C CXX)")
+        self.assertEqual(0, generate(root).returncode)
+        self.assertIn("#define CLUSTER_VERSION_MINOR 5\n", (root / "include/cluster/version.hpp").read_text())
+        for name in ("go/version.go", "python/pylibcluster/_version.py", "python-client/pylibcluster_client/_version.py"):
+            self.assertIn('= "4.5.6"', (root / "bindings" / name).read_text())
 
     def test_each_method_is_offered_over_http_or_listed_in_the_manual(self):
         table = (ROOT / "src/client/json/generated/http_methods.inc").read_text()

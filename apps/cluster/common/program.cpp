@@ -13,6 +13,7 @@
 #include "cli.hpp"
 #include "cli_node.hpp"
 #include "completion/completion.hpp"
+#include "program_version.hpp"
 #include "suggestions.hpp"
 #include "text.hpp"
 
@@ -145,7 +146,7 @@ std::unique_ptr<CliNode> make_program() {
   auto program = std::make_unique<CliNode>(
       "Run programs and jobs on many machines as if they were one.", "cluster");
   program->formatter(std::make_shared<HelpText>());
-  program->set_version_flag("--version", "cluster " CLUSTER_VERSION);
+  program->set_version_flag("--version", std::string("cluster ") + program_version());
   program->require_subcommand(1);
   add_commands(CliCommand(program.get()));
   return program;

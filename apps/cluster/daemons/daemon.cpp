@@ -16,6 +16,7 @@
 #include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
 #include "local/local_provider.hpp"
+#include "program_version.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -154,7 +155,7 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
                                    .log_sink = &sink,
                                    .log_level = log_level,
                                    .deliver_on_node_thread = true});
-  options.version = CLUSTER_VERSION;
+  options.version = program_version();
   const std::string directory =
       options.directory.empty() && options.agent ? options.agent->directory : options.directory;
   options.machine_providers = [directory](const std::string& name) {

@@ -45,6 +45,7 @@ from pylibcluster._scheduler import (Disconnected, Message, Offer, Refused, Resc
 from pylibcluster._sync_caller import SyncStream
 from pylibcluster._sync_calls import SyncClient
 from pylibcluster._state import DurableState, ReplicatedState, SnapshotJob, StateCheckpoint
+from pylibcluster._version import __version__ as __version__
 from pylibcluster._web import OidcProvider, WebOptions
 from pylibcluster._work import (Piece, PieceOwner, Work, WorkKind, WorkMember, WorkOptions,
                                 WorkSpec, WorkStatus, piece_of)
