@@ -33,6 +33,7 @@
 #include "exec_secrets.hpp"
 #include "network/network_check.hpp"
 #include "own_program.hpp"
+#include "process_priority.hpp"
 #include "task_archive.hpp"
 #include "task_inspection.hpp"
 #include "task_namespaces.hpp"
@@ -167,6 +168,7 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
   for (const std::string& cgroup : order.cgroups) {
     if (!request.is_check() && !enter_cgroup(cgroup)) fail("cannot enter the task's cgroup");
   }
+  if (!request.is_check()) set_scheduling(order.priority);
   if (order.container && !request.is_check() && !raise_limits(*order.container, 0)) {
     fail("cannot raise the command's limits");
   }
@@ -443,10 +445,7 @@ int run_in_task(int count, char** arguments) {
   if (order->container && has_host_users(*order->container) && !request.is_check())
     protect_own_program(arguments);
   // Like the task itself, this should be killed before the agent when memory runs out.
-  if (const int file = ::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC); file >= 0) {
-    [[maybe_unused]] const ssize_t n = ::write(file, "300", 3);
-    ::close(file);
-  }
+  set_oom_score(order->priority);
   if (request.way == exec_check_command) {
     LaunchOrder of_check = *order;
     of_check.arguments = request.arguments;

@@ -172,7 +172,8 @@ int Supervisor::supervise() {
   for (Member& member : members_) member.finish();
   shared_.disconnect();
   if (result_->kind != ExitRecord::Kind::launch_failed) {
-    result_->memory = out_of_memory();
+    result_->oom_kills = count_oom_kills(order_.oom_file);
+    if (result_->oom_kills > 0) result_->memory = out_of_memory();
     add_task_totals(order_, *result_);
   }
   for (const std::string& cgroup : order_.cgroups) ::rmdir(cgroup.c_str());
@@ -411,9 +412,7 @@ void Supervisor::kill_strays() {
 // The kernel counts kills in the task's group whatever memory ran out. The group reached its own
 // limit if the counter "oom" (v2) or the maximum usage (v1) shows it.
 OutOfMemory Supervisor::out_of_memory() const {
-  if (order_.oom_file.empty()) return OutOfMemory::no;
   const std::string counts = "\n" + read_file(order_.oom_file).value_or("");
-  if (number_after(counts, "\noom_kill ") == 0) return OutOfMemory::no;
   const std::string group = parent_of(order_.oom_file);
   const auto most = read_file(group + "/memory.max_usage_in_bytes");
   if (!most) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/files/whole_file.hpp"
+#include "process_priority.hpp"
 #include "terminal.hpp"
 
 using cluster::agentlib::LaunchOrder;
@@ -85,10 +86,8 @@ void enter_task_groups(const LaunchOrder& order, const LaunchReport& report) {
   for (const std::string& directory : order.cgroups) {
     if (!enter_cgroup(directory)) report.fail(LaunchStep::cgroup);
   }
-  if (int file = ::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC); file >= 0) {
-    [[maybe_unused]] ssize_t n = ::write(file, "300", 3);
-    ::close(file);
-  }
+  set_oom_score(order.priority);
+  set_scheduling(order.priority);
 }
 
 void open_standard_files(const StandardFiles& files, const LaunchReport& report) {

@@ -27,7 +27,7 @@ struct StandardFiles {
 // Moves this process into a cgroup. Returns false and sets errno if that fails.
 bool enter_cgroup(const std::string& directory);
 
-// Enters the task's cgroups and makes the task a better victim than the agent if memory runs out.
+// Enters the task's cgroups and takes the priorities of its class.
 void enter_task_groups(const cluster::agentlib::LaunchOrder& order, const LaunchReport& report);
 
 // Makes the pipes the standard files of this process. Its input is /dev/null if it has no pipe.

@@ -521,6 +521,8 @@ struct TaskSettings {
   std::vector<std::string> identity_rights{};
   Duration identity_lifetime{};  // Each token lasts this long, at most an hour. 0: 15 minutes.
   Submitter submitter{};  // The leader sets it for tasks with `identity`, and replaces any value.
+  // The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is the limit.
+  double mem_max = 0;
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

@@ -73,7 +73,9 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   if (need == "image" || need == need_of_built_images) return why_no_images(options, host);
   if (need == "await_reader" || need == "network.links" || need == "network.mac_address") return "";
   if (need == "network.names") return why_no_service_names(host);
-  if (need == "mem_burst" || need == "volume_group" || need.ends_with(".containers")) return {};
+  if (need == "mem_burst" || need == "mem_max" || need == "volume_group" ||
+      need.ends_with(".containers"))
+    return {};
   if (need == need_of_plugins) return "the agent was started without --csi-plugin";
   if (is_of_scheduler(need)) {
     return "the scheduler of jobs and services does this, for all agents";

@@ -29,6 +29,9 @@ class LaunchObserver {
   // Says where the time of a launch went. Called before `on_task_started`, or before
   // `on_task_ended` of a task that could not start.
   virtual void on_task_stages(const TaskKey&, const std::vector<wire::TaskSpan>&) {}
+  // The kernel has killed `count` more processes of the task for lack of memory. Called within a
+  // few seconds and before `on_task_ended`, unless such a kill is the reason of that end.
+  virtual void on_oom_kills(const TaskKey&, std::uint32_t /*count*/) {}
   // Called once per task, after everything that the task had started is dead.
   virtual void on_task_ended(const TaskKey&, const TaskEnd&) = 0;
   // Receives all problems that prevent or impede running tasks; called at each change.

@@ -93,7 +93,9 @@ bool read_size(std::string_view text, std::uint64_t& out) {
 }
 
 const ShortForm* Reader::short_form_of(const Shape& shape) const {
-  const auto found = std::ranges::find(forms_, &shape, &ShortForm::shape);
+  const auto found = std::ranges::find_if(forms_, [&](const ShortForm& form) {
+    return form.shape == &shape && (form.path.empty() || form.path == path_);
+  });
   return found == forms_.end() ? nullptr : &*found;
 }
 

@@ -28,6 +28,7 @@ struct ShortForm {
   std::string_view form;                                     // "\"SOURCE:TARGET\" or a table"
   bool (*read)(std::string_view text, void* out) = nullptr;  // False: `text` is no such text.
   bool (*read_any)(const Json&, void* out) = nullptr;        // Replaces all other ways to read it.
+  std::string_view path{};  // It applies only to this field. Empty: to all of its type.
 };
 using ShortForms = std::span<const ShortForm>;
 

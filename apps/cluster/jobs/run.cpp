@@ -10,6 +10,7 @@
 #include <memory>
 #include <utility>
 
+#include <algorithm>
 #include "cli.hpp"
 #include "client.hpp"
 #include "jobs/run_settings.hpp"
@@ -142,9 +143,12 @@ void explain(const Client& client, const JobInfo& job) {
   if (is_one_task && result.reason == "memory_limit") {
     const auto stored = client.job(job.id).get();  // The leader may have chosen the amount.
     if (!stored || !stored->spec) return complain(result.message);
-    return complain(fmt::format(
-        "the command used more memory than its limit of {} MiB; give it more with --mem",
-        stored->spec->stages.front().resources.mem().to_string()));
+    const StageSpec& stage = stored->spec->stages.front();
+    const Scalar mem_max = Scalar::from_double(stage.settings.mem_max);
+    return complain(
+        fmt::format("the command used more memory than its limit of {} MiB; give it more with {}",
+                    std::max(stage.resources.mem(), mem_max).to_string(),
+                    mem_max > Scalar() ? "--mem-max" : "--mem"));
   }
   if (is_one_task && !result.reason.empty()) return complain(result.message);
   if (is_one_task && job.stages.front().tasks.front().exit) return;

@@ -39,6 +39,8 @@ constexpr SettingFlag setting_flags[] = {
     {"--check-tcp", "checks", true, "Health check: a port accepts connections"},
     {"--restarts", "restart.restarts_max", false, "How often to restart the command in place"},
     {"--time-max", "time_max", false, "Kill the command after this time: 10m"},
+    {"--mem-max", "mem_max", false,
+     "Memory limit, if it is higher than the reservation --mem: 2GiB"},
     {"--role", "role", false, "The role whose quota applies, as in eng/search"},
     {"--class", "class", false, "production, batch or best-effort: see docs/sharing.md"},
     {"--identity-right", "identity_rights", true,

@@ -17,6 +17,7 @@
 #include "container/init_process.hpp"
 #include "container/kernel_settings.hpp"
 #include "container/new_namespaces.hpp"
+#include "process_priority.hpp"
 #include "task_user.hpp"
 #include "terminal.hpp"
 
@@ -162,6 +163,7 @@ void Container::run_below_init(const InputFiles& input, const LaunchReport& repo
     run_init(task, order_.stop_signal);
   }
   ::setsid();
+  set_scheduling(order_.priority);
   if (has_terminal && ::ioctl(0, TIOCSCTTY, 0) != 0)
     report.fail(LaunchStep::setting, "take its terminal");
   while (::sigwaitinfo(&ready, nullptr) < 0 && errno == EINTR) {

@@ -25,6 +25,7 @@
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "api/images/image_codec.hpp"
+#include "api/model/task_class.hpp"
 #include "base/task/process_model.hpp"
 
 namespace cluster::agentlib {
@@ -356,7 +357,8 @@ bool needs_container(const TaskSettings& settings) {
 
 TaskLimits limits_of(const TaskSpec& spec) {
   TaskLimits limits(spec.resources);
-  limits.mem_burst = spec.settings.mem_burst;
+  limits.mem_limit = memory_limit_of(spec.settings, spec.resources);
+  limits.task_class = class_of(spec);
   limits.cpu_burst = spec.settings.cpu_burst;
   limits.processes_max = spec.settings.processes_max;
   if (limits.processes_max == 0 && is_isolated(spec.settings)) {

@@ -53,6 +53,9 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
   void on_task_progress(const TaskKey& key, const std::string& message) override {
     observer_->on_task_progress(key, message);
   }
+  void on_oom_kills(const TaskKey& key, std::uint32_t count) override {
+    observer_->on_oom_kills(key, count);
+  }
   void on_task_stages(const TaskKey& key, const std::vector<wire::TaskSpan>& stages) override {
     observer_->on_task_stages(key, stages);
   }

@@ -20,6 +20,26 @@ constexpr int attempts_max = 20;
 
 }  // namespace
 
+Scalar TaskLimits::weighted_cpus() const {
+  if (task_class != TaskClass::batch) return cpus();
+  const Scalar full = cpus() > Scalar() ? cpus() : Scalar::whole(1);
+  return Scalar::thousandths((full.in_thousandths() + 3) / 4);
+}
+
+std::int64_t TaskLimits::protected_bytes() const {
+  if (is_best_effort()) return 0;
+  return mebibytes_to_bytes(resources.mem()) / (task_class == TaskClass::batch ? 2 : 1);
+}
+
+std::string root_for(const std::string& root, TaskClass task_class) {
+  return task_class == TaskClass::best_effort ? root + std::string(best_effort_suffix) : root;
+}
+
+void Cgroups::leave() {
+  for (const std::string& root : roots())
+    remove_agent_groups({root_for(root, TaskClass::best_effort), root});
+}
+
 Result<std::unique_ptr<Cgroups>> open_cgroups(const std::vector<CgroupPlace>& places,
                                               const CgroupOptions& options) {
   if (places.empty()) return Error{Errc::unsupported, "no cgroup hierarchy is mounted"};
@@ -101,12 +121,12 @@ bool remove_cgroup(const TaskCgroup& cgroup) {
   return is_gone;
 }
 
-std::vector<std::string> list_cgroups(const Cgroups& cgroups) {
+std::vector<std::string> list_cgroups(const Cgroups& cgroups, TaskClass task_class) {
   std::set<std::string> names;
   for (const std::string& root : cgroups.roots()) {
     std::error_code error;
-    for (std::filesystem::directory_iterator at(root, error), end; !error && at != end;
-         at.increment(error)) {
+    for (std::filesystem::directory_iterator at(root_for(root, task_class), error), end;
+         !error && at != end; at.increment(error)) {
       if (at->is_directory(error)) names.insert(at->path().filename().string());
     }
   }

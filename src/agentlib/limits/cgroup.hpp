@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "agentlib/limits/cgroup_place.hpp"
+#include "base/task/task_memory.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
+#include "cluster/task_settings.hpp"
 #include "cluster/usage.hpp"
 
 namespace cluster::agentlib {
@@ -24,8 +26,9 @@ struct TaskLimits {
   std::uint32_t processes_max = 0;  // Processes and threads; 0: no limit.
   std::string cpuset;               // The processors that the task may use: "0-3,8". Empty: all.
   bool cpu_burst = false;           // `cpus` is only a weight.
-  bool mem_burst = false;           // `mem` is no limit.
-  Scalar cpus_max{};                // The quota with `cpu_burst`; 0: none.
+  Scalar mem_limit = memory_request_of(resources);  // 0: none.
+  TaskClass task_class = TaskClass::production;
+  Scalar cpus_max{};                              // The quota with `cpu_burst`; 0: none.
   std::vector<std::string> unreadable_devices{};  // Device files of the machine.
   std::vector<std::string> unwritable_devices{};
 
@@ -37,9 +40,14 @@ struct TaskLimits {
   bool restricts_devices() const {
     return !unreadable_devices.empty() || !unwritable_devices.empty();
   }
-  Scalar mem() const {
-    return mem_burst ? Scalar() : resources.mem() + resources.scalar(revocable_mem);
-  }
+  bool is_best_effort() const { return task_class == TaskClass::best_effort; }
+  // True if a kill for the machine's memory is an eviction. Without a limit, the task itself may
+  // have exhausted it.
+  bool yields_memory() const { return is_best_effort() && mem_limit > Scalar(); }
+  // Returns the number of CPUs that gives the task its weights for CPU and IO; 0: the default.
+  Scalar weighted_cpus() const;
+  // The kernel reclaims this much of the task's memory last.
+  std::int64_t protected_bytes() const;
 };
 
 // The groups of one task.
@@ -52,21 +60,28 @@ struct TaskCgroup {
 // last agent's.
 void remove_agent_groups(const std::vector<std::string>& groups);
 
+// Best-effort tasks have their groups in a sibling of the agent's root, so that any number of them
+// competes with other tasks as one idle group.
+inline constexpr std::string_view best_effort_suffix = ".best-effort";
+std::string root_for(const std::string& root, TaskClass);
+
 class Cgroups {
  public:
   virtual ~Cgroups() = default;
   // Creates the groups `name` with these limits. Also creates missing roots, which the last
   // supervisor removes when it ends. Fails with `unsupported` if this machine lacks a limit.
   virtual Result<TaskCgroup> make(const std::string& name, const TaskLimits& limits) = 0;
-  // Returns all groups that a task with this name may have.
-  virtual TaskCgroup at(const std::string& name) const = 0;
+  // Returns all groups that a task with this name and class may have.
+  virtual TaskCgroup at(const std::string& name, TaskClass) const = 0;
   // Returns true if "pids", "cpuset" or "devices" can be limited.
   virtual bool has(std::string_view controller) const = 0;
   // The directories that contain the tasks' groups, one per hierarchy.
   virtual const std::vector<std::string>& roots() const = 0;
   virtual std::string describe() const = 0;  // "cgroup v1 (cpu, memory)"
+  // Makes the groups around the tasks pass on the memory protection that these have now.
+  virtual void update_protection() {}
   // Call it once, when the agent ends, and nothing else after it. Tasks may still be running.
-  virtual void leave() { remove_agent_groups(roots()); }
+  virtual void leave();
 };
 
 struct CgroupOptions {
@@ -100,15 +115,13 @@ std::vector<std::string> find_supervisor_groups(const std::vector<CgroupPlace>& 
 // Returns true once the groups are gone, and false if they are still in use: try again.
 bool remove_cgroup(const TaskCgroup& cgroup);
 // Returns the names of the groups below the roots.
-std::vector<std::string> list_cgroups(const Cgroups& cgroups);
+std::vector<std::string> list_cgroups(const Cgroups& cgroups, TaskClass = TaskClass::production);
 
 // Convert `cpus` to the kernel's units.
 inline constexpr std::int64_t cpu_period_us = 100'000;
 std::int64_t cpu_quota_us(Scalar cpus);
 std::int64_t cpu_shares(Scalar cpus);  // v1: 1024 per cpu.
 std::int64_t cpu_weight(Scalar cpus);  // v2: 100 per cpu, 1 to 10000.
-// The least share of the processors: for tasks on revocable resources.
-inline constexpr Scalar least_cpus = Scalar::thousandths(1);
 
 // Returns 0 or an errno.
 int write_control(const std::string& directory, const std::string& file, const std::string& value);

@@ -54,7 +54,7 @@ class CgroupsV1 final : public Cgroups {
   }
 
   Result<TaskCgroup> make(const std::string& name, const TaskLimits& limits) override {
-    TaskCgroup group{.oom_file = at(name).oom_file};
+    TaskCgroup group{.oom_file = at(name, limits.task_class).oom_file};
     if (auto made = fill(group, name, limits); !made) {
       remove_cgroup(group);
       return std::move(made).error();
@@ -62,9 +62,11 @@ class CgroupsV1 final : public Cgroups {
     return group;
   }
 
-  TaskCgroup at(const std::string& name) const override {
-    TaskCgroup group{.oom_file = roots_[1] + "/" + name + "/memory.oom_control"};
-    for (const std::string& root : roots_) group.directories.push_back(root + "/" + name);
+  TaskCgroup at(const std::string& name, TaskClass task_class) const override {
+    TaskCgroup group{.oom_file =
+                         root_for(roots_[1], task_class) + "/" + name + "/memory.oom_control"};
+    for (const std::string& root : roots_)
+      group.directories.push_back(root_for(root, task_class) + "/" + name);
     return group;
   }
 
@@ -81,45 +83,55 @@ class CgroupsV1 final : public Cgroups {
   }
 
   // Creates the group in one hierarchy and returns its directory.
-  Result<std::string> join(TaskCgroup& group, const std::string& name, const char* controller) {
+  Result<std::string> join(TaskCgroup& group, const std::string& name, const TaskLimits& limits,
+                           const char* controller) {
     const Hierarchy* hierarchy = find(controller);
     if (hierarchy == nullptr) {
       return Error{Errc::unsupported,
                    std::string("this machine has no cgroup controller ") + controller};
     }
-    std::string directory = hierarchy->root + "/" + name;
-    auto made = make_task_group(directory, [&] { return make_root(*hierarchy); });
+    const Hierarchy own{controller, root_for(hierarchy->root, limits.task_class)};
+    std::string directory = own.root + "/" + name;
+    auto made = make_task_group(directory, [&] { return make_root(own); });
     if (!made) return std::move(made).error();
     group.directories.push_back(directory);
     return directory;
   }
 
   Result<void> fill(TaskCgroup& group, const std::string& name, const TaskLimits& limits) {
-    auto cpu = join(group, name, "cpu");
+    auto cpu = join(group, name, limits, "cpu");
     if (!cpu) return std::move(cpu).error();
     if (auto set = limit_cpu(*cpu, limits); !set) return set;
-    auto memory = join(group, name, "memory");
+    auto memory = join(group, name, limits, "memory");
     if (!memory) return std::move(memory).error();
-    if (auto set = limit_memory(*memory, limits.mem()); !set) return set;
+    if (auto set = limit_memory(*memory, limits); !set) return set;
+    if (limits.is_best_effort()) lower_best_effort_roots();
     if (auto set = limit_devices(group, name, limits); !set) return set;
     if (limits.processes_max > 0) {
-      auto pids = join(group, name, "pids");
+      auto pids = join(group, name, limits, "pids");
       if (!pids) return std::move(pids).error();
       auto set = put(*pids, "pids.max", std::to_string(limits.processes_max));
       if (!set) return set;
     }
     if (limits.cpuset.empty()) return {};
-    auto cpuset = join(group, name, "cpuset");
+    auto cpuset = join(group, name, limits, "cpuset");
     if (!cpuset) return std::move(cpuset).error();
     if (auto set = copy_processors(*cpuset); !set) return set;
     return put(*cpuset, "cpuset.cpus", limits.cpuset);
+  }
+
+  // The roots vanish with their last task, so each task sets this. Linux has `cpu.idle` since 5.15.
+  void lower_best_effort_roots() const {
+    const std::string cpu = root_for(roots_[0], TaskClass::best_effort);
+    if (write_control(cpu, "cpu.idle", "1") != 0) write_control(cpu, "cpu.shares", "2");
+    write_control(root_for(roots_[1], TaskClass::best_effort), "memory.soft_limit_in_bytes", "0");
   }
 
   Result<void> limit_devices(TaskCgroup& group, const std::string& name, const TaskLimits& limits) {
     std::vector<std::string> hidden;
     if (hidden_devices_ && has("devices")) hidden = hidden_devices_(name);
     if (hidden.empty() && !limits.restricts_devices()) return {};
-    auto devices = join(group, name, "devices");
+    auto devices = join(group, name, limits, "devices");
     if (!devices) return std::move(devices).error();
     auto set = refuse_devices_v1(*devices, hidden);
     if (set) set = refuse_devices_v1(*devices, limits.unreadable_devices, DeviceAccess::read);
@@ -127,9 +139,8 @@ class CgroupsV1 final : public Cgroups {
   }
 
   Result<void> limit_cpu(const std::string& directory, const TaskLimits& limits) const {
-    if (const Scalar cpus = limits.cpus(); cpus > Scalar()) {
-      const Scalar share = is_revocable(limits.resources) ? least_cpus : cpus;
-      auto set = put(directory, "cpu.shares", std::to_string(cpu_shares(share)));
+    if (const Scalar cpus = limits.weighted_cpus(); cpus > Scalar()) {
+      auto set = put(directory, "cpu.shares", std::to_string(cpu_shares(cpus)));
       if (!set) return set;
     }
     const Scalar quota = limits.cpu_quota(cpu_quota_);
@@ -139,9 +150,12 @@ class CgroupsV1 final : public Cgroups {
     return put(directory, "cpu.cfs_quota_us", std::to_string(cpu_quota_us(quota)));
   }
 
-  static Result<void> limit_memory(const std::string& directory, Scalar mem) {
-    if (mem <= Scalar()) return {};
-    const std::string bytes = std::to_string(mem.in_thousandths() * (1 << 20) / 1000);
+  static Result<void> limit_memory(const std::string& directory, const TaskLimits& limits) {
+    // The kernel first reclaims from the groups that exceed their soft limits.
+    if (const std::int64_t soft = limits.protected_bytes(); soft > 0)
+      write_control(directory, "memory.soft_limit_in_bytes", std::to_string(soft));
+    if (limits.mem_limit <= Scalar()) return {};
+    const std::string bytes = std::to_string(mebibytes_to_bytes(limits.mem_limit));
     if (auto set = put(directory, "memory.limit_in_bytes", bytes); !set) return set;
     // If the kernel accounts for swap, it is part of the limit; otherwise the file is missing.
     write_control(directory, "memory.memsw.limit_in_bytes", bytes);

@@ -7,6 +7,9 @@
 #include <cstring>
 #include <sstream>
 
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/limits/device_filter.hpp"
 #include "base/files/whole_file.hpp"
@@ -60,6 +63,32 @@ Result<void> make_root(const std::string& root) {
   return {};
 }
 
+// Each disk scheduler reads another file, and some support no weights.
+void set_io_weight(const std::string& group, std::int64_t weight) {
+  write_control(group, "io.weight", std::to_string(weight));
+  write_control(group, "io.bfq.weight", std::to_string(std::min<std::int64_t>(weight, 1000)));
+}
+
+// The root vanishes with its last task, so each task sets this. Linux has `cpu.idle` since 5.15.
+void lower_best_effort_root(const std::string& root) {
+  if (write_control(root, "cpu.idle", "1") != 0) write_control(root, "cpu.weight", "1");
+  set_io_weight(root, 1);
+}
+
+// A group's protection is bounded by its parent's. The parent must not have more than the sum,
+// because the mount option `memory_recursiveprot` would give the rest to best-effort tasks.
+void protect_children(const std::string& group) {
+  std::uint64_t sum = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(group, error), end; !error && at != end;
+       at.increment(error)) {
+    if (std::error_code gone; !at->is_directory(gone)) continue;
+    const std::string low = read_file(at->path().string() + "/memory.low").value_or("");
+    sum += std::strtoull(low.c_str(), nullptr, 10);
+  }
+  write_control(group, "memory.low", std::to_string(sum));
+}
+
 class CgroupsV2 final : public Cgroups {
  public:
   // `controllers` is the content of the file cgroup.controllers.
@@ -68,13 +97,16 @@ class CgroupsV2 final : public Cgroups {
       : roots_{std::move(root)},
         emptied_(std::move(emptied)),
         controllers_(std::move(controllers)),
+        has_scope_(options.parent.ends_with(".scope")),
         cpu_quota_(options.cpu_quota),
         hidden_devices_(options.hidden_devices) {}
 
   Result<TaskCgroup> make(const std::string& name, const TaskLimits& limits) override {
-    TaskCgroup group = at(name);
-    auto made = make_task_group(group.directories[0], [&] { return make_root(roots_[0]); });
+    TaskCgroup group = at(name, limits.task_class);
+    const std::string root = root_for(roots_[0], limits.task_class);
+    auto made = make_task_group(group.directories[0], [&] { return make_root(root); });
     if (!made) return std::move(made).error();
+    if (limits.is_best_effort()) lower_best_effort_root(root);
     auto limited = limit(group.directories[0], limits);
     if (limited) limited = limit_devices(group.directories[0], name, limits);
     if (!limited) {
@@ -84,8 +116,8 @@ class CgroupsV2 final : public Cgroups {
     return group;
   }
 
-  TaskCgroup at(const std::string& name) const override {
-    std::string directory = roots_[0] + "/" + name;
+  TaskCgroup at(const std::string& name, TaskClass task_class) const override {
+    std::string directory = root_for(roots_[0], task_class) + "/" + name;
     return {.directories = {directory}, .oom_file = directory + "/memory.events"};
   }
 
@@ -95,10 +127,21 @@ class CgroupsV2 final : public Cgroups {
   const std::vector<std::string>& roots() const override { return roots_; }
   std::string describe() const override { return "cgroup v2 (cpu, memory)"; }
 
+  void update_protection() override {
+    // These are the root and the common group, and then the tasks' own scope and slice.
+    std::string group = roots_[0];
+    for (int level = 0; level < (has_scope_ ? 4 : 2); ++level) {
+      protect_children(group);
+      group.resize(group.rfind('/'));
+    }
+  }
+
   void leave() override {
     // systemd can't restart a service whose group passes on controllers. The next agent sets the
     // limits of the remaining tasks again.
     if (emptied_.ends_with(".service")) {
+      write_control(root_for(roots_[0], TaskClass::best_effort), "cgroup.subtree_control",
+                    controllers_line('-', controllers_));
       for (std::string group = roots_[0]; group.size() >= emptied_.size();
            group = group.substr(0, group.rfind('/'))) {
         write_control(group, "cgroup.subtree_control", controllers_line('-', controllers_));
@@ -116,26 +159,22 @@ class CgroupsV2 final : public Cgroups {
   }
 
   Result<void> limit(const std::string& directory, const TaskLimits& limits) const {
-    if (const Scalar cpus = limits.cpus(); cpus > Scalar()) {
-      const bool is_last = is_revocable(limits.resources);
-      const std::string weight = std::to_string(cpu_weight(is_last ? least_cpus : cpus));
-      auto set = put(directory, "cpu.weight", weight);
+    if (const Scalar cpus = limits.weighted_cpus(); cpus > Scalar()) {
+      auto set = put(directory, "cpu.weight", std::to_string(cpu_weight(cpus)));
       if (!set) return set;
-      // A disk's scheduler may not support weights.
-      if (has("io")) write_control(directory, "io.weight", weight);
+      if (has("io")) set_io_weight(directory, cpu_weight(cpus));
     }
     if (const Scalar quota = limits.cpu_quota(cpu_quota_); quota > Scalar()) {
       auto set = put(directory, "cpu.max",
                      std::to_string(cpu_quota_us(quota)) + " " + std::to_string(cpu_period_us));
       if (!set) return set;
     }
-    if (const Scalar mem = limits.mem(); mem > Scalar()) {
-      std::int64_t bytes = mem.in_thousandths() * (1 << 20) / 1000;
+    if (const std::int64_t low = limits.protected_bytes(); low > 0)
+      write_control(directory, "memory.low", std::to_string(low));
+    if (limits.mem_limit > Scalar()) {
+      const std::int64_t bytes = mebibytes_to_bytes(limits.mem_limit);
       if (auto set = put(directory, "memory.max", std::to_string(bytes)); !set) return set;
-      // The swap file is missing on a kernel without swap. `memory.oom.group` kills a task over its
-      // limit as a whole.
-      write_control(directory, "memory.swap.max", "0");
-      write_control(directory, "memory.oom.group", "1");
+      write_control(directory, "memory.swap.max", "0");  // A kernel without swap lacks the file.
     }
     if (limits.processes_max > 0) {
       auto set = put_if("pids", directory, "pids.max", std::to_string(limits.processes_max));
@@ -163,6 +202,7 @@ class CgroupsV2 final : public Cgroups {
   std::vector<std::string> roots_;
   std::string emptied_;  // The service's group if its processes had to move, otherwise "".
   std::string controllers_;
+  bool has_scope_;
   bool cpu_quota_;
   std::function<std::vector<std::string>(const std::string&)> hidden_devices_;
 };

@@ -1,13 +1,15 @@
-// Decides when a task on revocable resources must end, so that the others get what they were
+// Decides when best-effort tasks are throttled or evicted, so that the others get what they were
 // promised. Pure.
 //
-// Ordinary tasks get the processors first in any case, because revocable ones have the smallest
-// share. Memory cannot be taken back, so a task is ended before the machine runs out of it.
+// Other tasks get the processors first in any case, so an eviction for CPU only lets a starved task
+// run elsewhere. Memory cannot be taken back, so tasks are evicted before it runs out.
 #pragma once
 
+#include <cstdint>
 #include <map>
-#include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agentlib/monitor/machine_load.hpp"
@@ -18,31 +20,45 @@ namespace cluster::agentlib {
 
 class Eviction {
  public:
+  using Usages = std::vector<TaskUsage>;
   struct Victim {
     TaskKey key;
     std::string why;
     friend bool operator==(const Victim&, const Victim&) = default;
   };
-  // Takes the usage of all tasks every few seconds, and about once a second while some are
-  // revocable.
-  std::optional<Victim> judge(Time now, const MachineLoad& load,
-                              const std::vector<TaskUsage>& tasks);
-  // True if others need what the machine has, so there is nothing to offer.
-  bool is_under_pressure() const { return is_under_pressure_; }
-
- private:
-  struct Sample {
-    Time at{};
-    Duration busy{};                    // The machine's processors were busy for this time.
-    std::map<TaskKey, Duration> tasks;  // The processor time of revocable tasks.
+  struct Verdict {
+    std::vector<Victim> victims{};
+    std::set<TaskKey> throttled{};
+    std::uint64_t memory_ceiling = 0;  // In bytes, for all best-effort tasks; 0: none.
+    bool is_under_pressure = false;    // Others need what the agent has, so nothing is offered.
   };
 
-  bool is_crowded(Time now, const MachineLoad& load, const std::vector<const TaskUsage*>& tasks);
+  explicit Eviction(Resources total) : total_(std::move(total)) {}
 
-  std::optional<Sample> before_;
-  Time crowded_since_ = time_never;  // Since when the others use all processors.
-  Time next_at_{};                   // The last victim needs some time to end.
-  bool is_under_pressure_ = false;
+  // Call it every few seconds, and about once a second while there are best-effort tasks.
+  Verdict judge(Time now, const MachineLoad&, const Usages& ordinary, Usages best_effort);
+
+ private:
+  // Best-effort tasks may grow by these bytes, which are negative if they use too much.
+  struct Room {
+    std::int64_t bytes = 0;
+    std::int64_t with_margin = 0;
+    std::string why{};
+  };
+
+  Room memory_room(const MachineLoad&, const Usages& ordinary, const Usages& staying) const;
+  void judge_memory(Time now, const MachineLoad&, const Usages& ordinary, Usages& staying,
+                    Verdict&);
+  void judge_cpus(Time now, const MachineLoad&, const Usages& ordinary, Usages& staying, Verdict&);
+  void measure_cpus(Time now, const MachineLoad&, const Usages& ordinary);
+  void evict(Usages& staying, Usages::iterator victim, std::string why, Verdict&);
+
+  Resources total_;
+  std::map<TaskKey, std::int64_t> leaving_;  // These victims will free so many bytes.
+  Time short_since_ = time_never;            // Since when memory is short.
+  Time crowded_since_ = time_never;          // Since when ordinary tasks use all processors.
+  Time sampled_at_ = time_never;
+  std::map<TaskKey, Duration> cpu_times_;  // Ordinary tasks had these at `sampled_at_`.
 };
 
 }  // namespace cluster::agentlib

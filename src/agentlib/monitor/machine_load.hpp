@@ -4,13 +4,10 @@
 #include <cstdint>
 #include <string_view>
 
-#include "cluster/types.hpp"
-
 namespace cluster::agentlib {
 
 struct MachineLoad {
   double cpus = 0;
-  Duration busy{};  // Processor time since the machine's start, of all processors.
   std::uint64_t memory_bytes = 0;
   std::uint64_t available_bytes = 0;  // Programs can still use this much without swapping.
   double memory_pressure = 0;  // The percentage of the last ten seconds in which all waited for it.
@@ -18,8 +15,8 @@ struct MachineLoad {
 };
 
 // The texts are those of /proc/stat, /proc/meminfo and /proc/pressure/memory.
-MachineLoad machine_load(std::string_view stat, std::string_view meminfo, std::string_view pressure,
-                         std::uint64_t ticks_per_second);
+MachineLoad machine_load(std::string_view stat, std::string_view meminfo,
+                         std::string_view pressure);
 MachineLoad read_machine_load();
 
 }  // namespace cluster::agentlib

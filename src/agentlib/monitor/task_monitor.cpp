@@ -18,8 +18,6 @@ namespace {
 constexpr Duration eviction_interval = std::chrono::seconds(1);
 constexpr Duration volume_interval = std::chrono::milliseconds(100);
 
-bool is_revocable_task(const TaskUsage& usage) { return is_revocable(usage.resources); }
-
 UnusedEstimator estimator_of(const MonitorOptions& options) {
   if (!options.offers_unused) return {};
   if (options.estimate_unused) return options.estimate_unused;
@@ -72,7 +70,6 @@ TaskMonitor::TaskMonitor(runtime::Host& host, MonitorOptions options, Hooks hook
       volume_alarm_(host.make_alarm([this] { look_at_volumes(); })),
       reader_(options_.directory),
       estimate_(estimator_of(options_)) {
-  // An earlier agent may have offered what was unused: its tasks must still be watched.
   alarm_->set(host_.now() + options_.estimate_interval);
 }
 
@@ -90,45 +87,42 @@ void TaskMonitor::begin() {
   alarm_->set(time_never);
   // The last worker has nothing left to do, so this does not wait for it.
   worker_ = start_worker(
-      [this, tasks = hooks_.open_tasks(),
+      [this, now = host_.now(), tasks = hooks_.open_tasks(),
        done = lifeline_.guard([this](const Measurement& one) { on_done(one); })]() mutable {
-        Measurement measurement{.usage = reader_.read(tasks), .load = {}, .unused = {}};
-        std::vector<TaskUsage> ordinary;
-        for (const TaskUsage& usage : measurement.usage) {
-          if (!is_revocable_task(usage)) {
-            ordinary.push_back(usage);
-            continue;
-          }
-          // Repeated, because new processes may have come from outside, by `cluster exec`.
-          sacrifice_first(options_.directory, {usage.framework, usage.task});
-        }
-        const bool has_revocable = ordinary.size() < measurement.usage.size();
-        if (has_revocable || estimate_) measurement.load = read_machine_load();
-        if (estimate_) measurement.unused = estimate_(ordinary);
+        Measurement measurement = take_measurement(now, tasks);
         host_.post([done = std::move(done), measurement = std::move(measurement)]() mutable {
           done(measurement);
         });
       });
 }
 
+TaskMonitor::Measurement TaskMonitor::take_measurement(Time now,
+                                                       const std::vector<OpenTask>& tasks) {
+  Measurement measurement;
+  measurement.usage = reader_.read(tasks);
+  std::vector<TaskUsage> ordinary;
+  std::vector<TaskUsage> best_effort;
+  for (const TaskUsage& usage : measurement.usage)
+    (reader_.is_best_effort(usage) ? best_effort : ordinary).push_back(usage);
+  measurement.has_best_effort = !best_effort.empty();
+  measurement.verdict = eviction_.judge(now, read_machine_load(), ordinary, best_effort);
+  throttle_.apply(best_effort, measurement.verdict);
+  if (estimate_) measurement.unused = estimate_(ordinary);
+  return measurement;
+}
+
 void TaskMonitor::on_done(const Measurement& measurement) {
   is_measuring_ = false;
   usage_ = measurement.usage;
   for (const OnMeasured& on_measured : std::exchange(waiting_, {})) on_measured(usage_);
-  const bool has_revocable = std::ranges::any_of(usage_, is_revocable_task);
-  if (has_revocable || estimate_) {
-    if (const auto victim = eviction_.judge(host_.now(), measurement.load, usage_)) {
-      hooks_.evict(victim->key, victim->why, true);
-      offer_at_ = {};  // The masters must not send the next one at once.
-    }
+  for (const Eviction::Victim& victim : measurement.verdict.victims) {
+    hooks_.evict(victim.key, victim.why, true);
+    offer_at_ = {};  // The masters must not send the next one at once.
   }
-  if (estimate_) offer(eviction_.is_under_pressure() ? Resources() : measurement.unused);
+  if (estimate_) offer(measurement.verdict.is_under_pressure ? Resources() : measurement.unused);
   if (is_measuring_) return;  // A receiver has asked again.
-  if (has_revocable) {
-    alarm_->set(host_.now() + eviction_interval);
-  } else if (estimate_) {
-    alarm_->set(host_.now() + options_.estimate_interval);
-  }
+  alarm_->set(host_.now() +
+              (measurement.has_best_effort ? eviction_interval : options_.estimate_interval));
 }
 
 void TaskMonitor::offer(const Resources& unused) {

@@ -1,7 +1,7 @@
 // Knows what the agent's tasks use, and acts on it: answers operators' tools, lists the usage in
 // the metrics, offers what is unused, and evicts the tasks that run on it when others need it.
 //
-// Node thread only. A thread of its own measures, only while somebody wants to know.
+// Node thread only. A thread of its own measures.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agentlib/monitor/eviction.hpp"
+#include "agentlib/monitor/task_throttle.hpp"
 #include "agentlib/monitor/usage_reader.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
 #include "api/wire/admin_body.hpp"
@@ -72,7 +73,8 @@ class TaskMonitor {
  private:
   struct Measurement {
     std::vector<TaskUsage> usage;
-    MachineLoad load;
+    bool has_best_effort = false;
+    Eviction::Verdict verdict;
     Resources unused;  // Only if it is offered.
   };
 
@@ -84,6 +86,7 @@ class TaskMonitor {
   };
 
   void begin();
+  Measurement take_measurement(Time now, const std::vector<OpenTask>& tasks);  // On `worker_`.
   void on_done(const Measurement& measurement);
   void offer(const Resources& unused);
   void list_volumes_for(Answer answer);
@@ -100,13 +103,15 @@ class TaskMonitor {
   std::vector<OnMeasured> waiting_;
   bool is_measuring_ = false;
   std::vector<TaskUsage> usage_;
-  Eviction eviction_;
   Resources offered_;  // The part that is unused: `cpus` and `mem`.
   Time offer_at_{};    // The earliest time for the next change.
   std::unique_ptr<runtime::Alarm> alarm_;
   std::vector<AwaitedVolume> awaited_volumes_;
   std::unique_ptr<runtime::Alarm> volume_alarm_;
-  UsageReader reader_;  // Used by `worker_` while `is_measuring_`.
+  // `worker_` uses these four while `is_measuring_`.
+  UsageReader reader_;
+  Eviction eviction_{options_.total};
+  TaskThrottle throttle_{options_.directory};
   UnusedEstimator estimate_;
   runtime::Lifeline lifeline_;
   Workers plugin_callers_;

@@ -10,6 +10,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "api/model/task_class.hpp"
 #include "api/wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
@@ -100,6 +101,7 @@ bool UsageReader::find(const OpenTask& task, Run& run) const {
     run.has_network = order->container && (order->container->namespaces & CLONE_NEWNET) != 0;
   }
   if (const auto spec = wire::decode_task_spec(task.spec.view())) {
+    run.is_best_effort = class_of(*spec) == TaskClass::best_effort;
     run.usage.name = spec->name;
     run.usage.resources = spec->resources;
     if (spec->job) run.usage.job = spec->job->job;
@@ -209,14 +211,6 @@ void UsageReader::read_groups(const Run& run, TaskUsage& usage) {
     usage.memory_file_bytes = number_of(stat, "total_cache");
   }
   usage.memory_bytes = used - std::min(used, droppable);
-}
-
-void sacrifice_first(const std::string& agent_directory, const TaskKey& task) {
-  const auto order = read_order(run_directory(agent_directory, task));
-  if (!order || order->cgroups.empty()) return;
-  for (const pid_t pid : processes_in(order->cgroups.front())) {
-    write_control("/proc/" + std::to_string(pid), "oom_score_adj", "1000");
-  }
 }
 
 }  // namespace cluster::agentlib

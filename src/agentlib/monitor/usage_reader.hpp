@@ -26,6 +26,10 @@ class UsageReader {
 
   // Leaves out the tasks that have no process.
   std::vector<TaskUsage> read(const std::vector<OpenTask>& tasks);
+  // Takes a result of the last `read`.
+  bool is_best_effort(const TaskUsage& usage) const {
+    return runs_.at({usage.framework, usage.task}).is_best_effort;
+  }
 
  private:
   // These values stay the same while the task's process runs.
@@ -38,6 +42,7 @@ class UsageReader {
     std::string throttle;  // These may be the same, or empty.
     std::string memory;
     bool has_network = false;
+    bool is_best_effort = false;
     TaskUsage usage;  // As measured last.
   };
   using Children = std::multimap<pid_t, pid_t>;
@@ -52,8 +57,5 @@ class UsageReader {
   std::map<TaskKey, Run> runs_;
   Children children_;  // All processes of the machine by their parents, for tasks without cgroups.
 };
-
-// Has the kernel kill these tasks before all others when memory runs out.
-void sacrifice_first(const std::string& agent_directory, const TaskKey& task);
 
 }  // namespace cluster::agentlib

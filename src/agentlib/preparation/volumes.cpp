@@ -24,6 +24,7 @@
 #include "base/files/record_fields.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/task/task_needs.hpp"
 
 namespace cluster::agentlib {
@@ -409,8 +410,8 @@ Result<void> prepare_secret_files(LaunchOrder& order, const TaskSettings& settin
 
 std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task) {
   std::string options = "mode=" + (volume.mode.empty() ? "1777" : volume.mode);
-  const auto memory = static_cast<std::uint64_t>(task.resources.mem().in_thousandths() / 1000)
-                      << 20;
+  const Scalar limit = memory_limit_of(task.settings, task.resources);
+  const auto memory = static_cast<std::uint64_t>(limit.in_thousandths() / 1000) << 20;
   const std::uint64_t size = volume.size_max != 0 ? volume.size_max : memory / 2;
   if (size != 0) options += ",size=" + std::to_string(size);
   const std::size_t colon = volume.owner.find(':');

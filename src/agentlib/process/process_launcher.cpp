@@ -198,6 +198,7 @@ void ProcessLauncher::look_at_machine() {
   if (now < look_at_) return;
   look_at_ = now + std::chrono::milliseconds(idle_pause_ms);
   server_.find_end();
+  look_at_memory();
   make_room();
   std::vector<AgentProblem> problems = machine_.problems();
   if (scope_problem_) problems.push_back(*scope_problem_);
@@ -313,6 +314,7 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run, WallTime ended_at) {
       recorded->message = stopped_by_shutdown;
     }
     recorded->at = ended_at;
+    settle_oom_kills(key, run, *record, *recorded);
     blame_volumes(run, *recorded);
     look_at_results(key, run, *recorded);
     return end(key, run, std::move(*recorded));

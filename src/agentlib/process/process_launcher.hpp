@@ -110,6 +110,7 @@ class ProcessLauncher final : public Launcher {
     std::vector<std::string> written_volumes;
     std::string disk_problem;  // Set when the task exceeded its limit.
     TaskCgroup cgroup;
+    bool yields_memory = false;  // See `TaskLimits`.
   };
 
   // Everything below is used only on the launcher's thread.
@@ -142,6 +143,10 @@ class ProcessLauncher final : public Launcher {
   Result<void> limit(const TaskKey& key, Run& run, const TaskSpec& spec, LaunchOrder& order);
   void limit_running(const TaskKey& key, const Bytes& spec, const Resources& for_tasks);
   void limit_again(const TaskRow& row, const TaskCgroup& cgroup);
+  void change_limits(const TaskKey& key, const TaskSpec& spec, const TaskCgroup& cgroup);
+  void look_at_memory();
+  void tell_oom_kills(const TaskKey& key, std::uint32_t total);
+  void settle_oom_kills(const TaskKey& key, const Run& run, const ExitRecord& record, TaskEnd& end);
   void watch_disk(const TaskKey& key, const Run& run);
   void on_disk_exceeded(const TaskKey& key, const std::string& problem);
 

@@ -96,6 +96,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
   }
   if (auto spec = wire::decode_task_spec(row.spec.view())) {
     if (order) describe_earlier_task(options_.directory, row.key, *spec, *order);
+    run.yields_memory = limits_of(*spec).yields_memory();
     run.is_of_job = spec->job.has_value();
     run.disk_bytes_max = disk_limit_of(*spec);
     run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");
@@ -149,8 +150,10 @@ void ProcessLauncher::clean_up() {
   for (const auto& [key, run] : runs_) {
     if (run.phase != Phase::ended) wanted.insert(cgroup_name(key));
   }
-  for (const std::string& name : list_cgroups(*options_.cgroups)) {
-    if (!wanted.contains(name)) groups_.add(options_.cgroups->at(name));
+  for (const TaskClass place : {TaskClass::production, TaskClass::best_effort}) {
+    for (const std::string& name : list_cgroups(*options_.cgroups, place)) {
+      if (!wanted.contains(name)) groups_.add(options_.cgroups->at(name, place));
+    }
   }
 }
 

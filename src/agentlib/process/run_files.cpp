@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <cstdlib>
 #include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
@@ -56,6 +57,11 @@ void put_others(std::string& out, const LaunchOrder& order) {
     put_field(out, "input", input_words[static_cast<int>(order.input)]);
   }
   if (order.is_builtin) put_field(out, "builtin", "1");
+  if (order.priority != ProcessPriority{}) {
+    put_field(out, "priority.oom_score", std::to_string(order.priority.oom_score));
+    put_field(out, "priority.io", std::to_string(order.priority.io));
+    if (order.priority.is_idle) put_field(out, "priority.idle", "1");
+  }
   for (const MountPlan& mount : order.shared_memory) {
     put_field(out, "shared_memory", mount.target);
     put_field(out, "shared_memory.options", mount.options);
@@ -80,6 +86,9 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
     order.input = static_cast<OrderedInput>(word - input_words);
   }
   if (name == "builtin") order.is_builtin = true;
+  if (name == "priority.oom_score") return parse_number(value, order.priority.oom_score);
+  if (name == "priority.io") return parse_number(value, order.priority.io);
+  if (name == "priority.idle") order.priority.is_idle = true;
   if ((name.starts_with("secret.") && order.secrets.empty()) ||
       (name.starts_with("ordered.") && order.containers.empty()) ||
       (name.starts_with("shared_memory.") && order.shared_memory.empty())) {
@@ -96,6 +105,15 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
 }
 
 }  // namespace
+
+std::uint32_t count_oom_kills(const std::string& oom_file) {
+  if (oom_file.empty()) return 0;
+  constexpr std::string_view name = "oom_kill ";
+  const std::string counts = read_file(oom_file).value_or("");
+  const std::size_t at = counts.find(name);
+  if (at == std::string::npos) return 0;
+  return static_cast<std::uint32_t>(std::strtoul(counts.c_str() + at + name.size(), nullptr, 10));
+}
 
 // An init process also adopts orphans, but the command is its oldest child.
 pid_t command_process(const LaunchOrder& order, pid_t first) {
@@ -190,6 +208,7 @@ std::string encode(const ExitRecord& record) {
     put_field(out, "memory_peak", std::to_string(record.memory_peak_bytes));
   if (record.cpu_microseconds != 0)
     put_field(out, "cpu_us", std::to_string(record.cpu_microseconds));
+  if (record.oom_kills != 0) put_field(out, "oom_kills", std::to_string(record.oom_kills));
   put_field(out, "message", record.message);
   return out;
 }
@@ -223,6 +242,7 @@ std::optional<ExitRecord> decode_exit(std::string_view text) {
     if (name == "memory_peak" && !parse_number(value, record.memory_peak_bytes))
       return std::nullopt;
     if (name == "cpu_us" && !parse_number(value, record.cpu_microseconds)) return std::nullopt;
+    if (name == "oom_kills" && !parse_number(value, record.oom_kills)) return std::nullopt;
     if (name == "stopped") record.was_stopped = true;
     if (name == "reason") record.reason = value;
     if (name == "message") record.message = value;

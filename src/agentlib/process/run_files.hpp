@@ -97,6 +97,17 @@ enum class OrderedInput { none, pipe, terminal, open_pipe, open_terminal };
 
 inline constexpr const char* builtin_pause = "pause";
 
+// The part of a task's class that its processes inherit. Setting it needs no privilege.
+struct ProcessPriority {
+  static constexpr int io_low = (2 << 13) | 7;  // These are values of ioprio_set(2).
+  static constexpr int io_idle = 3 << 13;
+
+  int oom_score = 300;   // For oom_score_adj. Any task is a better victim than the agent.
+  int io = 0;            // 0: that of the agent.
+  bool is_idle = false;  // SCHED_IDLE replaces an idle cgroup.
+  friend bool operator==(const ProcessPriority&, const ProcessPriority&) = default;
+};
+
 struct LaunchOrder {
   std::string sandbox;
   std::vector<std::string> arguments;
@@ -126,6 +137,7 @@ struct LaunchOrder {
   OutputLimit output{};
   OrderedInput input = OrderedInput::none;
   bool is_builtin = false;  // The only argument is `builtin_pause`, or a line to print.
+  ProcessPriority priority{};
 
   friend bool operator==(const LaunchOrder&, const LaunchOrder&) = default;
 };
@@ -139,6 +151,9 @@ enum class OutOfMemory {
   // limit.
   machine,
 };
+
+// Reads `LaunchOrder::oom_file`. Returns 0 if there is none.
+std::uint32_t count_oom_kills(const std::string& oom_file);
 
 // True if the command may start long after its supervisor.
 inline bool starts_later(const LaunchOrder& order) {
@@ -164,6 +179,7 @@ struct ExitRecord {
   bool was_stopped = false;
   std::uint64_t memory_peak_bytes = 0;  // 0: the task was not measured.
   std::uint64_t cpu_microseconds = 0;
+  std::uint32_t oom_kills = 0;
 
   friend bool operator==(const ExitRecord&, const ExitRecord&) = default;
 };

@@ -94,6 +94,8 @@ std::map<std::string, std::string> make_environment(const TaskKey& key, const Ag
   const Scalar mem = resources.mem() + resources.scalar("revocable_mem");
   if (cpus > Scalar()) environment["CLUSTER_CPUS"] = cpus.to_string();
   if (mem > Scalar()) environment["CLUSTER_MEM"] = mem.to_string();
+  if (spec.settings.mem_max > 0)
+    environment["CLUSTER_MEM_MAX"] = Scalar::from_double(spec.settings.mem_max).to_string();
   if (const auto label = spec.labels.find(task_address_label); label != spec.labels.end()) {
     environment["CLUSTER_ADDRESS"] = label->second.substr(0, label->second.find('/'));
   }
@@ -216,6 +218,7 @@ int write_orders(const std::string& run_directory, const LaunchOrder& order) {
     auto own = read_order(directory);
     if (!own) return ENOENT;
     own->cgroups = order.cgroups;
+    own->priority = order.priority;
     own->output = order.output;
     own->output.awaits_reader = false;  // Readers attach to the task's own command.
     fill_in_references(*own);

@@ -12,6 +12,7 @@
 #include "base/task/settings_without_inputs.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_disk.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/task/task_template.hpp"
@@ -390,6 +391,7 @@ std::string problem_of(const JobSpec& job) {
     if (problem.empty()) problem = problem_of_segment_aliases(stage.settings);
     if (problem.empty()) problem = problem_of_check_ports(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_volume_sizes(stage.settings, stage.resources);
+    if (problem.empty()) problem = problem_of_memory(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_executor(stages, stage);
     if (problem.empty() && stage.settings.ordered) problem = problem_of_ordered_stage(job, stage);
     if (problem.empty()) problem = problem_of_external_writers(stage.settings, stage.instances);

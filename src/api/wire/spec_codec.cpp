@@ -1,6 +1,7 @@
 #include "api/wire/spec_codec.hpp"
 
 #include "api/wire/common_codec.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/task/usual_resources.hpp"
@@ -229,6 +230,9 @@ std::string problem_of(const TaskSpec& task) {
     return problem;
   }
   if (auto problem = problem_of(task.settings); !problem.empty()) return problem;
+  if (auto problem = problem_of_memory(task.settings, task.resources); !problem.empty()) {
+    return problem;
+  }
   if (auto problem = problem_of_check_ports(task.settings, task.resources); !problem.empty()) {
     return problem;
   }

@@ -6,6 +6,7 @@
 #include "base/task/device_setting.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_memory.hpp"
 
 namespace cluster {
 namespace {
@@ -131,6 +132,10 @@ std::string problem_of_process_model(const TaskSettings& settings) {
   }
   if (!(settings.cpus_max == 0 || (settings.cpus_max >= 0.001 && settings.cpus_max <= 1e6))) {
     return "cpus_max is a number of processors from 0.001 to 1000000, or 0 for no limit";
+  }
+  if (!(settings.mem_max == 0 ||
+        (settings.mem_max >= 0.001 && settings.mem_max <= mem_max_highest))) {
+    return "mem_max is a number of MiB from 0.001 to 1000000000, or 0 if mem is the limit";
   }
   if (settings.cpus_max > 0 && !settings.cpu_burst) {
     return "cpus_max is only used with cpu_burst; without it, cpus is the limit";

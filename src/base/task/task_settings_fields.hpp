@@ -48,7 +48,8 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   builtin, at_most_once, colocate_resources, init, own_system_files, host_users,
                   hostname_suffix, domainname, groups, sysctls, volume_group, cpus_max,
                   image_volumes, image_check, keep_files, restart_when, restart_limit, await_reader,
-                  mem_burst, confined, identity, identity_rights, identity_lifetime, submitter);
+                  mem_burst, confined, identity, identity_rights, identity_lifetime, submitter,
+                  mem_max);
 
 template <>
 struct Words<LinuxNamespace> {

@@ -12,6 +12,7 @@
 #include "base/task/settings_without_inputs.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/json_text.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster {
 
@@ -112,6 +113,16 @@ bool read_placement(std::string_view text, PlacementRule& out) {
   return true;
 }
 
+// Reads an amount as the key `mem` takes it.
+bool read_mebibytes(const fields::Json& in, void* out) {
+  double& amount = *static_cast<double*>(out);
+  if (in.is_number()) amount = in.get<double>();
+  if (!in.is_string()) return in.is_number();
+  const auto parsed = parse_space(in.get_ref<const std::string&>());
+  if (parsed) amount = parsed->to_double();
+  return parsed.has_value();
+}
+
 template <class T, bool (*read)(std::string_view, T&)>
 fields::ShortForm short_form(std::string_view form) {
   return {.shape = &shape_of<T>(), .form = form, .read = [](std::string_view text, void* out) {
@@ -121,6 +132,10 @@ fields::ShortForm short_form(std::string_view form) {
 
 fields::ShortForms short_forms() {
   static const std::array forms{
+      fields::ShortForm{.shape = &shape_of<double>(),
+                        .form = "a number of MiB, or a size such as \"2GiB\"",
+                        .read_any = read_mebibytes,
+                        .path = "mem_max"},
       short_form<VolumeMount, read_volume>("\"SOURCE:TARGET\", \"NAME:TARGET:SIZE\" or a table"),
       short_form<PortMapping, read_port>("a port, \"NAME=PORT\" or a table"),
       short_form<PublishedPort, read_published_port>(

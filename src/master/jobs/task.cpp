@@ -5,8 +5,10 @@
 #include <set>
 
 #include "api/model/format.hpp"
+#include "api/model/importance.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/model/stage_results.hpp"
+#include "api/model/task_class.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
@@ -119,6 +121,8 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
   // An earlier leader may have accepted this in a batch.
   if (job.kind != JobKind::service) task.settings.keep_files = false;
   task.labels = {{"job", job.id.value()}, {"stage", stage.name}};
+  const TaskClass task_class = importance_of_running(job, ref.stage).task_class;
+  if (task_class != TaskClass::production) task.labels[task_class_label] = word_of(task_class);
   task.job = ref;
   task.job_role = role_of(job);
   if (task.job_role.empty()) task.job_role.push_back('*');

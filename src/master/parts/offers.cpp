@@ -445,6 +445,10 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
   if (problem.empty() && !spec.job && spec.settings.mem_burst &&
       registry::has_memory_limit(parts_.state, frameworks.role_of(framework)))
     problem = "its role has a limit for mem; leave out mem_burst";
+  if (problem.empty() && !spec.job &&
+      registry::bypasses_memory_limit(parts_.state, frameworks.role_of(framework), spec.settings,
+                                      spec.resources))
+    problem = "its role has a limit for mem; leave out mem_max";
   // An executor that this call launched is known already.
   const TaskId executor(spec.settings.executor);
   if (problem.empty() && executor && parts_.tasks.agent_of({framework, executor}) != agent) {

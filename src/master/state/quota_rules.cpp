@@ -45,6 +45,18 @@ Scalar default_amount(const ClusterState& state, const StageSpec& stage,
   return limit ? default_within(*limit, resource, is_helper) : Scalar();
 }
 
+// A quota counts reservations, so its tasks reserve all that they may use. A mere request becomes
+// the limit there, and must not be lower than that of a task without one.
+void reserve_memory_limit(StageSpec& stage, const ClusterState& state,
+                          const Resources& of_project) {
+  const TaskSettings& settings = stage.settings;
+  if (settings.mem_max <= 0 && !settings.mem_burst) return;
+  if (!settings.executor.empty() || !has_memory_limit(state, role_of(stage))) return;
+  const Scalar limit = settings.mem_max > 0 ? Scalar::from_double(settings.mem_max)
+                                            : default_amount(state, stage, of_project, "mem");
+  stage.resources.set("mem", std::max(stage.resources.mem(), limit));
+}
+
 Resources default_resources_of(const ClusterState& state, const std::string& project) {
   const auto record = find_project(state.tables(), project);
   if (!record) return {};
@@ -66,8 +78,11 @@ void assign_default_resources(JobSpec& job, const ClusterState& state) {
       Scalar amount = default_amount(state, stage, of_project, name);
       if (name == "cpus" && stage.settings.cpus_max > 0 && amount > stage.resources.cpus())
         amount = std::min(amount, Scalar::from_double(stage.settings.cpus_max));
+      if (name == "mem" && stage.settings.mem_max > 0)
+        amount = std::min(amount, Scalar::from_double(stage.settings.mem_max));
       stage.resources.set(name, amount);
     }
+    reserve_memory_limit(stage, state, of_project);
     stage.assumed_resources = {};
   }
 }
@@ -89,11 +104,20 @@ std::string problem_of_quota(const ClusterState& state, const JobSpec& job) {
   for (const StageSpec& stage : job.stages) {
     if (!stage.settings.executor.empty()) continue;  // It runs within the limits of its executor.
     std::string problem = problem_of_quota(state, role_of(stage), stage.resources);
+    if (problem.empty() &&
+        bypasses_memory_limit(state, role_of(stage), stage.settings, stage.resources))
+      problem = "its role has a limit for mem, so mem must be as high as mem_max";
     if (problem.empty()) continue;
     problem += "; if the job is older than the limit, deploy it again, which gives it defaults";
     return job.stages.size() == 1 ? problem : "stage " + stage.name + ": " + problem;
   }
   return {};
+}
+
+bool bypasses_memory_limit(const ClusterState& state, std::string_view role,
+                           const TaskSettings& settings, const Resources& resources) {
+  return settings.mem_max > 0 && Scalar::from_double(settings.mem_max) > resources.mem() &&
+         has_memory_limit(state, role);
 }
 
 bool has_memory_limit(const ClusterState& state, std::string_view role) {

@@ -19,5 +19,8 @@ void assign_default_resources(JobSpec&, const ClusterState&);
 
 // True if the role or one around it has a limit for memory, which `mem_burst` would bypass.
 bool has_memory_limit(const ClusterState&, std::string_view role);
+// True if `mem_max` lets a task use memory that such a limit would not count.
+bool bypasses_memory_limit(const ClusterState&, std::string_view role, const TaskSettings&,
+                           const Resources&);
 
 }  // namespace cluster::registry

@@ -70,8 +70,10 @@ namespace {
 class PlayedCgroups final : public Cgroups {
  public:
   explicit PlayedCgroups(std::string directory) : directory_(std::move(directory)) {}
-  Result<TaskCgroup> make(const std::string& name, const TaskLimits&) override { return at(name); }
-  TaskCgroup at(const std::string&) const override {
+  Result<TaskCgroup> make(const std::string& name, const TaskLimits&) override {
+    return at(name, {});
+  }
+  TaskCgroup at(const std::string&, TaskClass) const override {
     return {.directories = {}, .oom_file = directory_ + "/memory.events"};
   }
   bool has(std::string_view) const override { return false; }

@@ -4,7 +4,6 @@
 #include <future>
 
 #include "agentlib/limits/cgroup.hpp"
-#include "agentlib/monitor/eviction.hpp"
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/monitor/unused_resources.hpp"
 #include "agentlib/monitor/usage_metrics.hpp"
@@ -27,14 +26,6 @@ TaskUsage usage_of(const std::string& task, const std::string& resources, Durati
           .at = at,
           .cpu_user = cpu,
           .memory_bytes = megabytes * megabyte};
-}
-
-// A machine with 2 processors and 8 GB.
-MachineLoad load_of(Duration busy, std::uint64_t available_megabytes) {
-  return {.cpus = 2,
-          .busy = busy,
-          .memory_bytes = 8192 * megabyte,
-          .available_bytes = available_megabytes * megabyte};
 }
 
 // An agent without masters.
@@ -128,51 +119,6 @@ TEST_CASE("a task in its own network has its own traffic", "[agentlib][monitor]"
   }
   REQUIRE(eventually([&] { return world.usage().processes > 0; }));
   CHECK(world.usage().network == NetworkUsage{});
-}
-
-TEST_CASE("the revocable task with the most memory is evicted when the machine runs short",
-          "[agentlib][monitor]") {
-  Eviction eviction;
-  const std::vector<TaskUsage> tasks{usage_of("ordinary", "cpus:1;mem:4000", 0s, 4000),
-                                     usage_of("small", "revocable_mem:100", 0s, 50),
-                                     usage_of("large", "revocable_mem:900", 0s, 800)};
-  CHECK(eviction.judge(Time(1s), load_of(0s, 1000), tasks) == std::nullopt);
-  const auto victim = eviction.judge(Time(2s), load_of(0s, 300), tasks);
-  REQUIRE(victim);
-  CHECK(victim->key == key_of("large"));
-  CHECK(victim->why.find("300 MB") != std::string::npos);
-  // It gets time to end before another one follows.
-  CHECK(eviction.judge(Time(3s), load_of(0s, 300), tasks) == std::nullopt);
-  CHECK(eviction.judge(Time(6s), load_of(0s, 300), {tasks[0], tasks[1]})->key == key_of("small"));
-  CHECK(eviction.judge(Time(20s), load_of(0s, 300), {tasks[0]}) == std::nullopt);
-  CHECK(eviction.is_under_pressure());  // So nothing is offered.
-  CHECK(eviction.judge(Time(21s), load_of(0s, 1000), {tasks[0]}) == std::nullopt);
-  CHECK_FALSE(eviction.is_under_pressure());
-}
-
-TEST_CASE("revocable tasks are evicted when others use all processors for a while",
-          "[agentlib][monitor]") {
-  Eviction eviction;
-  // The revocable task uses `own` of the machine's 2 processors, and others use the rest.
-  const auto judge = [&](Duration at, double own, double others) {
-    static Duration busy{}, cpu{}, last{};
-    if (at == Duration(0s)) busy = cpu = last = {};
-    const auto part = [&](double cpus) {
-      return Duration(static_cast<std::int64_t>(static_cast<double>((at - last).count()) * cpus));
-    };
-    busy += part(own + others);
-    cpu += part(own);
-    last = at;
-    return eviction.judge(Time(at), load_of(busy, 4000),
-                          {usage_of("guest", "revocable_cpus:1", cpu, 1)});
-  };
-  for (int second = 0; second < 30; ++second) {
-    CHECK(judge(std::chrono::seconds(second), 1, 1) == std::nullopt);
-  }
-  for (int second = 30; second < 39; ++second) {
-    CHECK(judge(std::chrono::seconds(second), 0, 2) == std::nullopt);
-  }
-  CHECK(judge(40s, 0, 2)->key == key_of("guest"));
 }
 
 TEST_CASE("what tasks have not used for some minutes counts as unused", "[agentlib][monitor]") {

@@ -34,7 +34,8 @@ TEST_CASE("a piece becomes a task with its place in its environment", "[schedule
                                            {"SHARED", "1"}});
   CHECK(task.kill_grace == seconds(9));
   CHECK(task.resources == amount("cpus:1"));
-  CHECK(task.labels == std::map<std::string, std::string>{{"job", "wc"}, {"stage", "map"}});
+  CHECK(task.labels == std::map<std::string, std::string>{
+                           {"cluster.class", "batch"}, {"job", "wc"}, {"stage", "map"}});
   CHECK(task.job == JobRef{JobId("wc"), 0, 1, 3});
 }
 

@@ -64,7 +64,7 @@ const std::vector<SettingRow> contained_settings = {
      "retry_delay retry_delay_max stage_time_max standard_input allow_from project cpu_burst "
      "colocate builtin at_most_once colocate_resources init own_system_files hostname_suffix "
      "domainname cpus_max image_volumes keep_files restart_when restart_limit await_reader "
-     "mem_burst confined identity identity_rights identity_lifetime"},
+     "mem_burst mem_max confined identity identity_rights identity_lifetime"},
     {"submitter.", "name groups is_master rights"},  // The leader overwrites these.
     {"limits.", "soft"},
     {"network.",

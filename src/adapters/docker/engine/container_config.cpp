@@ -12,6 +12,7 @@
 #include "adapters/marathon/declared_routes.hpp"
 #include "adapters/marathon/option_findings.hpp"
 #include "api/model/service_volumes.hpp"
+#include "base/task/task_memory.hpp"
 #include "cluster/rules.hpp"
 
 namespace cluster::docker {
@@ -50,8 +51,8 @@ void read_container_resources(ObjectReader& host, StageSpec& stage) {
   stage.resources.set("cpus", amount(cpus > 0 ? cpus : unlimited_container_cpus));
   stage.settings.cpu_burst = cpus <= 0;
   if (cpus <= 0) stage.assumed_resources.set("cpus", stage.resources.cpus());
-  if (const double memory = host.number("Memory", 0); memory > 0)
-    stage.resources.set("mem", amount(memory / (1 << 20)));
+  set_memory(stage, host.number("MemoryReservation", 0) / (1 << 20),
+             host.number("Memory", 0) / (1 << 20));
   stage.settings.cpuset = host.text("CpusetCpus");
   if (host.number("PidsLimit", 0) > 0)
     stage.settings.processes_max = host.whole("PidsLimit", 0, 1'000'000'000);
@@ -63,9 +64,9 @@ void read_container_resources(ObjectReader& host, StageSpec& stage) {
     in.skip({"Driver", "Capabilities"});
     in.finish();
   });
-  warn_if_set(host, {"CpuShares", "CpusetMems", "MemoryReservation", "MemorySwap",
-                     "MemorySwappiness", "KernelMemory", "KernelMemoryTCP", "OomKillDisable",
-                     "OomScoreAdj", "BlkioWeight", "CgroupParent", "Annotations"});
+  warn_if_set(host, {"CpuShares", "CpusetMems", "MemorySwap", "MemorySwappiness", "KernelMemory",
+                     "KernelMemoryTCP", "OomKillDisable", "OomScoreAdj", "BlkioWeight",
+                     "CgroupParent", "Annotations"});
 }
 
 container::ContainerOptions read_container_options(ObjectReader& in, ObjectReader& host) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/marathon/declared_routes.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/text_pattern.hpp"
 #include "cluster/rules.hpp"
@@ -164,9 +165,8 @@ class SwarmServiceReader {
       stage_.assumed_resources.set("cpus", stage_.resources.cpus());
     settings_.cpu_burst = cpu_limit <= 0 || (cpu_request > 0 && cpu_limit > cpu_request);
     if (settings_.cpu_burst && cpu_limit > 0) settings_.cpus_max = cpu_limit;
-    set("mem", limits.number("MemoryBytes", 0) / (1 << 20));
-    if (reserved.number("MemoryBytes", 0) > 0 && stage_.resources.mem() == Scalar())
-      reserved.note("MemoryBytes", "has no effect without a memory limit");
+    set_memory(stage_, reserved.number("MemoryBytes", 0) / (1 << 20),
+               limits.number("MemoryBytes", 0) / (1 << 20));
     if (limits.number("Pids", 0) > 0)
       settings_.processes_max = limits.whole("Pids", 0, 1'000'000'000);
     reserved.each("GenericResources", [&](const Json& item, const std::string& place) {

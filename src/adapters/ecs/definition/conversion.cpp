@@ -15,6 +15,7 @@
 #include "adapters/marathon/field_reader.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/container_selection.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
@@ -116,6 +117,7 @@ class DefinitionReader {
     const std::uint32_t limit = in.whole("memory", 0, INT32_MAX);
     const std::uint32_t reserved = in.whole("memoryReservation", 0, INT32_MAX);
     memory_ += std::max(limit, reserved);
+    memory_request_ += reserved > 0 ? reserved : limit;
     if (limit == 0 && in_.text("memory").empty()) {
       if (reserved == 0)
         in.fatal("memory", "is missing; set it, memoryReservation or the task's memory");
@@ -144,12 +146,12 @@ class DefinitionReader {
     if (!memory.empty()) {
       const auto amount = parse_space(memory, Scalar::whole(1), Scalar::whole(INT32_MAX));
       if (!amount) return in_.fatal("memory", "is a number of MiB, or a size such as \"1 GB\"");
-      memory_ = amount->to_double();
+      memory_ = memory_request_ = amount->to_double();
     }
     stage_.settings.cpu_burst = cpu.empty();  // The `cpu` of containers is a share, not a limit.
     stage_.resources.set(
         "cpus", std::max(Scalar::from_double(cpu_ / units_per_cpu), Scalar::thousandths(10)));
-    stage_.resources.set("mem", Scalar::from_double(memory_));
+    set_memory(stage_, memory_request_, stage_.settings.mem_burst ? 0 : memory_);
   }
 
   // Returns the conditions under which other containers wait for this one.
@@ -289,6 +291,7 @@ class DefinitionReader {
   ConvertedDefinition result_;
   std::vector<DefinedContainer> containers_;
   double cpu_ = 0;
+  double memory_request_ = 0;
   double memory_ = 0;
 };
 

@@ -4,6 +4,7 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_memory.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::compose {
@@ -107,9 +108,7 @@ class DeploymentReader {
     const double limit =
         std::max(bytes_of(limits, "memory"), bytes_of(in, "mem_limit")) / bytes_per_mebibyte;
     const double request = std::max(bytes_of(reserved, "memory"), bytes_of(in, "mem_reservation"));
-    if (limit > 0) all.set("mem", std::max(Scalar::from_double(limit), Scalar::thousandths(1)));
-    if (limit == 0 && request > 0)
-      in.note("mem_reservation", "has no effect without a memory limit");
+    set_memory(stage(), request / bytes_per_mebibyte, limit);
     const std::uint32_t pids =
         in.number("pids_limit", 0) < 0 ? 0 : in.whole("pids_limit", 0, 1'000'000'000);
     settings().processes_max = limits.whole("pids", pids, 1'000'000'000);

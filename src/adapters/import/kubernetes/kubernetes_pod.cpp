@@ -11,6 +11,7 @@
 #include "adapters/import/formats.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
 
@@ -102,7 +103,7 @@ class PodReader {
   }
 
   // Adds up what the containers ask for that run at the same time.
-  void add(const Amounts& amounts, const std::string& place) {
+  void add(const Amounts& amounts) {
     constexpr double mebibyte = 1 << 20;
     const auto amount_of = [](const auto& list, const char* name) {
       const auto found = list.find(name);
@@ -115,14 +116,8 @@ class PodReader {
     const double limit = amount_of(amounts.limits, "memory");
     const double request = amount_of(amounts.requests, "memory");
     memory_ += limit / mebibyte;
-    if (limit == 0 && request > 0) {
-      // A task's `mem` is also its limit, and programs often use more than they request.
-      is_memory_unlimited_ = true;
-      pod_.findings.push_back(
-          {place + "/resources/requests/memory",
-           "is only a request, so mem is 0: nothing is reserved or limited; set limits.memory",
-           false});
-    }
+    memory_request_ += (request > 0 ? request : limit) / mebibyte;
+    if (limit == 0 && request > 0) is_memory_unlimited_ = true;
     if (limit == 0 && request == 0) lacks_memory_ = true;
     disk_ += std::max(amount_of(amounts.limits, "ephemeral-storage"),
                       amount_of(amounts.requests, "ephemeral-storage")) /
@@ -143,10 +138,11 @@ class PodReader {
     set("cpus", cpus_);
     if (cpus_ <= 0 && cpu_limit_ <= 0) stage_.assumed_resources.set("cpus", usual.cpus());
     const bool has_limit = memory_ > 0 && !is_memory_unlimited_;
-    if (has_limit) set("mem", memory_ + (lacks_memory_ ? usual.mem().to_double() : 0));
+    const double added = has_limit && lacks_memory_ ? usual.mem().to_double() : 0;
+    set_memory(stage_, memory_request_ + added, has_limit ? memory_ + added : 0);
     set("disk", disk_);
     set("gpus", gpus_);
-    if (!lacks_memory_) return;
+    if (!lacks_memory_ || is_memory_unlimited_) return;
     pod_.findings.push_back(
         {place,
          "has a container without a limit of its memory, " +
@@ -200,7 +196,7 @@ class PodReader {
     pod_.container = main_container;
     in.take("restartPolicy");
     const Amounts amounts = read_amounts(in);
-    add(amounts, place);
+    add(amounts);
     settings_.image = image_name(in.text("image"), in.place_of("image"), pod_.findings);
     read_ports(in);
     Variables variables = read_variables(in, amounts, pod_);
@@ -224,7 +220,7 @@ class PodReader {
     container.image = image_name(in.text("image"), in.place_of("image"), pod_.findings);
     if (in.text("restartPolicy") == "Always") container.kind = ContainerKind::sidecar;
     const Amounts amounts = read_amounts(in);
-    if (container.kind == ContainerKind::sidecar) add(amounts, place);
+    if (container.kind == ContainerKind::sidecar) add(amounts);
     read_ports(in);
     Variables variables = read_variables(in, amounts, pod_);
     bool replaces_entrypoint = false;
@@ -246,6 +242,7 @@ class PodReader {
   double cpus_ = 0;
   double cpu_limit_ = 0;
   double memory_ = 0;
+  double memory_request_ = 0;
   double disk_ = 0;
   double gpus_ = 0;
   bool lacks_cpu_limit_ = false;

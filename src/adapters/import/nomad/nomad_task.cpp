@@ -5,6 +5,7 @@
 
 #include "adapters/import/nomad/nomad_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_memory.hpp"
 #include "base/task/task_template.hpp"
 #include "base/text/json_text.hpp"
 
@@ -284,13 +285,15 @@ class TaskReader {
     double cpu = 100;
     double cores = 0;
     double memory = 300;
+    double memory_max = 0;
     Resources all;
     blocks(task, "resources", [&](const Json& object, const std::string& place) {
       FieldReader<resources_fields> in(object, place, group_.findings);
       const bool has_cpu = in.has("cpu");
       cpu = in.number("cpu", cpu);
       cores = in.number("cores", 0);
-      memory = std::max(in.number("memory", memory), in.number("memory_max", 0));
+      memory = in.number("memory", memory);
+      memory_max = in.number("memory_max", 0);
       in.take("network");  // The group's network has read it.
       if (cores == 0 && has_cpu) {
         in.refuse("cpu", "counts megahertz; 1000 of them were taken as one processor");
@@ -305,8 +308,13 @@ class TaskReader {
     });
     all.set("cpus", Scalar::from_double(cores > 0 ? cores : cpu / megahertz_per_cpu));
     if (cores == 0) settings_.cpu_burst = true;  // Nomad's `cpu` is a share, not a limit.
-    all.set("mem", Scalar::from_double(memory));
-    group_.stage.resources += all;
+    StageSpec& stage = group_.stage;
+    stage.resources += all;
+    // The tasks of a group share one limit, and -1 means that there is none.
+    const double limit =
+        memory_limit_of(settings_, stage.resources).to_double() + std::max(memory, memory_max);
+    set_memory(stage, stage.resources.mem().to_double() + memory,
+               settings_.mem_burst || memory_max < 0 ? 0 : limit);
   }
 
   void read_artifacts(FieldReader<task_fields>& task) {
