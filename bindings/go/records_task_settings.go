@@ -665,4 +665,6 @@ type TaskSettings struct {
 	IdentityLifetime time.Duration `json:"identity_lifetime"`
 	// The leader sets it for tasks with `identity`, and replaces any value.
 	Submitter Submitter `json:"submitter"`
+	// The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is the limit.
+	MemMax float64 `json:"mem_max"`
 }

@@ -659,3 +659,6 @@ class TaskSettings:
     identity_lifetime: Seconds = 0
     #: The leader sets it for tasks with `identity`, and replaces any value.
     submitter: Submitter = field(default_factory=Submitter)
+    #: The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is the
+    #: limit.
+    mem_max: float = 0

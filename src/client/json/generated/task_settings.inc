@@ -582,4 +582,7 @@ static void describe(Type& type, const TaskSettings& plain) {
       "Each token lasts this long, at most an hour. 0: 15 minutes.");
   add(type, plain.submitter, "submitter",
       "The leader sets it for tasks with `identity`, and replaces any value.");
+  add(type, plain.mem_max, "mem_max",
+      "The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is "
+      "the limit.");
 }
