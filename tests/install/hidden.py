@@ -4,6 +4,7 @@ A test file calls `run_hidden()` instead of `unittest.main`. It restarts itself 
 namespace, if the machine permits that, and in an empty directory, `scratch()`, which is removed
 afterwards with its content.
 """
+import glob
 import os
 import shutil
 import subprocess
@@ -21,6 +22,14 @@ GO = shutil.which("go", path=os.environ["PATH"] + ":/usr/local/go/bin:/usr/lib/g
 
 def scratch(*parts):
     return os.path.join(os.environ[SCRATCH], *parts)
+
+
+def released(pattern: str) -> list[str]:
+    """Returns the files that tools/release wants tested. Without it there are none, and a test makes its own."""
+    folder = os.environ.get("CLUSTER_RELEASE_FILES")
+    found = glob.glob(os.path.join(glob.escape(folder), pattern)) if folder else []
+    assert found or not folder, f"{folder} has no {pattern}"
+    return found
 
 
 def run(*command, timeout=500, **how):

@@ -12,7 +12,7 @@ import shutil
 import sys
 import unittest
 
-from hidden import GO, NO_MOUNT, run, run_hidden, scratch
+from hidden import GO, NO_MOUNT, released, run, run_hidden, scratch
 from providers import check_providers
 
 BUILD, SOURCE = (os.path.realpath(path) for path in sys.argv[1:3])
@@ -40,9 +40,11 @@ class Packages(unittest.TestCase):
         missing = [tool for tool in ("dpkg-deb", "dpkg-shlibdeps", "file") if not shutil.which(tool)]
         if missing:
             raise unittest.SkipTest(f"packages are made with {', '.join(missing)}, which is not here")
-        run("cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake"), "-B", scratch("packages"),
-            "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none")  # Compressing is slow.
-        cls.files = {os.path.basename(path).split("_")[0]: path for path in glob.glob(scratch("packages", "*.deb"))}
+        if not released("*.deb"):
+            run("cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake"), "-B", scratch("packages"),
+                "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none")  # Compressing is slow.
+        cls.files = {os.path.basename(path).split("_")[0]: path
+                     for path in released("*.deb") or glob.glob(scratch("packages", "*.deb"))}
 
     def field(self, package, name):
         return run("dpkg-deb", "--field", self.files[package], name).strip()

@@ -15,7 +15,7 @@ import sys
 import unittest
 
 from deploy_story import check_deploy_example
-from hidden import hide, run, run_hidden, scratch
+from hidden import hide, released, run, run_hidden, scratch
 
 BUILD, SOURCE = (os.path.realpath(path) for path in sys.argv[1:3])
 sys.path.insert(0, os.path.join(SOURCE, "tools", "check.d"))
@@ -49,7 +49,8 @@ def make_repository(folder):
 class Pip(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        options = options_of_build()
+        wheels = [shutil.copy(path, scratch()) for path in released("*.whl")]
+        options = "" if wheels else options_of_build()
         if importlib.util.find_spec("ensurepip") is None:
             raise unittest.SkipTest("this Python makes no virtual environments: Debian's package is python3-venv")
         make_repository(scratch("libcluster"))
@@ -60,11 +61,15 @@ class Pip(unittest.TestCase):
         if subprocess.run([cls.python, "-m", "pip", "download", "--no-deps", "-d", scratch("probe"), "cffi"],
                           capture_output=True, check=False).returncode != 0:
             raise unittest.SkipTest("pip reaches no package index, from which it takes setuptools and cffi")
-        run(cls.python, "-m", "pip", "install", cls.url, env={**os.environ, "CMAKE_ARGS": options}, timeout=1500)
+        run(cls.python, "-m", "pip", "install", *(wheels or [cls.url, cls.url + "-client"]),
+            env={**os.environ, "CMAKE_ARGS": options}, timeout=1500)
 
     def test_the_pure_client_installs_beside_it_and_loads_no_library(self):
-        run(self.python, "-m", "pip", "install", self.url + "-client")
         self.assertIn("False", run(self.python, "-c", "import sys, pylibcluster_client; print('pylibcluster' in sys.modules)"))
+
+    def test_both_packages_have_one_version(self) -> None:
+        run(self.python, "-c", "import pylibcluster as a, pylibcluster_client as b\nfrom importlib.metadata import version\n"
+            "assert a.__version__ == b.__version__ == version('pylibcluster') == version('pylibcluster-client')")
 
     def test_the_demo_runs_by_both_names(self):
         for name in ("pylibcluster.demo", "cluster.demo"):

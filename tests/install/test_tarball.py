@@ -8,7 +8,7 @@ import shutil
 import sys
 import unittest
 
-from hidden import hide, run, run_hidden, scratch
+from hidden import hide, released, run, run_hidden, scratch
 from providers import check_providers
 
 BUILD, SOURCE = sys.argv[1:3]
@@ -17,7 +17,8 @@ BUILD, SOURCE = sys.argv[1:3]
 @unittest.skipUnless(shutil.which("patchelf"), "patchelf is not installed")
 class Tarball(unittest.TestCase):
     def test_it_runs_a_task_wherever_it_is_unpacked(self):
-        archive = run(os.path.join(SOURCE, "tools/tarball"), "--build", BUILD, "--output", scratch("out")).strip()
+        [archive] = released("cluster-*.tar.gz") or run(
+            os.path.join(SOURCE, "tools/tarball"), "--build", BUILD, "--output", scratch("out")).splitlines()
         os.mkdir(scratch("unpacked"))
         run("tar", "-xf", archive, "-C", scratch("unpacked"), "--strip-components=1")
         hide(BUILD, SOURCE)
@@ -30,6 +31,9 @@ class Tarball(unittest.TestCase):
         run(program, "up", "--dir", scratch("state"))
         self.addCleanup(run, program, "down", "--dir", scratch("state"))
         self.assertEqual("hello\n", run(program, "run", "--dir", scratch("state"), "--", "echo", "hello"))
+        version = run(program, "--version").split()[1]
+        self.assertIn(f"cluster-{version.partition('+')[0]}-linux", archive)
+        self.assertIn(version, run(program, "agents", "--dir", scratch("state")).split())
         check_providers(self, lambda line: run("sh", "-c", line), program, scratch("state"))
 
 
