@@ -10,6 +10,7 @@ plugins:
   - search
 hooks:
   - tools/docs.d/source_links.py
+  - tools/docs.d/api_reference.py
 markdown_extensions:
   - toc:
       permalink: true
@@ -90,6 +91,10 @@ nav:
       - Job files: jobfile.md
       - HTTP API: http-api.md
       - HTTP reference: http-reference.md
+      - C++ API: api/cpp.md
+      - C API: api/c.md
+      - Python API: api/python.md
+      - Go API: api/go.md
       - Metrics: metrics.md
       - Benchmarks: benchmarks.md
       - Mesos API: mesos.md
@@ -102,6 +107,7 @@ nav:
   - Internals:
       - Architecture: architecture.md
       - Extending the source: extending.md
+      - Making a release: releasing.md
       - Protocols and formats: PROTOCOL.md
       - Journal format: journal.md
       - Design decisions: adr/README.md

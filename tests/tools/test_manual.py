@@ -79,6 +79,16 @@ class Site(unittest.TestCase):
         indexed = {entry["location"] for entry in index["docs"] if entry["text"]}
         self.assertEqual(set(), {page.stem + ".html" for page in ROOT.glob("docs/*.md")} - indexed)
 
+    def test_the_api_reference_has_every_call_and_no_private_member(self) -> None:
+        cpp, c, python, go = (self.pages[self.site / f"api/{name}.html"] for name in ("cpp", "c", "python", "go"))
+        calls = re.findall(r"(?m)^  (?:Op|Stream)<.*?>\s(\w+\()", (ROOT / "include/cluster/client.hpp").read_text())
+        functions = re.findall(r"(cluster_\w+);", (ROOT / "bindings/c/cluster.map").read_text())
+        for page, names in ((cpp, [*calls, 'id="log"']), (c, functions), (python, calls)):
+            self.assertEqual([], [name for name in names if name not in page])
+        self.assertEqual([], re.findall(r"impl_;|def _[a-z]\w+", cpp + python))
+        if shutil.which("go"):
+            self.assertTrue(") Deploy(" in go)
+
     def test_a_link_to_a_source_file_shows_its_path(self):
         self.assertIn("(<code>include/cluster/scheduler.hpp</code>)", self.pages[self.site / "testing.html"])
 
