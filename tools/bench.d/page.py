@@ -122,7 +122,7 @@ def arrays(records: list[Record]) -> Section:
         raise Failure("the leader changed during the array; repeat this part on an idle machine")
     rate = pair(f"tasks per second in an array of {both[0]['tasks']:,}, simulated agents", both, "per_s")
     cpu = pair("leader CPU time per task (µs)", both, "leader_cpu_us")
-    return Section(f"release {both[1]['version']}", [rate, cpu], [pair("leader memory (MiB)", both, "leader_mb")])
+    return Section(f"commit {both[1]['version']}", [rate, cpu], [pair("leader memory (MiB)", both, "leader_mb")])
 
 
 def failover(records: list[Record]) -> Section:
@@ -131,7 +131,7 @@ def failover(records: list[Record]) -> Section:
                 both, "agents_back_s")
     memory = pair("leader memory (MiB)", with_baseline(records, "service_memory"), "leader_mb")
     commit = pair("failover until the next commit (s)", both, "seconds")
-    return Section(f"release {both[1]['version']}", [commit, back], [memory])
+    return Section(f"commit {both[1]['version']}", [commit, back], [memory])
 
 
 def growth(records: list[Record]) -> Section:
