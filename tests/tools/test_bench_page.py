@@ -69,12 +69,12 @@ class Rendering(unittest.TestCase):
         self.assertIn("2026-01-02: an abacus", after)
         self.assertNotIn("777,000,000", after)
         self.assertEqual(before.split("bench:arrays")[::2], after.split("bench:arrays")[::2])
-        self.assertNotIn("release abc", (root / "README.md").read_text())
+        self.assertNotIn("commit abc", (root / "README.md").read_text())
 
     def test_the_readme_compares_only_with_peers_and_limits(self) -> None:
         headlines = page.render(ROOT)[ROOT / "README.md"].split("bench:headlines")[1]
         self.assertRegex(headlines, r"\| [\d,]+ \| bare path: [\d,]+ \|")
-        self.assertNotIn("release", headlines)
+        self.assertNotIn("commit", headlines)
 
     def test_kubernetes_is_compared_only_on_the_same_tasks(self) -> None:
         ours = {"bench": "fill", "agents": 10, "tasks": 300, "cpu_s": 1, "memory_mb": 20, "seconds": 2}
