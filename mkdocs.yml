@@ -72,6 +72,7 @@ nav:
           - Security: security.md
           - Workload identity: identity.md
           - Quotas and priorities: sharing.md
+          - Classes on a machine: classes.md
           - Default resources and disk limits: quotas.md
           - Task network: network.md
           - Firewalls and NAT: connectivity.md

@@ -59,6 +59,15 @@ class QuotaTest(team_cluster.TeamTest):
         self.alice("services", "remove", "--wait", "app")
         self.await_stored(0)
 
+    def test_a_memory_limit_above_the_request_counts_in_full(self) -> None:
+        self.limit("mem:1GiB")
+        for _ in range(2):
+            self.deploy("elastic", "exec sleep 600", "--wait", mem=16, mem_max=48)
+        self.assertEqual(len(self.alice.json("versions", "elastic")), 1)
+        self.assertIn("mem:48", self.quota()["used"])
+        self.deploy("open", "exec sleep 600", "--wait", mem=16, mem_burst=True)
+        self.assertIn("mem:176", self.quota()["used"])
+
     def test_logs_count(self):
         self.limit("disk:2")
         self.assertIn("over its disk limit of 2 MiB", self.alice.refused("run", "--", "sh", "-c", "printf %04000000d 0; exec sleep 600"))

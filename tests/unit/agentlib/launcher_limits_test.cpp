@@ -109,9 +109,15 @@ TEST_CASE("a kill because the machine ran out of memory is not the task's own li
   LauncherWorld world;
   world.use(std::make_unique<PlayedCgroups>(counts.path()));
   world.open();
-  world.launch(shell_task("t", "kill -9 $$"));
+  TaskSpec spec = shell_task("t", "kill -9 $$");
+  spec.resources = Resources::parse("mem:16").value();
+  spec.settings.task_class = GENERATE(TaskClass::standard, TaskClass::best_effort);
+  if (spec.settings.task_class == TaskClass::best_effort && reason == "machine_memory")
+    reason = "evicted";
+  world.launch(spec);
   auto end = world.await_end("t");
   REQUIRE(end);
   CHECK(end->exit == TaskExit{.signal = SIGKILL});
   CHECK(end->reason == reason);
+  CHECK(world.seen->oom_kills == 0);
 }

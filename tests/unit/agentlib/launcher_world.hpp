@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -39,6 +40,7 @@ class SeenTasks final : public LaunchObserver {
     std::lock_guard lock(mutex_);
     ended_.emplace(key, end);
   }
+  void on_oom_kills(const TaskKey&, std::uint32_t count) override { oom_kills += count; }
   void on_problems(const std::vector<AgentProblem>& problems) override {
     std::lock_guard lock(mutex_);
     problems_ = problems;
@@ -66,6 +68,8 @@ class SeenTasks final : public LaunchObserver {
     std::lock_guard lock(mutex_);
     return ended_.size();
   }
+
+  std::atomic<std::uint32_t> oom_kills = 0;
 
  private:
   std::mutex mutex_;

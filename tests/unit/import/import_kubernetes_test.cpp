@@ -61,7 +61,8 @@ TEST_CASE("a Deployment of Kubernetes becomes a service", "[import]") {
   CHECK(stage.command.environment ==
         std::map<std::string, std::string>{
             {"COLOUR", "blue"}, {"WEB_SERVICE_HOST", "web"}, {"WEB_SERVICE_PORT", "80"}});
-  CHECK(stage.resources.to_string() == "cpus:0.25;mem:160");
+  CHECK(stage.resources.to_string() == "cpus:0.25;mem:96");
+  CHECK(stage.settings.mem_max == 160);
   CHECK(stage.kill_grace == 30s);
   CHECK(stage.settings.stop_delay == 5s);
   CHECK(stage.settings.network.mode == NetworkMode::cluster);
@@ -110,8 +111,8 @@ TEST_CASE("a manifest without resources has no limit of its memory", "[import]")
 TEST_CASE("a request of memory does not become a limit", "[import]") {
   const Converted web = convert(workload("Deployment", "replicas: 1", "volumes: []",
                                          "resources: {requests: {cpu: 100m, memory: 32Mi}}"));
-  CHECK(web.only().resources.to_string() == "cpus:0.1");
-  CHECK(web.says("requests.memory is only a request"));
+  CHECK(web.only().resources.to_string() == "cpus:0.1;mem:32");
+  CHECK(web.only().settings.mem_burst);
 }
 
 TEST_CASE("references to variables are replaced as in Kubernetes", "[import]") {
