@@ -1,6 +1,7 @@
 """A Conan 2 recipe for the log, the registry and the allocator, with the system's libraries (docs/packages.md)."""
 import re
 from pathlib import Path
+from typing import Any
 
 from conan import ConanFile
 from conan.errors import ConanInvalidConfiguration
@@ -17,7 +18,7 @@ class Libcluster(ConanFile):
     description = "A replicated log, a key-value store and a resource allocator"
     license = "Apache-2.0"
     package_type = "static-library"
-    settings = "os", "arch", "compiler", "build_type"
+    settings: Any = "os", "arch", "compiler", "build_type"
     generators = "CMakeToolchain"
     exports_sources = "CMakeLists.txt", "LICENSE", "apps/*", "cmake/*", "include/*", "schema/*", "share/*", "src/*", "web/*"
     test_package_folder = "tests/install/conan"

@@ -18,6 +18,7 @@ import declarations  # noqa: E402
 
 CPP_TYPE = re.compile(r"(?:template <.*?> )?(class|struct|enum)(?: class)? (?:\[\[.*?\]\] )?([\w:]+)[^{(]*(?=\{)")
 CPP_INTERNALS = re.compile(r"^namespace ([\w:]*(?:detail|internal|std)) \{$.*?^\}  // namespace \1$", re.M | re.S)
+CPP_BODY = re.compile(r" : \w+[({].*|(?<!=) \{( .*)?\}$")
 CPP_UNLISTED = re.compile(r"(template <.*> )?(class|struct) \w+$|CLUSTER_FIELDS|static_assert|friend (class|struct)")
 
 
@@ -29,7 +30,7 @@ def cpp_lines(one: declarations.Declaration, indent: str = "", end: str = ";") -
     yield from textwrap.wrap(one.comment, 100, initial_indent=indent + "// ", subsequent_indent=indent + "// ")
     head = CPP_TYPE.match(one.code)
     if head is None:
-        code = re.sub(r"(?<!=) \{( .*)?\}$", "", one.code) if declarations.is_function(one.code) else one.code
+        code = CPP_BODY.sub("", one.code) if declarations.is_function(one.code) else one.code
         yield from textwrap.wrap(code + end, 100, initial_indent=indent, subsequent_indent=indent + "    ")
         return
     yield f"{indent}{head[0]}{{{' public:' if head[1] == 'class' else ''}"
@@ -50,7 +51,7 @@ def cpp_reference() -> Iterator[str]:
         if path.name == "compat.hpp":
             continue
         introduction, _, text = path.read_text().partition("#pragma once")
-        text = CPP_INTERNALS.sub("", text)
+        text = CPP_INTERNALS.sub("", text).replace(" protected:", " private:")
         yield f"## {path.relative_to(ROOT / 'include')}"
         yield block("text", re.sub(r"(?m)^// ?", "", introduction))
         for title, pattern in (("Namespaces", r"(?m)^namespace ([\w:]+) \{"), ("Macros", r"(?m)^#define (\w+)")):

@@ -12,10 +12,10 @@ from pylibcluster_client._errors import (AlreadyExists, Cancelled, Closed, Clust
                                          StorageFailed, TimedOut, TooLarge, Truncated, Unsupported, WrongCluster)
 from pylibcluster_client._http.client import HttpClient, SyncHttpClient
 from pylibcluster_client._sync_caller import SyncStream
-from pylibcluster_client._version import __version__ as __version__
+from pylibcluster_client._version import __version__
 from pylibcluster_client.api import JobSpec
 
 __all__ = [
     "AlreadyExists", "Cancelled", "Closed", "ClusterError", "Conflict", "Fenced", "HttpClient", "InvalidArgument",
     "JobSpec", "NoLeader", "NotFound", "Overloaded", "PermissionDenied", "ResultLost", "StorageFailed", "Stream",
-    "SyncHttpClient", "SyncStream", "TimedOut", "TooLarge", "Truncated", "Unsupported", "WrongCluster", "api"]
+    "SyncHttpClient", "SyncStream", "TimedOut", "TooLarge", "Truncated", "Unsupported", "WrongCluster", "__version__", "api"]

@@ -45,7 +45,7 @@ from pylibcluster._scheduler import (Disconnected, Message, Offer, Refused, Resc
 from pylibcluster._sync_caller import SyncStream
 from pylibcluster._sync_calls import SyncClient
 from pylibcluster._state import DurableState, ReplicatedState, SnapshotJob, StateCheckpoint
-from pylibcluster._version import __version__ as __version__
+from pylibcluster._version import __version__
 from pylibcluster._web import OidcProvider, WebOptions
 from pylibcluster._work import (Piece, PieceOwner, Work, WorkKind, WorkMember, WorkOptions,
                                 WorkSpec, WorkStatus, piece_of)
@@ -66,6 +66,6 @@ __all__ = [
     "TaskExecutor", "TaskOptions", "TaskUpdate", "TimedOut", "TooLarge", "TransactionResult", "Truncated", "Turn", "Unsupported",
     "HttpClient", "ResultLost", "SyncClient", "SyncHttpClient", "SyncStream",
     "Watch", "Work", "WorkKind", "WorkMember", "WorkOptions", "WorkSpec", "WorkStatus",
-    "WorkerFailed", "WrongCluster", "api", "login", "piece_of", "ticks", "until_answered"]
+    "WorkerFailed", "WrongCluster", "__version__", "api", "login", "piece_of", "ticks", "until_answered"]
 
 show_fields({name: globals()[name] for name in __all__ if name != "JobSpec"})
