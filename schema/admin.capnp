@@ -453,6 +453,7 @@ struct ChangeAgent {
     noMaintenance @5 :Void;
     labels @6 :Registry.AgentLabelChange;
   }
+  drainTime @7 :Int64;
 }
 
 struct RoleRow {

@@ -74,6 +74,7 @@ struct AgentRecord {
   holder @12 :AgentHolder;            # Since format 10.
   network @13 :AgentNetwork;          # Since format 10.
   labels @14 :List(Spec.Label);       # Since format 10.
+  drainDeadline @15 :Int64;           # Since format 11.
 
   enum State {
     registered @0;
@@ -436,6 +437,7 @@ struct SetService {
   agent @0 :Text;
   service @1 :AgentRecord.Service;
   at @2 :Int64;
+  deadline @3 :Int64;  # Since format 11.
 }
 
 struct DeclareGone {

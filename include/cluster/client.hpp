@@ -441,6 +441,10 @@ class Client {
   // Starts no more tasks on the agent and ends its running ones, which jobs replace elsewhere.
   Op<AgentInfo> drain_agent(std::string agent,
                             ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Drains the agent, but lets tasks of batches run for up to `deadline`. Each further drain
+  // replaces the deadline.
+  Op<AgentInfo> drain_agent_within(std::string agent, Duration deadline,
+                                   ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Says which tasks, volumes and outputs still depend on the agent.
   Op<DrainStatus> drain_status(std::string agent) const;
   // Waits until nothing depends on the agent. Fails with `failed` if it is not being drained.
@@ -448,7 +452,7 @@ class Client {
   // Starts no more tasks on the agent. Running tasks continue.
   Op<AgentInfo> deactivate_agent(std::string agent,
                                  ChangeOptions options = defaults_of<ChangeOptions>()) const;
-  // Starts tasks on a drained or deactivated agent again.
+  // Starts tasks on a drained or deactivated agent again, or cancels its drain.
   Op<AgentInfo> activate_agent(std::string agent,
                                ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Changes the agent's labels, which placement rules compare like attributes. They outlast its

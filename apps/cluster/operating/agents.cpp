@@ -53,7 +53,8 @@ AgentLabelChange label_change_of(const ChangeAgentOptions& options) {
 
 Op<AgentInfo> start_agent_change(const Client& client, const ChangeAgentOptions& options) {
   switch (options.action) {
-    case AgentAction::drain: return client.drain_agent(options.agent, options.change);
+    case AgentAction::drain:
+      return client.drain_agent_within(options.agent, options.site.deadline, options.change);
     case AgentAction::deactivate: return client.deactivate_agent(options.agent, options.change);
     case AgentAction::reactivate: return client.activate_agent(options.agent, options.change);
     case AgentAction::gone: return client.remove_agent(options.agent, options.change);
@@ -73,6 +74,7 @@ int print_agent(const AgentInfo& agent, bool json) {
   const bool is_registered = agent.state == AgentPresence::registered;
   std::string text = fmt::format("agent {} is {}", agent.id.value(),
                                  is_registered ? word_of(agent.mode) : word_of(agent.state));
+  if (agent.drain_deadline) text += "; batches may run until " + utc_text(*agent.drain_deadline);
   if (agent.maintenance) {
     text += fmt::format("; maintenance from {} to {}", utc_text(agent.maintenance->begins),
                         utc_text(agent.maintenance->ends));
@@ -281,6 +283,7 @@ void add_agents(CliCommand program) {
       .excludes(keeps);
   command.flag("--force", drain->site.force,
                "With an attribute: move only the volumes of ordered instances");
+  command.duration("--deadline", drain->site.deadline, "How long tasks of batches may continue");
   command.wait(drain->wait,
                "How long to wait for the last task to end, and for its outputs to be copied");
   command.footer(
@@ -288,6 +291,7 @@ void add_agents(CliCommand program) {
       "  cluster agents drain --wait 10m web-7 && ssh web-7 reboot\n"
       "  cluster agents reactivate web-7\n"
       "  cluster agents drain --wait --move-volumes web-7\n"
+      "  cluster agents drain --deadline 2h web-7\n"
       "  cluster agents drain --wait cloud=a   # all with this attribute, and their volumes\n\n"
       "The agent gets no new tasks. Each running task gets SIGTERM and its own grace period. Tasks "
       "of\n"
@@ -296,7 +300,7 @@ void add_agents(CliCommand program) {
              "Cordon an agent: no new tasks; running ones continue")
       .footer("Examples:\n  cluster agents deactivate web-7");
   add_change(agents, list, AgentAction::reactivate, "reactivate",
-             "Uncordon an agent: it accepts tasks again")
+             "Uncordon an agent, or cancel its drain")
       .footer("Examples:\n  cluster agents reactivate web-7");
   add_change(agents, list, AgentAction::gone, "gone", "Declare an agent permanently lost")
       .footer(

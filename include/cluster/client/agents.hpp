@@ -63,9 +63,10 @@ struct AgentInfo {
   std::string subnet{};        // Its part of the task network: "10.112.7.0/24". Empty: it has none.
   // Operators set these. Placement rules treat them as attributes that override the agent's.
   std::map<std::string, std::string> labels{};
+  std::optional<WallTime> drain_deadline{};  // Its drain stops tasks of batches at this time.
   CLUSTER_FIELDS(id, hostname, endpoint, state, since, is_connected, mode, maintenance, total, used,
                  tasks, isolation, attributes, reservations, problems, features, version,
-                 certificate, revision, subnet, labels)
+                 certificate, revision, subnet, labels, drain_deadline)
   friend bool operator==(const AgentInfo&, const AgentInfo&) = default;
 };
 

@@ -108,7 +108,8 @@ struct DrainAgentsOptions {
   bool force = false;  // Leaves all volumes behind except those of ordered instances.
   // As in `ChangeOptions`.
   std::string idempotency_key{};
-  CLUSTER_FIELDS(keep_volumes, force, idempotency_key)
+  Duration deadline{};  // Tasks of batches may run for this long.
+  CLUSTER_FIELDS(keep_volumes, force, idempotency_key, deadline)
 };
 
 }  // namespace cluster

@@ -147,6 +147,7 @@ const FieldTable<AgentInfo>& agent_row_table() {
        {"endpoint", &Row::endpoint, "ENDPOINT"},
        {"state", shown_presence, "STATE"},
        {"service", shown_mode, "SERVICE"},
+       {"drain_deadline", &Row::drain_deadline, omit_empty},
        {"maintenance_begins",
         [](const Row& row) { return row.maintenance ? row.maintenance->begins : WallTime(); }},
        {"maintenance_ends",

@@ -35,7 +35,10 @@ AgentInfo without_revision(wire::AgentRow row) {
           .version = std::move(row.version),
           .certificate = row.certificate,
           .subnet = agent.network.subnet == 0 ? "" : subnet_of(agent.network).text(),
-          .labels = std::move(agent.labels)};
+          .labels = std::move(agent.labels),
+          .drain_deadline = agent.drain_deadline == WallTime()
+                                ? std::nullopt
+                                : std::optional(agent.drain_deadline)};
 }
 
 }  // namespace

@@ -89,13 +89,14 @@ struct RaiseFormat {
   CLUSTER_FIELDS(format, by)
 };
 
-// Takes an agent out of service or back: `active`, `deactivated` or `draining`. A draining agent
-// can return to service only once it is drained.
+// Takes an agent out of service or back: `active`, `deactivated` or `draining`. Since format 11,
+// `active` cancels a drain, and `draining` can be repeated with another deadline.
 struct SetService {
   AgentId agent;
   AgentRecord::Service service = AgentRecord::Service::active;
   WallTime at;
-  CLUSTER_FIELDS(agent, service, at)
+  WallTime deadline{};  // See `AgentRecord::drain_deadline`. None: batches are killed at once.
+  CLUSTER_FIELDS(agent, service, at, deadline)
 };
 // Removes an agent permanently: its open tasks end as lost, and its reservations and volumes are
 // removed.

@@ -32,6 +32,7 @@
 //  11  grants may name the right `host`, and every leader obeys the restrictions of shared
 //  clusters;
 //      one entry launches or ends many tasks;
+//      drains have deadlines and can be cancelled; a kill cancels one task of an array;
 //      receipts have a table; documents tell progress from changes of their settings
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
@@ -84,6 +85,8 @@ inline constexpr std::uint32_t format_of_teams = 11;
 inline constexpr std::uint32_t format_of_colocation_pages = 11;
 inline constexpr std::uint32_t format_of_size_limits = 11;
 inline constexpr std::uint32_t format_of_task_batches = 11;
+inline constexpr std::uint32_t format_of_drain_deadlines = 11;
+inline constexpr std::uint32_t format_of_cancelled_tasks = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;
 inline constexpr std::uint32_t format_of_settings_revisions = 11;
 

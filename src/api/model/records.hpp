@@ -64,10 +64,11 @@ struct AgentRecord {
   AgentHolder holder{};                             // Who has registered last. Since format 10.
   AgentNetwork network{};                           // Since format 10.
   std::map<std::string, std::string> labels{};      // Operators set these. Since format 10.
+  WallTime drain_deadline{};  // While it drains, batches may run until then. Since format 11.
 
   CLUSTER_FIELDS(id, hostname, endpoint, total, isolation, state, since, service | added_later,
                  reservations, volumes, maintenance, attributes | added_later, holder | added_later,
-                 network | added_later, labels | added_later)
+                 network | added_later, labels | added_later, drain_deadline | added_later)
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
 constexpr AgentRecord::State last_value(AgentRecord::State) { return AgentRecord::State::gone; }

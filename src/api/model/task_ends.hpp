@@ -10,6 +10,8 @@
 namespace cluster {
 
 inline constexpr const char* reason_agent_lost = "agent_lost";
+inline constexpr const char* reason_agent_draining = "agent_draining";
+inline constexpr const char* reason_operator = "operator";
 // Agents send this message with the reason "machine_restarted" only after a clean shutdown.
 inline constexpr const char* stopped_by_shutdown = "it was stopped by a shutdown of its machine";
 

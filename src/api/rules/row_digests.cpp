@@ -285,6 +285,7 @@ std::uint64_t revision_of(const AgentRecord& agent) {
   settings.id = agent.id;
   settings.state = agent.state;
   settings.service = agent.service;
+  settings.drain_deadline = agent.drain_deadline;
   settings.reservations = agent.reservations;
   settings.volumes = agent.volumes;
   settings.maintenance = agent.maintenance;

@@ -40,7 +40,8 @@ struct ChangeAgentRequest {
 
   AgentId agent;
   std::variant<AgentRecord::Service, Gone, Window, AgentLabelChange> to;
-  CLUSTER_FIELDS(agent, to)
+  Duration drain_time{};  // For a drain: tasks of batches may run for this long.
+  CLUSTER_FIELDS(agent, to, drain_time)
   friend bool operator==(const ChangeAgentRequest&, const ChangeAgentRequest&) = default;
 };
 struct SetWeightRequest {
@@ -174,6 +175,9 @@ inline RequestDescriptor descriptor_of(const GetRoles&) {
 
 inline RequestDescriptor descriptor_of(const ChangeAgentRequest& request) {
   static constexpr MethodRoute routes[] = {
+      {.http = "POST agents/{agent}/drain-within",
+       .call = "drain_agent_within",
+       .summary = "Drain an agent, and let batches finish until a deadline"},
       {.http = "POST agents/{agent}/labels",
        .call = "label_agent",
        .summary = "Set or remove labels of an agent",
@@ -194,9 +198,15 @@ inline RequestDescriptor descriptor_of(const ChangeAgentRequest& request) {
        .call = "cancel_maintenance",
        .summary = "Remove a maintenance window"}};
   return {.permission = for_cluster(Right::agents),
-          .format = std::holds_alternative<AgentLabelChange>(request.to) ? 10U : 0U,
+          .format = request.drain_time != Duration()                       ? 11U
+                    : std::holds_alternative<AgentLabelChange>(request.to) ? 10U
+                                                                           : 0U,
           .row = {RowTable::agents, request.agent.value()},
           .routes = {"Agents", routes}};
+}
+inline std::string problem_of_drain_time(Duration time) {
+  const bool is_valid = time >= Duration() && time <= std::chrono::days(365);
+  return is_valid ? "" : "the deadline of a drain is between 0s and 365d";
 }
 inline void normalize_for_receipt(ChangeAgentRequest& request) {
   auto* window = std::get_if<ChangeAgentRequest::Window>(&request.to);

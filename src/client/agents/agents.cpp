@@ -42,7 +42,8 @@ std::string problem_of_agent_change(const wire::AdminBody& request) {
   if (const auto* change = request.get_if<wire::ChangeAgentRequest>()) {
     const auto* window = std::get_if<wire::ChangeAgentRequest::Window>(&change->to);
     const bool is_empty = window != nullptr && *window && (*window)->ends <= (*window)->begins;
-    return is_empty ? "a maintenance window must end after it begins" : "";
+    return is_empty ? "a maintenance window must end after it begins"
+                    : wire::problem_of_drain_time(change->drain_time);
   }
   const Reservation& reservation = request.get<wire::ChangeReservationRequest>().reservation;
   if (reservation.holders.empty()) return "a reservation needs a holder, which names its role";
@@ -198,7 +199,13 @@ Op<AgentInfo> Client::agent(std::string agent) const {
 }
 
 Op<AgentInfo> Client::drain_agent(std::string agent, ChangeOptions options) const {
-  wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::draining};
+  return drain_agent_within(std::move(agent), Duration(), std::move(options));
+}
+
+Op<AgentInfo> Client::drain_agent_within(std::string agent, Duration deadline,
+                                         ChangeOptions options) const {
+  wire::AdminBody request =
+      wire::ChangeAgentRequest{.to = AgentRecord::Service::draining, .drain_time = deadline};
   return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }

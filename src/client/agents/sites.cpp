@@ -65,9 +65,16 @@ class SiteChange {
     // All agents close before any drains, so that no task moves to one that is drained next.
     change_agents({.to = Service::deactivated},
                   [](const AgentInfo& agent) { return agent.mode != AgentMode::active; });
+    if (options.deadline > Duration()) {
+      // These come first, because a pool would drain its agents without the deadline.
+      change_agents({.to = Service::draining, .drain_time = options.deadline},
+                    [](const AgentInfo& agent) { return agent.mode == AgentMode::drained; });
+      return change_pools(wire::PoolAction::drain);
+    }
     change_pools(wire::PoolAction::drain);
-    change_agents({.to = Service::draining},
-                  [](const AgentInfo& agent) { return agent.mode >= AgentMode::draining; });
+    change_agents({.to = Service::draining}, [](const AgentInfo& agent) {
+      return agent.mode >= AgentMode::draining && !agent.drain_deadline;
+    });
   }
 
   void plan_activation() {
@@ -167,6 +174,8 @@ Result<std::vector<AgentInfo>> change_site(const Call& scoped, const std::string
   const Call call = scoped.with_project({});
   if (attribute.find('=') == std::string::npos)
     return Error{Errc::invalid_argument, "write the attribute as NAME=VALUE, as in cloud=a"};
+  const std::string problem = drain ? wire::problem_of_drain_time(drain->deadline) : "";
+  if (!problem.empty()) return Error{Errc::invalid_argument, problem};
   auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
   if (!agents) return agents.error();
   const auto pools = list_pools(call, std::string()).get();
@@ -192,7 +201,9 @@ namespace cluster {
 
 Op<std::vector<AgentInfo>> Client::drain_agents(std::string attribute,
                                                 DrainAgentsOptions options) const {
-  const auto key = calls::call_key(options.idempotency_key, "drain_agents", attribute,
+  const std::string within =
+      options.deadline == Duration() ? "" : std::to_string(options.deadline.count());
+  const auto key = calls::call_key(options.idempotency_key, "drain_agents" + within, attribute,
                                    options.keep_volumes, options.force);
   const calls::BlockingCall<std::vector<AgentInfo>> work =
       [key, site = std::move(attribute), drain = std::move(options)](const calls::Call& call) {

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "master/controllers/backups/backup_scheduler.hpp"
+#include "master/controllers/drains/drain_deadlines.hpp"
 #include "master/controllers/images/image_resolver.hpp"
 #include "master/controllers/limits/size_limit_writer.hpp"
 #include "master/controllers/notices/driver.hpp"
@@ -46,6 +47,7 @@ std::vector<ControllerKind> all_controllers() {
       {"scaling", with_tasks<services::ScalingManager>},
       {"schedules", with_tasks<schedules::ScheduleManager>},
       {"notices", with_tasks<notices::NoticeManager>},
+      {"drains", with_tasks<DrainDeadlines>},
       {"pools", with_tasks<pools::PoolManager>},
       {"backups", with_tasks<BackupScheduler>},
       {"size limits", with_tasks<SizeLimitWriter>},

@@ -17,10 +17,6 @@ namespace {
 
 constexpr const char* reason_moved = "moved";
 
-StopCause drain_cause() {
-  return {.reason = "agent_draining", .message = "its agent was drained", .is_event = true};
-}
-
 StopCause move_cause() {
   return {.reason = reason_moved, .message = "moved to another agent", .is_event = true};
 }
@@ -100,6 +96,10 @@ StopCause cause_of_relocation(const ClusterState& state, const JobRecord& job,
 
 }  // namespace
 
+StopCause drain_cause() {
+  return {.reason = reason_agent_draining, .message = "its agent was drained", .is_event = true};
+}
+
 void Annotator::annotate(const ClusterState& state, WallTime now, ClusterCommand& command) {
   if (state.format() < registry::format_of_events) return;
   auto* request = std::get_if<Audited>(&command);
@@ -124,8 +124,10 @@ void Annotator::annotate(const ClusterState& state, WallTime now, const std::str
   if (kill == nullptr) return;
   StopTask stop{.key = kill->key};
   if (!actor.empty()) {
-    stop.cause = {
-        .reason = "operator", .message = "killed by " + actor, .actor = actor, .is_event = true};
+    stop.cause = {.reason = reason_operator,
+                  .message = "killed by " + actor,
+                  .actor = actor,
+                  .is_event = true};
   } else if (const TaskRecord* task = state.find(kill->key)) {
     stop.cause = cause_of_kill(state, *task);
   }

@@ -26,6 +26,8 @@ class Annotator {
   StopCause retirement_cause_;
 };
 
+StopCause drain_cause();
+
 // Replaces "died of signal 15" in the end of a killed task by the cause of the kill.
 void explain_kill(const ClusterState&, const TaskRecord&, TaskStatus& end);
 

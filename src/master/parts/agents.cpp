@@ -528,7 +528,8 @@ void Agents::check_maintenance(Timestamp at, Effects& effects) {
       if (is_out)
         propose("reactivate agent " + id.value(), SetService{id, Service::active, at.wall});
       propose("end of maintenance of agent " + id.value(), ScheduleMaintenance{id, std::nullopt});
-    } else if (at.wall >= agent.maintenance->begins && !is_out) {
+    } else if (at.wall >= agent.maintenance->begins &&
+               (!is_out || agent.drain_deadline != WallTime())) {
       propose("drain agent " + id.value(), SetService{id, Service::draining, at.wall});
     }
   }

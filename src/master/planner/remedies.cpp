@@ -99,7 +99,7 @@ void add_repairs(StageCheck& check, const std::vector<Finding>& findings,
   for (const Finding& finding : findings) {
     if (finding.obstacle != Obstacle::out_of_service || ++tries > tries_max) continue;
     const AgentRecord& agent = *finding.agent;
-    if (agent.service == AgentRecord::Service::draining) continue;  // It must be drained first.
+    if (agent.service == AgentRecord::Service::draining) continue;  // It is meant to be empty.
     if (!check.would_run({.job = nullptr, .repaired = agent.id, .added_like = {}})) continue;
     const bool is_reactivated = agent.service != AgentRecord::Service::active;
     const std::string name = "agent " + agent.id.value();

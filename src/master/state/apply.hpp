@@ -72,6 +72,7 @@ struct RegistryApply {
   void change_agent(const AgentId&, auto change);
   void lose_tasks(const AgentId&, const std::string& reason, const std::string& message, WallTime);
   bool is_replaced_first(const TaskRecord&) const;
+  bool is_drained(const TaskRecord&) const;
   void count_drained(const AgentId&, WallTime);  // Called when one of its tasks has ended.
 
   // Tasks.

@@ -1,14 +1,17 @@
 // Agents: whether they are connected, and whether they should serve. The two are independent.
 //
 //   state:    registered <-> unreachable;  both -> gone
-//   service:  active <-> deactivated;  both -> draining -> drained -> active
+//   service:  active <-> deactivated;  both -> draining -> drained -> active;  draining -> active
 #include <algorithm>
 #include <utility>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/format.hpp"
 #include "api/model/holdings.hpp"
+#include "api/model/task_ends.hpp"
 #include "base/check.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/job_lookup.hpp"
 #include "master/state/registration.hpp"
 
 namespace cluster {
@@ -90,6 +93,7 @@ void RegistryApply::on(const DeclareGone& command) {
     row.state = State::gone;
     row.since = command.at;
     row.service = Service::active;
+    row.drain_deadline = {};
     row.reservations.clear();
     row.volumes.clear();
     row.maintenance.reset();
@@ -127,17 +131,24 @@ void RegistryApply::on(const SetService& command) {
   if (agent->state == State::gone) return refuse_it("the agent is gone");
   const Service now = agent->service;
   if (command.service == Service::drained) return refuse_it("an agent is drained by draining it");
-  if (now == command.service) return refuse_it("the agent is " + to_string(now) + " already");
+  const bool has_deadlines = state_.format_ >= registry::format_of_drain_deadlines;
+  const WallTime deadline =
+      has_deadlines && command.service == Service::draining ? command.deadline : WallTime();
+  if (now == command.service && deadline == agent->drain_deadline)
+    return refuse_it("the agent is " + to_string(now) + " already");
   const bool ends_evacuation = command.service == Service::active && is_evacuated(*agent);
-  if (now == Service::draining && !ends_evacuation) {
+  if (now == Service::draining && has_deadlines && command.service == Service::deactivated)
+    return refuse_it("the agent is draining; reactivate it to cancel the drain");
+  if (now == Service::draining && !has_deadlines && !ends_evacuation) {
     return refuse_it("the agent is draining; it can serve again once it is drained");
   }
   if (now == Service::drained && command.service != Service::active) {
     return refuse_it("the agent is drained already");
   }
-  if (ends_evacuation) state_.draining_.erase(command.agent);
+  state_.draining_.erase(command.agent);
   change_agent(command.agent, [&](AgentRecord& row) {
     row.service = command.service;
+    row.drain_deadline = deadline;
     if (ends_evacuation) row.labels.erase(evacuation_label);
   });
   tell(Kind::agent_changed, command.agent);
@@ -153,6 +164,7 @@ void RegistryApply::on(const SetService& command) {
     if (phase(key) == TaskPhase::ended) continue;
     ++open;
     if (is_replaced_first(*state_.find(key))) continue;
+    if (registry::awaits_drain_deadline(tables_, *state_.find(key))) continue;
     if (!state_.find(key)->kill_requested) {
       change(tables_.tasks, key, [](TaskRecord& row) { row.kill_requested = true; });
     }
@@ -170,13 +182,25 @@ bool RegistryApply::is_replaced_first(const TaskRecord& task) const {
          is_wanted(job->tasks[task.job->stage][task.job->index]);
 }
 
+// True if a kill of the ended task is due to a drain, which may have been cancelled since.
+bool RegistryApply::is_drained(const TaskRecord& task) const {
+  if (state_.format_ >= registry::format_of_drain_deadlines) {
+    if (task.status.reason == reason_agent_draining) return true;
+    if (task.status.reason == reason_operator) return false;
+  }
+  return state_.draining_.contains(task.agent);
+}
+
 void RegistryApply::count_drained(const AgentId& agent, WallTime at) {
   if (state_.draining_.empty()) return;
   auto open = state_.draining_.find(agent);
   if (open == state_.draining_.end() || --open->second > 0) return;
   state_.draining_.erase(open);
   if (state_.find(agent)->service != Service::draining) return;
-  change_agent(agent, [](AgentRecord& row) { row.service = Service::drained; });
+  change_agent(agent, [](AgentRecord& row) {
+    row.service = Service::drained;
+    row.drain_deadline = {};
+  });
   record_agent(agent, "agent_drained", at);
   tell(Kind::agent_changed, agent);
 }

@@ -58,9 +58,9 @@ bool RegistryApply::gang_member_ended(JobRecord& job, const TaskRecord& task,
   const bool is_first = before.abort == GangAbort::none;
   // Each launch is an entry of its own, so a refusal or a new leader can leave some members out.
   const bool is_partial = is_first && members.open > members.launched;
-  const GangAbort cause = is_partial ? GangAbort::interrupted
-                                     : abort_cause_of(status, job.spec.stages[ref.stage],
-                                                      state_.draining_.contains(task.agent));
+  const GangAbort cause =
+      is_partial ? GangAbort::interrupted
+                 : abort_cause_of(status, job.spec.stages[ref.stage], is_drained(task));
   if (is_first && cause == GangAbort::none) return false;
 
   const bool replaces_failure = is_gang_failure(before.abort) &&

@@ -192,7 +192,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
                             .stage = stage,
                             .is_batch = job->spec.kind == JobKind::batch,
                             .is_active = is_active,
-                            .is_draining = state_.draining_.contains(task.agent),
+                            .is_draining = is_drained(task),
                             .format = state_.format_});
     if (has_stages && instance.state == JobTask::State::succeeded) {
       const std::uint32_t lost_runs = instance.lost_runs;

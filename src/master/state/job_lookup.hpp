@@ -18,6 +18,15 @@ const StageSpec* stage_of(const Tables& tables, const std::optional<JobRef>& tas
   return is_known ? &job->spec.stages[task->stage] : nullptr;
 }
 
+// True for a task of a batch whose agent drains with a deadline, even if that has passed.
+template <class Tables>
+bool awaits_drain_deadline(const Tables& tables, const TaskRecord& task) {
+  const AgentRecord* agent = tables.agents.get(task.agent);
+  if (agent == nullptr || agent->drain_deadline == WallTime() || !task.job) return false;
+  const JobRecord* job = tables.jobs.get(task.job->job);
+  return job != nullptr && job->spec.kind == JobKind::batch;
+}
+
 // Returns the job of the version that serves, or of the latest one while none does. Null: there is
 // none.
 template <class Tables>

@@ -17,6 +17,7 @@ AgentRecord record_after_registration(const ClusterState& state, AgentRecord des
   described.network = granted_network(state, described.id, described.network);
   described.state = AgentRecord::State::registered;
   described.service = known.service;
+  described.drain_deadline = known.drain_deadline;
   described.maintenance = known.maintenance;
   described.labels = known.labels;
   described.volumes = known.volumes;

@@ -7,6 +7,7 @@
 #include "master/controllers/services/balance.hpp"
 #include "master/controllers/services/departures.hpp"
 #include "master/controllers/services/round.hpp"
+#include "master/state/job_lookup.hpp"
 
 namespace cluster::services {
 namespace {
@@ -36,6 +37,7 @@ void ServiceCore::end_drain(const std::string& key, Time now, ServiceEffects& ef
   for (const TaskKey& one : its->keys) {
     const TaskRecord& task = *state_.find(one);
     if (is_terminal(task.status.state) || task.kill_requested || is_moving(task)) continue;
+    if (registry::awaits_drain_deadline(state_.tables(), task)) continue;
     effects.proposals.push_back({.service = {}, .command = KillTask{one}});
   }
 }

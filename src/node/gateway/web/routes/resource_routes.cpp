@@ -46,7 +46,7 @@ void add_site_routes(RouteTable& table) {
     return table.post(path, id, summary).needs_everywhere(Right::agents);
   };
   change("drain-agents", "drain_agents", "Evacuate all agents with an attribute")
-      .calls("keep_volumes force")
+      .calls("keep_volumes force deadline")
       .guarded(only_key);
   change("activate-agents", "activate_agents", "Activate all agents with an attribute").calls();
 }
