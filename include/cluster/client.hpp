@@ -274,6 +274,8 @@ class Client {
   // Describes one task, with its specification and the times of its launch.
   Op<TaskDescription> task(std::string task) const;
   // Asks the task with this id to end, and kills it after its grace period. A service replaces it.
+  // A task of an array is cancelled, and the others continue. In other batches, it is a failed
+  // attempt.
   Op<TaskInfo> kill_task(std::string id,
                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Sends the signal with this number to the command of a running task.

@@ -44,6 +44,27 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
                                               : "; did you mean '" + meant + "'?")};
 }
 
+void explain_kill_in_batch(const Client& client, const TaskInfo& task) {
+  if (task.job.empty()) return;
+  const auto job = client.job(task.job).get();
+  if (!job || job->kind != JobKind::batch || !job->spec || task.stage >= job->spec->stages.size())
+    return;
+  const StageSpec& stage = job->spec->stages[task.stage];
+  const TaskSettings& settings = stage.settings;
+  if (!settings.gang && (!settings.array.empty() || !settings.inputs.empty())) {
+    complain(
+        fmt::format("the array's other tasks continue, and the job then fails; `cluster retry {}` "
+                    "runs this one again",
+                    job->id));
+  } else if (settings.gang ||
+             (!settings.keep_going && (stage.instances > 1 || job->spec->stages.size() > 1))) {
+    complain(
+        fmt::format("warning: this is a failed attempt; if it was the last, job {} fails and its "
+                    "other tasks are killed",
+                    job->id));
+  }
+}
+
 int kill_task(const Client& client, const std::string& name, const KillOptions& options) {
   auto task = client.kill_task(name, options.change).get();
   if (!task && task.error().code == Errc::not_found && !options.only_tasks)
@@ -54,6 +75,8 @@ int kill_task(const Client& client, const std::string& name, const KillOptions& 
     std::puts(record_to_json(*task, 2).c_str());
   } else {
     std::printf("%s task %s\n", options.wait ? "killed" : "killing", name.c_str());
+    std::fflush(stdout);
+    explain_kill_in_batch(client, *task);
   }
   return 0;
 }

@@ -118,7 +118,7 @@ struct RegistryApply {
     body(record);
     registry::add(state_.digest_, registry::row_of(id, stage, record));
   }
-  void stage_progressed(const JobRef&, bool has_failed, WallTime);
+  void stage_progressed(const JobRef&, bool has_failed, bool is_cancelled, WallTime);
   void fail_stage(const JobId&, std::uint32_t stage, WallTime);
   void end_stages(const JobId&, EndedStages, WallTime);
   Outcome outcome_of_waiting(const JobRecord&, std::uint32_t stage) const;

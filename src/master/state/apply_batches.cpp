@@ -51,7 +51,8 @@ std::string RegistryApply::problem_of_stage(const JobRecord& job, std::size_t st
 }
 
 // A task of a batch has ended.
-void RegistryApply::stage_progressed(const JobRef& ref, bool has_failed, WallTime at) {
+void RegistryApply::stage_progressed(const JobRef& ref, bool has_failed, bool is_cancelled,
+                                     WallTime at) {
   const JobRecord& job = *state_.find(ref.job);
   ClusterState::StageCounts& counts = state_.job_counts_[ref.job].stages[ref.stage];
   const bool has_succeeded = job.tasks[ref.stage][ref.index].state == JobTask::State::succeeded;
@@ -59,7 +60,7 @@ void RegistryApply::stage_progressed(const JobRef& ref, bool has_failed, WallTim
   if (has_failed) ++counts.failed;
   if (has_failed || has_succeeded) --counts.open;
   if (job.stages[ref.stage].outcome != Outcome::open) return;
-  if (has_failed && !job.spec.stages[ref.stage].settings.keep_going) {
+  if (has_failed && !is_cancelled && !job.spec.stages[ref.stage].settings.keep_going) {
     return fail_stage(ref.job, ref.stage, at);
   }
   if (counts.open > 0) return;

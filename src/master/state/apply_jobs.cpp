@@ -80,6 +80,7 @@ struct InstanceEnd {
   bool is_batch = false;
   bool is_active = false;  // Neither the job nor the stage is being stopped.
   bool is_draining = false;
+  bool is_cancelled = false;
   std::uint32_t format = 0;
 };
 
@@ -123,7 +124,7 @@ void end_instance(JobTask& instance, const InstanceEnd& end) {
   if (status.state == TaskState::failed || status.state == TaskState::error ||
       status.state == TaskState::killed) {
     ++instance.failures;
-    const bool is_last = instance.failures >= attempts_max ||
+    const bool is_last = end.is_cancelled || instance.failures >= attempts_max ||
                          (end.format >= 9 && !is_retried(end.stage.settings.retry_on, status));
     if (end.is_batch && is_last) instance.state = JobTask::State::failed;
   }
@@ -186,6 +187,10 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
     return trim_ended_jobs();
   }
 
+  // The tasks of an array are independent, so an operator's kill gives up only this one.
+  const bool is_cancelled = status.state == TaskState::killed && status.reason == reason_operator &&
+                            state_.format_ >= registry::format_of_cancelled_tasks &&
+                            is_array(job->spec.stages[ref.stage]);
   change_instance(*job, ref.stage, ref.index, [&](JobTask& instance) {
     const StageSpec& stage = job->spec.stages[ref.stage];
     end_instance(instance, {.status = status,
@@ -193,6 +198,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
                             .is_batch = job->spec.kind == JobKind::batch,
                             .is_active = is_active,
                             .is_draining = is_drained(task),
+                            .is_cancelled = is_cancelled,
                             .format = state_.format_});
     if (has_stages && instance.state == JobTask::State::succeeded) {
       const std::uint32_t lost_runs = instance.lost_runs;
@@ -216,7 +222,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
                                row.tasks[ref.stage][ref.index], status, has_format_8());
     }
   });
-  if (has_stages) stage_progressed(ref, has_failed, status.at);
+  if (has_stages) stage_progressed(ref, has_failed, is_cancelled, status.at);
   settle(ref.job, status.at);
   tell(Kind::job_changed, ref.job);
   trim_ended_jobs();
