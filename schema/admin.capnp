@@ -578,6 +578,7 @@ struct ResolveImage {
 struct Plan {
   deploy @0 :Deploy;              # Absent: none.
   drain @1 :List(Text);
+  showValues @2 :Bool;
 }
 
 struct ChangeGuard {

@@ -24,6 +24,7 @@ struct PlanArguments {
   std::string file;  // Empty: only `drain`.
   JobFileOptions parameters;
   std::vector<std::string> drain;  // Ids of agents, or NAME=VALUE.
+  bool show_values = false;
   bool json = false;
 };
 
@@ -65,8 +66,12 @@ int cmd_plan(const PlanArguments& options) {
   if (!spec) return fail(spec.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = options.file.empty() ? (*client)->plan_drain(options.drain).get()
-                                     : (*client)->plan(*spec, {.drain = options.drain}).get();
+  auto answer =
+      options.file.empty()
+          ? (*client)->plan_drain(options.drain).get()
+          : (*client)
+                ->plan(*spec, {.drain = options.drain, .show_values = options.show_values})
+                .get();
   if (!answer) return fail(answer.error());
   if (options.json) {
     std::printf("%s\n", to_json(*answer).c_str());
@@ -117,6 +122,8 @@ void add_plan(CliCommand program) {
       .option("--drain", options->drain,
               "An agent, or all agents with an attribute, as in rack=3; can be repeated")
       .shows_type("AGENT");
+  command.flag("--show-values", options->show_values,
+               "Also show values that look like credentials; needs the permission exec");
   command.json(options->json);
   add_client(command, options->client);
   command.footer("Examples:\n  cluster plan web.toml\n  cluster plan --drain rack=3");

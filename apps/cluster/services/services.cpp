@@ -230,6 +230,10 @@ void add_versions(CliCommand program) {
   command.number("--from", options->versions.from, "Default: the version that --to replaced", 1)
       .needs(diff);
   command.number("--to", options->versions.to, "Default: the version deployed last", 1).needs(diff);
+  command
+      .flag("--show-values", options->versions.show_values,
+            "Also show values that look like credentials; needs the permission exec")
+      .needs(diff);
   command.footer(
       "Examples:\n  cluster versions web\n  cluster versions web --diff\n"
       "  cluster versions web --diff --from 2 --to 5");

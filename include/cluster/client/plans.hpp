@@ -45,7 +45,9 @@ struct SpecChange {
 struct VersionDiffOptions {
   std::uint32_t from = 0;  // Default: the version that `to` has replaced.
   std::uint32_t to = 0;    // Default: the version that was deployed last.
-  CLUSTER_FIELDS(from, to)
+  // Also shows values that look like credentials, if the caller has the permission `exec`.
+  bool show_values = false;
+  CLUSTER_FIELDS(from, to, show_values)
 };
 
 struct VersionDiff {
@@ -67,8 +69,9 @@ struct ChangePlan {
 
 struct PlanOptions {
   std::vector<std::string>
-      drain{};  // Also drains these agents, or all with an attribute: "rack=3".
-  CLUSTER_FIELDS(drain)
+      drain{};               // Also drains these agents, or all with an attribute: "rack=3".
+  bool show_values = false;  // As in `VersionDiffOptions`.
+  CLUSTER_FIELDS(drain, show_values)
 };
 
 struct WhyOptions {

@@ -155,8 +155,8 @@ std::string excerpt_of_value(const std::string& value, std::size_t first) {
 }
 
 SpecChange change_of_field(const std::string& path, const FlatField& before, const FlatField& after,
-                           bool shows_environment) {
-  if (must_hide(before, shows_environment) || must_hide(after, shows_environment)) {
+                           bool is_hidden) {
+  if (is_hidden) {
     const auto hidden = [](const FlatField& field) {
       return field.value.empty() ? "" : "(hidden)";
     };
@@ -193,7 +193,10 @@ std::vector<SpecChange> diff_specs(const ComparedSpec* before, const ComparedSpe
   for (const auto& [path, field] : new_fields) {
     const FlatField& old = old_fields[path];
     if (old.value == field.value) continue;
-    changes.push_back(change_of_field(path, old, field, shows_environment));
+    const bool is_hidden =
+        !(shows_environment && after.shows_credentials) &&
+        (must_hide(old, shows_environment) || must_hide(field, shows_environment));
+    changes.push_back(change_of_field(path, old, field, is_hidden));
   }
   return changes;
 }

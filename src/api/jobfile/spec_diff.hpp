@@ -19,6 +19,8 @@ struct ComparedSpec {
   ScheduleSettings schedule{};
   ImagePins images{};
   bool shows_environment = true;  // False on either side hides the values of all variables.
+  // True in `after` also shows what looks like a credential, if the environment is shown.
+  bool shows_credentials = false;
 };
 
 // Returns the changes sorted by field. If `before` is null, all fields are new.

@@ -25,7 +25,8 @@ struct GetVersionDiff {
   std::string service{};
   std::uint32_t from = 0;
   std::uint32_t to = 0;
-  CLUSTER_FIELDS(service, from, to)
+  bool show_values = false;
+  CLUSTER_FIELDS(service, from, to, show_values)
   friend bool operator==(const GetVersionDiff&, const GetVersionDiff&) = default;
 };
 
@@ -53,7 +54,7 @@ inline RequestDescriptor descriptor_of(const GetVersionDiff&) {
   static constexpr MethodRoute routes[] = {{.http = "GET services/{name}/diff",
                                             .call = "diff_versions",
                                             .summary = "Compare two versions of a service",
-                                            .options = "from to"}};
+                                            .options = "from to show_values"}};
   return {.is_read_only = true,
           .is_json = true,
           .permission = for_some(Right::view, "see services"),

@@ -254,7 +254,8 @@ using cluster::Explanation;
 struct PlanRequest {
   std::optional<DeployRequest> deploy{};  // Also for batches, which are submitted.
   std::vector<std::string> drain{};       // Agents, or all with an attribute: "rack=3".
-  CLUSTER_FIELDS(deploy, drain)
+  bool show_values = false;
+  CLUSTER_FIELDS(deploy, drain, show_values)
   friend bool operator==(const PlanRequest&, const PlanRequest&) = default;
 };
 using cluster::PlannedStep;

@@ -10,10 +10,10 @@
 namespace cluster::calls {
 namespace {
 
-Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given,
-                           std::vector<std::string> drain) {
-  if (!given && drain.empty()) co_return Error{Errc::invalid_argument, "name the agents to drain"};
-  wire::PlanRequest request{.drain = std::move(drain)};
+Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions options) {
+  if (!given && options.drain.empty())
+    co_return Error{Errc::invalid_argument, "name the agents to drain"};
+  wire::PlanRequest request{.drain = std::move(options.drain), .show_values = options.show_values};
   if (given) {
     auto spec = scoped_spec(call, *std::move(given));
     if (!spec) co_return spec.error();
@@ -46,11 +46,12 @@ Op<Explanation> explain_state(Call call, std::string name, WhyOptions options) {
 namespace cluster {
 
 Op<ChangePlan> Client::plan(JobSpec spec, PlanOptions options) const {
-  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options.drain));
+  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options));
 }
 
 Op<ChangePlan> Client::plan_drain(std::vector<std::string> agents) const {
-  return calls::start(*this, calls::plan_change, std::nullopt, std::move(agents));
+  return calls::start(*this, calls::plan_change, std::nullopt,
+                      PlanOptions{.drain = std::move(agents)});
 }
 
 Op<Explanation> Client::why(std::string name, WhyOptions options) const {

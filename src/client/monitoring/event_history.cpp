@@ -68,8 +68,10 @@ class EventHistoryWatch final : public Source<EventHistory> {
 
 Op<VersionDiff> get_version_diff(Call call, std::string name, VersionDiffOptions versions) {
   if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
-  const wire::GetVersionDiff get{
-      .service = qualified_name(call.project(), name), .from = versions.from, .to = versions.to};
+  const wire::GetVersionDiff get{.service = qualified_name(call.project(), name),
+                                 .from = versions.from,
+                                 .to = versions.to,
+                                 .show_values = versions.show_values};
   co_return co_await call.ask<VersionDiff>(get);
 }
 

@@ -78,8 +78,9 @@ wire::AdminBody version_diff(const View& view, const wire::GetVersionDiff& reque
   VersionDiff diff{.from = request.from, .to = request.to};
   if (diff.to == 0) diff.to = service->deployment ? service->deployment->to : service->current;
   if (diff.from == 0) diff.from = replaced_version(*service, diff.to);
-  const auto after = spec_of_version(view.state, *service, diff.to, rights);
+  auto after = spec_of_version(view.state, *service, diff.to, rights);
   if (!after) return wire::Failure{after.error()};
+  after->shows_credentials = request.show_values;
   const auto before = spec_of_version(view.state, *service, diff.from, rights);
   if (!before && diff.from != 0) return wire::Failure{before.error()};
   diff.changes = jobfile::diff_specs(before ? &*before : nullptr, *after);
@@ -87,11 +88,12 @@ wire::AdminBody version_diff(const View& view, const wire::GetVersionDiff& reque
 }
 
 std::vector<SpecChange> planned_changes(const ClusterView& view, const wire::DeployRequest& request,
-                                        const registry::CallerRights& rights) {
+                                        bool shows_values, const registry::CallerRights& rights) {
   ComparedSpec next{.job = request.job,
                     .service = request.settings,
                     .schedule = request.schedule,
-                    .images = request.images};
+                    .images = request.images,
+                    .shows_credentials = shows_values};
   if (!request.schedule.times.empty()) return planned_schedule_changes(view, next, rights);
   if (request.job.kind != JobKind::service || request.job.stages.empty()) return {};
   const auto service = visible_service(view, request.job.name, rights);

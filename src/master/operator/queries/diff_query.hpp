@@ -13,6 +13,6 @@ wire::AdminBody version_diff(const View&, const wire::GetVersionDiff&,
 
 // Returns nothing unless the request replaces a service or schedule that the caller may see.
 std::vector<SpecChange> planned_changes(const ClusterView&, const wire::DeployRequest&,
-                                        const registry::CallerRights&);
+                                        bool shows_values, const registry::CallerRights&);
 
 }  // namespace cluster::operators

@@ -145,7 +145,10 @@ Result<WebChange> planned_change(const WebCall& call, const ReadJobFile& read_jo
   }
   auto file = job_file_in(call, read_job);
   if (!file) return std::move(file).error();
-  return WebChange{.request = wire::PlanRequest{.deploy = *std::move(file), .drain = {}}};
+  return WebChange{
+      .request = wire::PlanRequest{.deploy = *std::move(file),
+                                   .drain = {},
+                                   .show_values = http::flag_of(call.request, "show_values")}};
 }
 
 // Also for jobs of kind `service`, which can only be scaled.

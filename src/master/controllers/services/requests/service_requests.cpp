@@ -239,7 +239,8 @@ wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
                         const registry::CallerRights& rights) {
   auto planned = planner::plan(view.state, view.live, request, rights);
   if (!planned) return wire::Failure{std::move(planned).error()};
-  if (request.deploy) planned->changes = planned_changes(view.state, *request.deploy, rights);
+  if (request.deploy)
+    planned->changes = planned_changes(view.state, *request.deploy, request.show_values, rights);
   return *std::move(planned);
 }
 

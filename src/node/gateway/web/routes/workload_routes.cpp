@@ -221,6 +221,7 @@ void add_planning_routes(RouteTable& table) {
       .sends(wire::PlanRequest())
       .changes(planned_change)
       .takes({"drain", "string", "Agents or attributes, separated by commas: a-1,rack=3."})
+      .takes({"show_values", "boolean", "With `exec`, shows values that look like credentials."})
       .returns("Plan");
   table.get("why/{name}", "why", "Explain why a task, job or service waits")
       .sends(wire::GetExplanation())
