@@ -143,6 +143,7 @@ struct TaskStatus {               # v1 TaskStatus
   ready @9 :UInt8;                # ours; like `healthy`
   data @10 :Data;                 # data = 3
   totals @11 :TaskTotals;         # ours
+  oomKills @12 :UInt32;           # ours
 }
 
 struct AgentProblem {             # ours

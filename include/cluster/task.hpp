@@ -111,6 +111,9 @@ struct TaskStatus {
   std::optional<bool> ready{};         // The readiness checks succeed.
   Bytes data{};                        // From the executor that runs the task, for its framework.
   std::optional<TaskTotals> totals{};  // None: no process has ended, or it was not measured.
+  // The task has survived so many OOM kills of its processes. The masters store no count for an
+  // ended task; they record events.
+  std::uint32_t oom_kills = 0;
 
   friend bool operator==(const TaskStatus&, const TaskStatus&) = default;
 };

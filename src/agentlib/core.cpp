@@ -286,6 +286,13 @@ void AgentCore::on_checked(const Timestamp& at, const TaskKey& key, std::uint64_
   tell(at.now, told, effects);
 }
 
+void AgentCore::on_oom_kills(const Timestamp& at, const TaskKey& key, std::uint32_t count,
+                             Effects& effects) {
+  Tasks::Told told;
+  tasks_.on_oom_kills(at, key, count, effects, told);
+  tell(at.now, told, effects);
+}
+
 void AgentCore::on_check_queued(const Timestamp& at, const TaskKey& key, std::uint64_t number,
                                 bool is_waiting) {
   tasks_.on_check_queued(at, key, number, is_waiting);

@@ -50,6 +50,7 @@ class AgentCore {
   void on_link_open(const Timestamp&, LinkId, Effects&);
   void on_link_close(const Timestamp&, LinkId, const Error& why, Effects&);
   void on_message(const Timestamp&, LinkId, const wire::AgentMessage&, Effects&);
+  void on_oom_kills(const Timestamp&, const TaskKey&, std::uint32_t count, Effects&);
   void on_extra_ports(const TaskKey& key, const std::string& ports) {
     tasks_.on_extra_ports(key, ports);
   }

@@ -75,6 +75,16 @@ void Tasks::evict(const Timestamp& at, const TaskKey& key, std::string why, Effe
   expect(task);
 }
 
+void Tasks::on_oom_kills(const Timestamp& at, const TaskKey& key, std::uint32_t count,
+                         Effects& effects, Told& told) {
+  const auto known = tasks_.find(key);
+  if (known == tasks_.end() || count == 0) return;
+  TaskStatus& status = known->second.row.status;
+  if (is_terminal(status.state)) return;
+  status.oom_kills += count;
+  advance(at, known->second, status.state, effects, told);
+}
+
 void Tasks::shut_down(const Timestamp& at, Effects& effects, Told& told) {
   for (auto& [key, task] : tasks_) {
     TaskStatus& status = task.row.status;

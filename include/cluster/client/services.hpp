@@ -32,8 +32,9 @@ struct ServiceInfo {
   bool is_stopping = false;            // It is being removed.
   // So many tasks of the serving and the latest version have failed, or were lost or preempted.
   std::uint64_t restarts = 0;
+  std::string problem{};  // Describes its crash loop with the last error. Empty: it has none.
   CLUSTER_FIELDS(name, revision, version, instances, running, ready, counts, role, task_class,
-                 priority, deployment, versions, exposed, is_stopping, restarts)
+                 priority, deployment, versions, exposed, is_stopping, restarts, problem)
 };
 
 enum class DeploymentGoal : std::uint8_t {

@@ -23,6 +23,7 @@ ServiceInfo service_summary(const wire::ServiceRow& row) {
                    .deployment = service.deployment,
                    .is_stopping = service.is_stopping};
   info.restarts = row.restarts;
+  info.problem = row.problem;
   for (const VersionCount& count : row.counts) {
     info.running += count.running;
     info.ready += count.ready;

@@ -25,6 +25,7 @@ struct ShownDeployment : ServiceDeployment {
 
 std::string service_message(const ServiceInfo& service) {
   std::string text = service.deployment ? service.deployment->message : "";
+  if (text.empty()) text = service.problem;
   const auto add = [&](std::uint32_t count, const char* what) {
     if (count > 0) text += (text.empty() ? "" : "; ") + std::to_string(count) + what;
   };
@@ -184,6 +185,7 @@ const FieldTable<ServiceInfo>& service_row_table() {
        {"deployment", shown_deployment_state, "DEPLOYMENT"},
        {"since", deployment_age, "SINCE"},
        {"message", service_message, "MESSAGE"},
+       {"problem", &Row::problem, omit_empty},
        {"next", version_being_deployed},
        {"counts", &Row::counts, version_count_table()},
        {"exposed", &Row::exposed},

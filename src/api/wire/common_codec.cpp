@@ -206,6 +206,7 @@ void write(spec::TaskStatus::Builder out, const TaskStatus& value) {
   out.setTimestamp(to_wire(value.at));
   out.setHealthy(number_of_answer(value.healthy));
   out.setReady(number_of_answer(value.ready));
+  out.setOomKills(value.oom_kills);
   if (value.totals) {
     auto totals = out.initTotals();
     totals.setMemoryPeakBytes(value.totals->memory_peak_bytes);
@@ -225,7 +226,8 @@ TaskStatus read(Decoding& decoding, spec::TaskStatus::Reader in, const TaskId& t
                     .agent = read_shared_id(decoding, in.getAgentId(), "agent", agent),
                     .at = read_wall_time(decoding, in.getTimestamp()),
                     .healthy = read_answer(in.getHealthy()),
-                    .ready = read_answer(in.getReady())};
+                    .ready = read_answer(in.getReady()),
+                    .oom_kills = in.getOomKills()};
   if (in.hasExit()) status.exit = read(decoding, in.getExit());
   if (in.hasTotals()) {
     status.totals = TaskTotals{in.getTotals().getMemoryPeakBytes(),

@@ -116,7 +116,8 @@ struct ServiceRow {
   std::vector<VersionCount> counts{};  // Only versions with instances are in it.
   TaskStanding standing{};             // That of the version that serves.
   std::uint64_t restarts = 0;
-  CLUSTER_FIELDS(record | named("service"), revision, counts, standing, restarts)
+  std::string problem{};
+  CLUSTER_FIELDS(record | named("service"), revision, counts, standing, restarts, problem)
   friend bool operator==(const ServiceRow&, const ServiceRow&) = default;
 };
 struct ServiceRows {

@@ -12,6 +12,8 @@
 #include "master/controllers/schedules/driver.hpp"
 #include "master/controllers/services/driver.hpp"
 #include "master/controllers/services/scaling_driver.hpp"
+#include "master/controllers/trouble/crash_loops.hpp"
+#include "master/controllers/trouble/readiness_events.hpp"
 #include "master/controllers/volume_backups/restorer.hpp"
 #include "master/controllers/volume_backups/scheduler.hpp"
 #include "master/jobs/driver.hpp"
@@ -48,6 +50,8 @@ std::vector<ControllerKind> all_controllers() {
       {"schedules", with_tasks<schedules::ScheduleManager>},
       {"notices", with_tasks<notices::NoticeManager>},
       {"drains", with_tasks<DrainDeadlines>},
+      {"readiness", with_tasks<trouble::ReadinessEvents>},
+      {"crash loops", with_tasks<trouble::CrashLoops>},
       {"pools", with_tasks<pools::PoolManager>},
       {"backups", with_tasks<BackupScheduler>},
       {"size limits", with_tasks<SizeLimitWriter>},

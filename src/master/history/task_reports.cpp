@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "master/history/trouble.hpp"
 #include "master/state/event_rules.hpp"
 
 namespace cluster::master {
@@ -17,6 +18,7 @@ std::optional<ExplainLoss> explanation_of_loss(const Parts& parts, WallTime now,
   ExplainLoss command{.key = key, .report = report};
   command.report.agent = agent;
   command.report.data = Bytes();
+  command.report.oom_kills = 0;
   if (report.at == WallTime{}) command.report.at = now;
   for (std::string* text : {&command.report.reason, &command.report.message}) {
     text->resize(std::min(text->size(), parts.options.limits.status_text_max));
@@ -36,6 +38,24 @@ void record_restart(const ClusterState& state, const TaskKey& key, const TaskSta
   event.kind = "task_restarted";
   event.reason.clear();
   effects.propose(RecordEvents{{std::move(event)}});
+}
+
+void record_oom_kills(const ClusterState& state, const TaskKey& key,
+                      const std::optional<TaskStatus>& last, const TaskStatus& report,
+                      Effects& effects) {
+  constexpr std::uint32_t kills_per_report_max = 100;
+  const std::uint32_t known = last ? last->oom_kills : 0;
+  if (report.oom_kills <= known || state.format() < registry::format_of_events) return;
+  const TaskRecord* task = state.find(key);
+  if (task == nullptr) return;
+  if (!last && trouble::may_have_event(state, *task, trouble::task_oom_killed)) return;
+  EventFacts event = registry::event_about(state, *task, report);
+  event.kind = trouble::task_oom_killed;
+  event.reason.clear();
+  event.message = "one of its processes ran out of memory and was killed";
+  RecordEvents kills;
+  kills.events.assign(std::min(report.oom_kills - known, kills_per_report_max), event);
+  effects.propose(std::move(kills));
 }
 
 }  // namespace cluster::master

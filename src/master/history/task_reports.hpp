@@ -15,4 +15,9 @@ std::optional<ExplainLoss> explanation_of_loss(const Parts&, WallTime now, const
 void record_restart(const ClusterState&, const TaskKey&, const TaskStatus& last,
                     const TaskStatus& report, Effects&);
 
+// Proposes an event for each OOM kill that is new in the report. `last` is none for the first
+// report to this leader.
+void record_oom_kills(const ClusterState&, const TaskKey&, const std::optional<TaskStatus>& last,
+                      const TaskStatus& report, Effects&);
+
 }  // namespace cluster::master

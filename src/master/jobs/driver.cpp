@@ -7,11 +7,14 @@
 #include <variant>
 
 #include "api/model/format.hpp"
+#include "api/model/trouble_events.hpp"
+#include "master/state/event_rules.hpp"
 
 namespace cluster::jobs {
 
 namespace {
 
+constexpr const char* long_waits_key = "long waits";
 constexpr Duration connect_again_after = std::chrono::seconds(1);
 // The node thread must not be busy with one round for longer: it also keeps the leadership.
 constexpr Duration round_max = std::chrono::milliseconds(25);
@@ -101,6 +104,7 @@ JobScheduler::JobScheduler(master::ControllerContext& context)
   }));
   connect();
   store_job_history();
+  context_.keys.wake(long_waits_key, host_.now() + LongWaits::interval);
 }
 
 void JobScheduler::connect() {
@@ -139,11 +143,35 @@ void JobScheduler::on_applied(const std::vector<ClusterEvent>& events) {
   perform(effects);
 }
 
-void JobScheduler::reconcile(const std::string&, const master::ControllerTurn&) {
+void JobScheduler::reconcile(const std::string& key, const master::ControllerTurn& turn) {
+  if (key == long_waits_key) return record_long_waits(turn);
   if (host_.now() >= connect_at_) connect();
   JobEffects effects;
   core_.on_time(host_.now(), effects);
   perform(effects);
+}
+
+void JobScheduler::record_long_waits(const master::ControllerTurn& turn) {
+  context_.keys.wake(long_waits_key, turn.at.now + LongWaits::interval);
+  if (registry_.format() < registry::format_of_events || seen_ != registry_.applied()) return;
+  const std::vector<StageKey> stages = long_waits_.take(core_.instances(), turn.at.now);
+  if (stages.empty()) return;
+  const HeldBackAgents held_back = turn.master.held_back_agents(turn.at);
+  const FeaturesOfAgents features = turn.master.all_features();
+  RecordEvents waits;
+  for (const auto& [order, stage] : stages) {
+    EventFacts& event =
+        waits.events.emplace_back(registry::event_about(registry_.find(order.job)->spec));
+    event.at = turn.at.wall;
+    event.kind = trouble::job_waiting;
+    event.message =
+        "tasks have waited for over " + std::to_string(LongWaits::threshold.count()) + " minutes";
+    const PendingInstances first = pending(order.job, 0, held_back, features, {order.job.value()});
+    for (const wire::TaskRow& row : first.rows) {
+      if (row.job->stage == stage) event.message += ": " + row.why;
+    }
+  }
+  context_.propose(std::move(waits));
 }
 
 // All masters must forget the same jobs, so the leader's option takes effect through the log.

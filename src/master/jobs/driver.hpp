@@ -1,7 +1,7 @@
 // The controller of jobs: the core, which claims resources in each round of its own
 // master, and the scheduler client that registers it as a framework and kills tasks.
 //
-// Jobs compete for resources and are placed together, so there is only `own_key`.
+// Jobs compete for resources and are placed together, so they share `own_key`.
 #pragma once
 
 #include <memory>
@@ -12,6 +12,7 @@
 #include "api/scheduler/client_driver.hpp"
 #include "master/control/controller.hpp"
 #include "master/jobs/core.hpp"
+#include "master/jobs/long_waits.hpp"
 
 namespace cluster::jobs {
 
@@ -39,6 +40,7 @@ class JobScheduler final : public master::Controller {
   void place(master::Timestamp, master::Core&, master::Effects&);
   void set_timer();
   void store_job_history();
+  void record_long_waits(const master::ControllerTurn&);
   void request_round();  // Asks the master for one if instances may find a place.
 
   master::ControllerContext& context_;
@@ -47,6 +49,7 @@ class JobScheduler final : public master::Controller {
   master::MasterDriver& master_;
   std::size_t job_history_;  // 0 once it is proposed.
   JobCore core_;
+  LongWaits long_waits_;
   std::unique_ptr<ClientDriver> client_;
   Time connect_at_ = time_never;  // When to connect again after the master has ended the client.
   bool is_round_requested_ = false;

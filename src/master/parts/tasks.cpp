@@ -174,6 +174,8 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     // An acknowledgement needs a sequence number, which starts at 1.
     status.sequence = std::max<std::uint64_t>(status.sequence, 1);
     if (status.at == WallTime{}) status.at = at.wall;
+    record_oom_kills(parts_.state, key, task.latest, status, effects);
+    status.oom_kills = 0;
     if (const TaskRecord* record = parts_.state.find(key)) {
       explain_kill(parts_.state, *record, status);
       if (const JobRecord* job = record->job ? parts_.state.find(record->job->job) : nullptr)
@@ -254,6 +256,7 @@ void Tasks::on_progress(Timestamp at, LivingTask& task, TaskStatus status, Effec
   parts_.agents.on_launch_news(at, task.agent, status, effects);
   add_step(task, status);
   if (task.latest) record_restart(parts_.state, key, *task.latest, status, effects);
+  record_oom_kills(parts_.state, key, task.latest, status, effects);
   task.latest = status;
   parts_.activity.on_report(at, key, status);
   if (parts_.options.on_report) parts_.options.on_report(key, status);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/model/task_ends.hpp"
+#include "api/model/trouble_events.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -108,6 +109,11 @@ void RegistryApply::record_job(const JobId& id, const char* kind, WallTime at) {
 void RegistryApply::on(const RecordEvents& command) {
   for (const EventFacts& event : command.events) record_event(event);
   tell(Kind::audit_recorded);
+  // The row of a service shows its crash loop.
+  for (const EventFacts& event : command.events) {
+    if (event.kind == trouble::service_crash_loop || event.kind == trouble::service_stable)
+      tell(Kind::audit_recorded, JobId(event.job));
+  }
 }
 
 void RegistryApply::on(const StopTask& command) {

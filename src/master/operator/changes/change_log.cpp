@@ -68,8 +68,11 @@ void ChangeLog::add(const ClusterState& state, const ClusterEvent& event) {
     case Kind::operation_changed:
     case Kind::secret_changed:
     case Kind::access_changed:
-    case Kind::audit_recorded:
     case Kind::refused: return;
+    case Kind::audit_recorded:
+      if (const JobRecord* job = state.find(event.job); job && !job->spec.service.empty())
+        add(ServiceName(job->spec.service));
+      return;
     case Kind::document_changed:
       if (auto service = service_of_document(event.document)) add(ServiceName(*std::move(service)));
       return;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "master/history/trouble.hpp"
 #include "master/operator/queries/service_standing.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/state/access_objects.hpp"
@@ -154,6 +155,7 @@ class ChangeReader::Rows {
     wire::ServiceRow row{.record = *record, .revision = record.revision()};
     row.standing = standing_of(state_.tables(), row.record);
     row.restarts = registry::restarts_of(state_.tables(), row.record);
+    row.problem = trouble::crash_loop_of(state_.tables(), row.record);
     if (reader_.count_service_) row.counts = reader_.count_service_(name.value());
     put(name, std::move(row));
   }

@@ -1,5 +1,6 @@
 #include "master/controllers/services/requests/service_queries.hpp"
 
+#include "master/history/trouble.hpp"
 #include "master/operator/queries/service_standing.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
@@ -70,6 +71,7 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
       row.record.deployment->message = registry::migration_notice(project_of_name(service));
     row.standing = standing_of(view.state, row.record);
     row.restarts = registry::restarts_of(view.state, row.record);
+    row.problem = trouble::crash_loop_of(view.state, row.record);
     const auto counts = view.services.find(service);
     if (counts != view.services.end()) row.counts = counts->second;
     response.rows.push_back(std::move(row));

@@ -28,6 +28,7 @@ ServiceReport report_on(const wire::ServiceRow& row) {
   const bool is_deploying = deployment && !has_ended(deployment->state);
   ServiceReport report{.health = is_deploying ? ServiceHealth::deploying : ServiceHealth::well,
                        .problem = deployment ? text_of(*deployment) : ""};
+  if (!row.problem.empty()) report.problem += (report.problem.empty() ? "" : "; ") + row.problem;
   if (!report.problem.empty()) report.health = ServiceHealth::troubled;
   // The first version has no instances before it is deployed, and a later one may have fewer.
   const bool serves = service.current != 0;

@@ -12,7 +12,7 @@ namespace cluster::gateway {
 // The worst first.
 enum class ServiceHealth : std::uint8_t {
   broken,     // None of the instances that it should have is ready.
-  troubled,   // Some are missing, or its last deployment has failed.
+  troubled,   // Some are missing or crash repeatedly, or its last deployment has failed.
   deploying,  // It gets another version, or is being removed.
   well,
 };

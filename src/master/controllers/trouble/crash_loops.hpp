@@ -1,0 +1,41 @@
+// Records when an instance of a service crashes repeatedly, and when that has ended. The keys are
+// the ids of jobs. A new leader continues recorded loops, and counts other crashes from zero.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "master/control/controller.hpp"
+
+namespace cluster::trouble {
+
+class CrashLoops final : public master::Controller {
+ public:
+  explicit CrashLoops(master::ControllerContext&);
+
+  void on_applied(const std::vector<ClusterEvent>&) override;
+  void on_report(const TaskKey&, const TaskStatus&) override;
+  void reconcile(const std::string& key, const master::ControllerTurn&) override;
+
+ private:
+  struct Instance {
+    std::uint32_t crashes = 0;  // Those without a long pause between them.
+    Time crashed_at{};
+    std::string last{};  // Identifies the latest crash, which may be reported again.
+  };
+  struct Job {
+    WallTime submitted_at{};  // A later job may get the same id.
+    std::map<std::uint32_t, Instance> instances{};
+    Time crashed_at{};
+    Time looped_at{};
+    std::optional<EventFacts> unrecorded{};
+  };
+
+  void on_end(const TaskRecord&);
+  void on_crash(const TaskRecord&, const TaskStatus&, const std::string& error);
+
+  master::ControllerContext& context_;
+  std::map<JobId, Job> jobs_;  // Those with a recent crash.
+};
+
+}  // namespace cluster::trouble
