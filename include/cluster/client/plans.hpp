@@ -15,7 +15,10 @@ struct Explanation {
   std::vector<std::string> changes{};  // "reactivate agent a-17"; each would be enough.
   // Says how clients reach the service.
   std::vector<std::string> reach{};
-  CLUSTER_FIELDS(summary, reasons, changes, reach)
+  // The first that applies now: "crash_loop", "out_of_memory", "failing_checks", "agent_absent",
+  // "waiting", "failed" or "deployment_failed". Empty: none does. Later versions may add causes.
+  std::string cause{};
+  CLUSTER_FIELDS(summary, reasons, changes, reach, cause)
   friend bool operator==(const Explanation&, const Explanation&) = default;
 };
 

@@ -114,7 +114,8 @@ const FieldTable<Explanation>& reasons_table() {
                            {{"summary", &Row::summary},
                             {"reasons", &Row::reasons},
                             {"changes", &Row::changes},
-                            {"reach", &Row::reach, omit_empty}});
+                            {"reach", &Row::reach, omit_empty},
+                            {"cause", &Row::cause}});
   return table;
 }
 

@@ -259,6 +259,14 @@ void look_at_directory(const SeenDirectory& directory, std::vector<Finding>& fin
   }
 }
 
+void look_at_crash_loops(const Evidence& seen, std::vector<Finding>& findings) {
+  for (const auto& [service, loop] : seen.crash_loops) {
+    findings.push_back({.severity = FindingSeverity::soon,
+                        .what = fmt::format("Service {}: {}.", service, loop),
+                        .todo = {"`cluster why " + shell_word(service) + "` says more."}});
+  }
+}
+
 std::string advice_for(const wire::AgentProblem& problem) {
   if (problem.kind == "disk") return "Make room on its disk: it goes on by itself.";
   if (problem.kind == "supervisor") return "Install the program again on its machine.";
@@ -331,6 +339,7 @@ std::vector<Finding> diagnose(const Evidence& seen) {
                              service.message.empty() ? "" : ": " + service.message),
          .todo = {"`cluster why " + shell_word(service.name) + "` says more."}});
   }
+  look_at_crash_loops(seen, findings);
   if (!seen.refusal.empty()) {
     findings.push_back({.severity = FindingSeverity::soon,
                         .what = "You may not see everything in this cluster, so more may be wrong.",

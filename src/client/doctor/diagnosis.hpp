@@ -92,6 +92,7 @@ struct Evidence {
   bool is_joined = false;  // The cluster issues its own certificates, so machines join with tokens.
   std::map<std::string, std::vector<std::string>> agents_by_host{};
   std::string why_no_images{};  // Empty unless all connected agents lack this feature.
+  std::map<std::string, std::string> crash_loops{};  // Their descriptions, by service.
 };
 
 std::vector<Finding> diagnose(const Evidence&);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/agent_names.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -14,6 +15,7 @@
 #include "client/doctor/disk_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
+#include "client/doctor/trouble_findings.hpp"
 #include "client/history/size_advice.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/masters/reports.hpp"
@@ -31,8 +33,9 @@ constexpr Duration lag_poll_interval = std::chrono::milliseconds(100);
 // masters may be older, or the caller may lack its permission.
 using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
 constexpr ClusterCheck cluster_checks[] = {
-    check_acme_orders, check_migrations, advise_host_enforcement, advise_sizes,
-    check_pools,       check_full_disks, check_volume_backups,
+    check_acme_orders, check_migrations,        advise_host_enforcement, advise_sizes,
+    check_pools,       check_full_disks,        check_volume_backups,    check_recent_trouble,
+    check_long_waits,  check_failing_schedules,
 };
 
 // True if this member reports that it reaches too few voters.
@@ -150,6 +153,7 @@ void add_service_evidence(const wire::ServiceRows& services, Evidence& seen) {
     const auto volumes =
         std::ranges::find(services.volumes, row.record.name, &ServiceVolumes::service);
     if (volumes != services.volumes.end()) seen.volumes.push_back(*volumes);
+    if (!row.problem.empty()) seen.crash_loops[row.record.name] = row.problem;
     std::uint32_t ready = 0;
     for (const wire::VersionCount& count : row.counts) ready += count.ready + count.completed;
     if (row.record.is_stopping || ready >= row.record.instances) continue;
@@ -200,6 +204,15 @@ Op<void> examine_workloads(Call call, Evidence* seen) {
   co_return Result<void>();
 }
 
+void name_hosts(const Evidence& seen, std::vector<Finding>& findings) {
+  std::map<std::string, std::string> hosts;
+  for (const auto& [host, agents] : seen.agents_by_host) {
+    for (const std::string& agent : agents) hosts[agent] = host;
+  }
+  for (Finding& finding : findings)
+    add_host_names(finding.what, [&](const std::string& agent) { return hosts[agent]; });
+}
+
 Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
   Evidence seen{.now = call.host().wall_now()};
   if (const auto own = call.host().transport().certificate_expiry(seen.now)) {
@@ -237,6 +250,7 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
     const auto found = co_await check(call);
     if (found) findings.insert(findings.end(), found->begin(), found->end());
   }
+  name_hosts(seen, findings);
   std::ranges::stable_sort(findings, {}, &Finding::severity);
   co_return findings;
 }

@@ -55,6 +55,7 @@ void advise_growth(const ServiceSize& size, std::vector<Finding>& findings) {
                      fmt::format("an instance of {} has used {:.0f} of its {} MiB of memory",
                                  size.job, peak, memory),
                      "mem", advised_memory(peak)));
+    findings.back().todo.back() += " Give it at least that, because its limit hides the real need.";
   }
   if (cpus > 0 && busiest >= nearly_all * cpus) {
     findings.push_back(

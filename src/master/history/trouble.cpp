@@ -24,6 +24,10 @@ std::string term_of_job(const std::string& job) {
   return schedule.empty() ? job : "schedule " + schedule;
 }
 
+std::string term_of_task(const TaskRecord& task) {
+  return task.job ? term_of_job(task.job->job.value()) : "framework " + task.key.framework.value();
+}
+
 IndexTerms job_terms(const EventRecord& row) {
   if (!row.first.job.empty()) return {term_of_job(row.first.job)};
   return row.first.framework.empty() ? IndexTerms()
@@ -39,6 +43,10 @@ bool is_during(const EventRecord& row, const JobRecord& job) {
   if (row.first.role != role_of(job.spec) || row.last_at < job.submitted_at) return false;
   if (row.first.job == job.spec.id.value()) return true;
   return row.last_task.starts_with(job.spec.id.value() + ".");  // A later run of the schedule.
+}
+
+bool names_failed_check(const TaskStatus& status) {
+  return status.message.find("check failed") != std::string::npos;
 }
 
 bool is_crash(const TaskStatus& end) {
@@ -75,9 +83,7 @@ std::string crash_loop_text(const JobRecord& job, const Rows& rows) {
 }
 
 bool may_have_event(const ClusterState& state, const TaskRecord& task, std::string_view kind) {
-  const std::string term =
-      task.job ? term_of_job(task.job->job.value()) : "framework " + task.key.framework.value();
-  const Rows rows = state.events().lookup(events_by_job, term);
+  const Rows rows = state.events().lookup(events_by_job, term_of_task(task));
   return std::ranges::any_of(rows, [&](const EventRecord* row) {
     return row->first.kind == kind && row->last_at >= task.launched_at &&
            (row->first.agent.empty() || row->first.agent == task.agent.value());

@@ -16,6 +16,7 @@ using Rows = std::vector<const EventRecord*>;
 
 // The runs of a schedule share their rows, and therefore their term.
 std::string term_of_job(const std::string& job);
+std::string term_of_task(const TaskRecord&);
 IndexTerms job_terms(const EventRecord&);
 IndexTerms crash_loop_terms(const EventRecord&);
 inline constexpr TableIndex<EventRecord> events_by_job{"events by job", job_terms};
@@ -41,6 +42,8 @@ const EventRecord* find_crash_loop(const Tables& tables, const JobRecord& job) {
   return last->first.kind == service_crash_loop && is_during(*last, job) ? last : nullptr;
 }
 
+// An agent names a check only when it has failed often enough, and after its grace period.
+bool names_failed_check(const TaskStatus&);
 // True if a task of a service has ended by its own fault.
 bool is_crash(const TaskStatus& end);
 // Returns the error in a message about a restart in place; empty if no crash has caused it.

@@ -16,6 +16,7 @@
 #include "master/planner/network_reasons.hpp"
 #include "master/planner/quota_notes.hpp"
 #include "master/planner/remedies.hpp"
+#include "master/planner/trouble_reasons.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/volume_sets.hpp"
@@ -60,6 +61,7 @@ void add_ended_instances(const JobRecord& job, Explanation& answer) {
     if (!is_wanted(task) || effective_state(job.spec, task) == task.state) continue;
     add_once(answer.reasons, "an instance " + exit_sentence(*task.exit) +
                                  ", and its restart policy allows no further run");
+    if (task.exit != TaskExit{}) note_cause(Cause::failed, answer);
     add_once(answer.changes, "run it again: `cluster restart " + job.spec.service + "`");
   }
 }
@@ -157,6 +159,7 @@ class Explainer {
       add_quota_notes(facts_, job.spec, answer);
       add_volume_failures(job, its, answer);
       add_ended_instances(job, answer);
+      add_trouble(facts_, job, answer);
       const ServiceVersion* known = find_version(service, job.spec.version);
       const bool is_wanted_version = job.spec.version == (version == 0 ? service.current : version);
       if (is_wanted_version && known != nullptr && !known->image_problem.empty()) {
@@ -255,6 +258,8 @@ class Explainer {
       case DeploymentState::rolled_back: line += " failed and was rolled back"; break;
       case DeploymentState::failed: line += " failed"; break;
     }
+    if (has_ended(deployment.state) || deployment.state == DeploymentState::rolling_back)
+      note_cause(Cause::deployment_failed, answer);
     if (!deployment.message.empty()) line += ": " + deployment.message;
     answer.reasons.insert(answer.reasons.begin(), std::move(line));
     const ServiceVersion* known = find_version(service, deployment.to);
@@ -307,6 +312,7 @@ class Explainer {
     std::set<AgentId> networked;
     for_each_task(job.spec.id, [&](const TaskRecord& task, const TaskStatus& status) {
       const std::string problem = problem_of_running(job, task, status);
+      note_cause_of_task(facts_, task, status, answer);
       if (task.details->address != 0) networked.insert(task.agent);
       if (!registered_.contains(task.agent)) add_home(job, task.job->index, answer);
       if (problem.empty()) {
@@ -334,6 +340,7 @@ class Explainer {
     std::size_t explained = 0;
     for (const auto& [key, tasks] : reasons) {
       const auto& [stage, why] = key;
+      if (!why.starts_with("waits for stage")) note_cause(Cause::waiting, answer);
       std::size_t count = tasks.size();
       // Only the first tasks of a large stage are listed. The others wait like the last of them.
       if (const auto& rows = listed[stage]; rows.back() == tasks.back()) {
@@ -538,6 +545,7 @@ class Explainer {
       add_tasks(job, answer);
     }
     for (std::string& end : ends_of(job)) add_once(answer.reasons, std::move(end));
+    add_trouble(facts_, job, answer);
     add_quota_notes(facts_, job.spec, answer);
     return answer;
   }
@@ -554,6 +562,7 @@ class Explainer {
     for (const wire::TaskRow& row : facts_.waiting) {
       if (row.key.task.value() != name || !row.job || !may_view(row.job->job.value())) continue;
       Explanation answer{.summary = name + " waits: " + row.why, .reasons = {}, .changes = {}};
+      note_cause(Cause::waiting, answer);
       for (const auto& [id, job] : facts_.state.jobs) {
         if (id != row.job->job || add_home(job, row.job->index, answer)) continue;
         add_agents(job, row.job->stage, answer);
@@ -581,6 +590,8 @@ class Explainer {
     const std::string& name = task.key.task.value();
     answer.summary =
         name + " is " + std::string(to_string(status.state)) + " on agent " + task.agent.value();
+    note_cause_of_task(facts_, task, status, answer);
+    add_trouble(facts_, task, answer);
     if (!task.job) return answer;
     const JobRecord* job = find_job(task.job->job.value());
     const std::string problem = job == nullptr ? "" : problem_of_running(*job, task, status);
@@ -593,6 +604,8 @@ class Explainer {
     answer.summary = task.key.task.value() + " has ended on agent " + task.agent.value() + ": " +
                      std::string(to_string(task.status.state));
     answer.reasons.push_back("its end was " + end_text(task.status));
+    note_cause_of_task(facts_, task, task.status, answer);
+    add_trouble(facts_, task, answer);
     const JobRecord* job = task.job ? find_job(task.job->job.value()) : nullptr;
     if (job == nullptr) return answer;
     const JobTask& instance = job->tasks[task.job->stage][task.job->index];
@@ -613,7 +626,9 @@ class Explainer {
 }  // namespace
 
 Result<Explanation> explain(const Facts& facts, const std::string& name) {
-  return Explainer(facts).explain(name);
+  auto answer = Explainer(facts).explain(name);
+  if (answer) name_hosts(facts.state, *answer);
+  return answer;
 }
 
 }  // namespace cluster::planner

@@ -126,7 +126,9 @@ TEST_CASE("size advice needs enough evidence", "[usage]") {
   };
 
   CHECK(advice("web.2", 48h, 1, 600).empty());
-  CHECK(advice("web.2", 1min, 2, 1024) == "Consider `mem = 1536` in its job file.");
+  CHECK(advice("web.2", 1min, 2, 1024) ==
+        "Consider `mem = 1536` in its job file. Give it at least that, because its limit hides the "
+        "real need.");
   CHECK(advice("web.2", 1h, 2, 600) == "Consider `cpus = 3` in its job file.");
   CHECK(advice("web.1", 1h, 2, 1024).empty());
   CHECK(advice("web.2", 1h, 0.25, 100).empty());

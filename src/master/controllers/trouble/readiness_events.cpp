@@ -22,8 +22,7 @@ void ReadinessEvents::on_report(const TaskKey& key, const TaskStatus& status) {
     if (known && known.mapped().has_failed) add(key, status, known.mapped());
     return;
   }
-  // An agent names a check only when it has failed often enough, and after its grace period.
-  const bool fails = status.message.find("check failed") != std::string::npos;
+  const bool fails = names_failed_check(status);
   Unready& task = unready_.try_emplace(key, Unready{.is_starting = !fails}).first->second;
   if (fails && !std::exchange(task.has_failed, true)) add(key, status, task);
 }

@@ -24,6 +24,7 @@ struct OverviewResponse {
     std::string id;
     std::string message;
     bool blocks = false;
+    std::string name{};  // The host name of an agent; otherwise the id.
   };
   struct Amount {
     std::string_view name;
@@ -148,6 +149,7 @@ const FieldTable<Problem>& overview_problem_table() {
       *new FieldTable<Row>("OverviewProblem", "A problem of a service, master, agent or job.",
                            {{"kind", &Row::kind},
                             {"id", &Row::id},
+                            {"name", &Row::name},
                             {"message", &Row::message},
                             {"blocks", &Row::blocks}});
   return table;
@@ -246,6 +248,11 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
   std::ranges::stable_sort(problems, std::ranges::greater(), &Problem::blocks);
   overview.problems_total = problems.size();
   problems.resize(std::min(problems.size(), problems_shown));
+  for (Problem& problem : problems) {
+    const AgentRecord* agent =
+        problem.kind == "agent" ? view.state.agents.get(AgentId(problem.id)) : nullptr;
+    problem.name = agent == nullptr ? problem.id : agent->hostname;
+  }
   return overview_table().short_json(overview);
 }
 
