@@ -100,6 +100,7 @@ class AgentDriver final : public runtime::SessionHandler,
   void on_task_started(const TaskKey& key) override;
   void on_task_progress(const TaskKey& key, const std::string& message) override;
   void on_task_stages(const TaskKey& key, const std::vector<wire::TaskSpan>& stages) override;
+  void on_oom_kills(const TaskKey& key, std::uint32_t count) override;
   void on_task_ended(const TaskKey& key, const TaskEnd& end) override;
   void on_problems(const std::vector<AgentProblem>& problems) override;
 
