@@ -453,7 +453,7 @@ struct ChangeAgent {
     noMaintenance @5 :Void;
     labels @6 :Registry.AgentLabelChange;
   }
-  drainTime @7 :Int64;
+  drainSeconds @7 :UInt32;  # It fills the padding, so receipts keep their hashes.
 }
 
 struct RoleRow {

@@ -51,7 +51,7 @@ MemberEdit read_edit(Decoding& decoding, admin::MemberEdit::Reader in) {
 }
 
 void write_change(admin::ChangeAgent::Builder out, const ChangeAgentRequest& value) {
-  out.setDrainTime(to_wire(value.drain_time));
+  out.setDrainSeconds(value.drain_seconds);
   out.setAgent(to_text(value.agent.value()));
   if (const auto* service = std::get_if<AgentRecord::Service>(&value.to)) {
     out.setService(static_cast<schema::registry::AgentRecord::Service>(*service));
@@ -70,7 +70,7 @@ ChangeAgentRequest read_change(Decoding& decoding, admin::ChangeAgent::Reader in
   using Wire = admin::ChangeAgent;
   ChangeAgentRequest request{.agent = read_id<AgentId>(decoding, in.getAgent(), "agent"),
                              .to = ChangeAgentRequest::Window(),
-                             .drain_time = read_duration(decoding, in.getDrainTime(), "deadline")};
+                             .drain_seconds = in.getDrainSeconds()};
   switch (in.which()) {
     case Wire::SERVICE:
       request.to = read_enum(decoding, in.getService(), AgentRecord::Service::drained, "service");

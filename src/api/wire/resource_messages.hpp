@@ -40,10 +40,20 @@ struct ChangeAgentRequest {
 
   AgentId agent;
   std::variant<AgentRecord::Service, Gone, Window, AgentLabelChange> to;
-  Duration drain_time{};  // For a drain: tasks of batches may run for this long.
-  CLUSTER_FIELDS(agent, to, drain_time)
+  std::uint32_t drain_seconds = 0;  // For a drain: tasks of batches may run for this long.
+  CLUSTER_FIELDS(agent, to, drain_seconds)
   friend bool operator==(const ChangeAgentRequest&, const ChangeAgentRequest&) = default;
 };
+inline constexpr std::uint32_t drain_seconds_max = 365 * 24 * 3600;
+// An invalid deadline gives an invalid number.
+inline std::uint32_t drain_seconds_of(Duration deadline) {
+  if (deadline < Duration() || deadline > std::chrono::seconds(drain_seconds_max))
+    return drain_seconds_max + 1;
+  return static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::seconds>(deadline).count());
+}
+inline std::string problem_of_drain_seconds(std::uint32_t seconds) {
+  return seconds <= drain_seconds_max ? "" : "the deadline of a drain is between 0 and 365 days";
+}
 struct SetWeightRequest {
   std::string role;
   Scalar weight;
@@ -198,15 +208,11 @@ inline RequestDescriptor descriptor_of(const ChangeAgentRequest& request) {
        .call = "cancel_maintenance",
        .summary = "Remove a maintenance window"}};
   return {.permission = for_cluster(Right::agents),
-          .format = request.drain_time != Duration()                       ? 11U
+          .format = request.drain_seconds != 0                             ? 11U
                     : std::holds_alternative<AgentLabelChange>(request.to) ? 10U
                                                                            : 0U,
           .row = {RowTable::agents, request.agent.value()},
           .routes = {"Agents", routes}};
-}
-inline std::string problem_of_drain_time(Duration time) {
-  const bool is_valid = time >= Duration() && time <= std::chrono::days(365);
-  return is_valid ? "" : "the deadline of a drain is between 0s and 365d";
 }
 inline void normalize_for_receipt(ChangeAgentRequest& request) {
   auto* window = std::get_if<ChangeAgentRequest::Window>(&request.to);

@@ -43,7 +43,7 @@ std::string problem_of_agent_change(const wire::AdminBody& request) {
     const auto* window = std::get_if<wire::ChangeAgentRequest::Window>(&change->to);
     const bool is_empty = window != nullptr && *window && (*window)->ends <= (*window)->begins;
     return is_empty ? "a maintenance window must end after it begins"
-                    : wire::problem_of_drain_time(change->drain_time);
+                    : wire::problem_of_drain_seconds(change->drain_seconds);
   }
   const Reservation& reservation = request.get<wire::ChangeReservationRequest>().reservation;
   if (reservation.holders.empty()) return "a reservation needs a holder, which names its role";
@@ -204,8 +204,8 @@ Op<AgentInfo> Client::drain_agent(std::string agent, ChangeOptions options) cons
 
 Op<AgentInfo> Client::drain_agent_within(std::string agent, Duration deadline,
                                          ChangeOptions options) const {
-  wire::AdminBody request =
-      wire::ChangeAgentRequest{.to = AgentRecord::Service::draining, .drain_time = deadline};
+  wire::AdminBody request = wire::ChangeAgentRequest{
+      .to = AgentRecord::Service::draining, .drain_seconds = wire::drain_seconds_of(deadline)};
   return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }

@@ -67,8 +67,9 @@ class SiteChange {
                   [](const AgentInfo& agent) { return agent.mode != AgentMode::active; });
     if (options.deadline > Duration()) {
       // These come first, because a pool would drain its agents without the deadline.
-      change_agents({.to = Service::draining, .drain_time = options.deadline},
-                    [](const AgentInfo& agent) { return agent.mode == AgentMode::drained; });
+      change_agents(
+          {.to = Service::draining, .drain_seconds = wire::drain_seconds_of(options.deadline)},
+          [](const AgentInfo& agent) { return agent.mode == AgentMode::drained; });
       return change_pools(wire::PoolAction::drain);
     }
     change_pools(wire::PoolAction::drain);
@@ -174,7 +175,8 @@ Result<std::vector<AgentInfo>> change_site(const Call& scoped, const std::string
   const Call call = scoped.with_project({});
   if (attribute.find('=') == std::string::npos)
     return Error{Errc::invalid_argument, "write the attribute as NAME=VALUE, as in cloud=a"};
-  const std::string problem = drain ? wire::problem_of_drain_time(drain->deadline) : "";
+  const std::string problem =
+      drain ? wire::problem_of_drain_seconds(wire::drain_seconds_of(drain->deadline)) : "";
   if (!problem.empty()) return Error{Errc::invalid_argument, problem};
   auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
   if (!agents) return agents.error();

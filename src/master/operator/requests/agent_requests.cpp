@@ -26,7 +26,7 @@ bool is_done(const AgentRecord* agent, const Change& change) {
   }
   const ServiceState wanted = std::get<ServiceState>(change.to);
   if (wanted == ServiceState::draining && agent->service == wanted)
-    return change.drain_time == Duration() && agent->drain_deadline == WallTime();
+    return change.drain_seconds == 0 && agent->drain_deadline == WallTime();
   return agent->service == wanted ||
          (wanted == ServiceState::draining && agent->service == ServiceState::drained);
 }
@@ -42,8 +42,7 @@ ClusterCommand command_of(const Change& change, WallTime at) {
     return LabelAgent{.agent = change.agent, .change = *labels};
   }
   SetService set{.agent = change.agent, .service = std::get<ServiceState>(change.to), .at = at};
-  if (change.drain_time > Duration())
-    set.deadline = at + std::chrono::ceil<WallTime::duration>(change.drain_time);
+  if (change.drain_seconds > 0) set.deadline = at + std::chrono::seconds(change.drain_seconds);
   return set;
 }
 
@@ -88,7 +87,7 @@ void change_agent(const Call& call, const Change& change) {
   if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
     if (!call.is_valid(problem_of_labels(*labels))) return;
   }
-  if (!call.is_valid(wire::problem_of_drain_time(change.drain_time))) return;
+  if (!call.is_valid(wire::problem_of_drain_seconds(change.drain_seconds))) return;
   if (is_done(agent, change)) return call.reply(wire::Done{});
   call.propose(text_of(change), command_of(change, call.at.wall),
                [&state = call.state, change](const std::string& why) -> wire::AdminBody {
