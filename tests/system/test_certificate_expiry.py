@@ -63,7 +63,7 @@ class CertificateExpiryTest(unittest.TestCase):
             return [one["kind"] for one in overview["problems"] if "certificate" in one["message"]]
 
         self.assertRegex(self.ask("doctor", check=False),
-                         r"For agent \S+, the certificate expires at .* Also due: member 1\.")
+                         r"For agent \S+ \(\S+\), the certificate expires at .* Also due: member 1\.")
         self.assertIn("warning  expires in", self.certs("show certs/agent-a"))
         self.assertNotIn("expires in", self.certs("show certs/client-alice"))
         self.assertCountEqual(problems(), ["master", "agent"])

@@ -216,6 +216,11 @@ class RoutesTest(ApiTest):
         self.assertEqual(self.post(path, {"labels": {"disk": "ssd"}})["labels"], {"disk": "ssd"})
         self.assertEqual(self.post(path, {"remove": ["disk"]})["labels"], {})
 
+    def test_a_drain_with_a_deadline(self):
+        agent = f"agents/{self.agent}"
+        self.assertIn(self.post(agent + "/drain-within", {"deadline": "1h"})["mode"], ("draining", "drained"))
+        self.post(agent + "/activate")
+
     def test_maintenance_and_reservations(self):
         agent = f"agents/{self.agent}"
         window = {"begins": "2090-01-01T00:00:00Z", "ends": "2090-01-02T00:00:00Z"}

@@ -153,8 +153,8 @@ class StateTest(ClusterTest):
 
         self.cluster("agents", "drain", "--wait", "60s", agent, timeout=90, check=True)
         self.assertEqual(self.volume("db.0.data")["state"], "needed")
-        self.assertIn(f"waits for agent {agent}, which has its volume db.0.data",
-                      self.cluster("why", "db", check=True).stdout)
+        self.assertRegex(self.cluster("why", "db", check=True).stdout,
+                         rf"waits for agent {agent} \(agent-\d\), which has its volume db.0.data")
         refused = self.cluster("volumes", "--remove", "db.0.data")
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("cluster scale db 0", refused.stderr)

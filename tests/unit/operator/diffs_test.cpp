@@ -76,10 +76,10 @@ TEST_CASE("a diff of versions shows only what the caller may see", "[diff]") {
   for (const char* team : {"bank", "shop"}) {
     world.apply(SetGrant{{.principal = team, .role = team, .rights = {"viewer"}}});
   }
-  const auto diff_for = [&](const char* who, std::uint32_t from) {
-    const auto response =
-        operators::version_diff({.state = world.state.view()}, {.service = "web", .from = from},
-                                registry::AccessControl(world.state).rights_of({.name = who}));
+  const auto diff_for = [&](const char* who, std::uint32_t from, bool show_values = false) {
+    const auto response = operators::version_diff(
+        {.state = world.state.view()}, {.service = "web", .from = from, .show_values = show_values},
+        registry::AccessControl(world.state).rights_of({.name = who}));
     const auto* diff = response.get_if<VersionDiff>();
     return diff != nullptr ? changes_text(diff->changes)
                            : response.get<wire::Failure>().error.context;
@@ -87,6 +87,7 @@ TEST_CASE("a diff of versions shows only what the caller may see", "[diff]") {
 
   CHECK_THAT(diff_for("root", 0), Catch::Contains(R"(env.TEAM: "shop" -> "shop/eu")"));
   CHECK_THAT(diff_for("shop", 0), Catch::Contains("env.TEAM: (hidden)"));
+  CHECK_THAT(diff_for("shop", 0, true), Catch::Contains("env.TEAM: (hidden)"));
   CHECK_THAT(diff_for("shop", 1), Catch::Contains("has no version 1"));
   CHECK(diff_for("bank", 1) == "no service web");
 }
