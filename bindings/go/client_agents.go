@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"time"
 )
 
 // Agents lists the agents, including those that are unreachable or gone.
@@ -30,6 +31,18 @@ func (c *Client) DrainAgent(
 	return invoke[AgentInfo](ctx, c, "drain_agent", given)
 }
 
+// DrainAgentWithin drains the agent, but lets tasks of batches run for up to `deadline`. Each
+// further drain replaces the deadline.
+func (c *Client) DrainAgentWithin(
+	ctx context.Context,
+	agent string,
+	deadline time.Duration,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent, "deadline": deadline}, options)
+	return invoke[AgentInfo](ctx, c, "drain_agent_within", given)
+}
+
 // DrainStatus says which tasks, volumes and outputs still depend on the agent.
 func (c *Client) DrainStatus(ctx context.Context, agent string) (DrainStatus, error) {
 	given := arguments{"agent": agent}
@@ -53,7 +66,7 @@ func (c *Client) DeactivateAgent(
 	return invoke[AgentInfo](ctx, c, "deactivate_agent", given)
 }
 
-// ActivateAgent starts tasks on a drained or deactivated agent again.
+// ActivateAgent starts tasks on a drained or deactivated agent again, or cancels its drain.
 func (c *Client) ActivateAgent(
 	ctx context.Context,
 	agent string,

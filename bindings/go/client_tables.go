@@ -112,6 +112,7 @@ var methods = map[string]methodTraits{
 	"agents":                        {kind: readMethod},
 	"agent":                         {kind: readMethod},
 	"drain_agent":                   {kind: keyedMethod},
+	"drain_agent_within":            {kind: keyedMethod},
 	"drain_status":                  {kind: readMethod},
 	"wait_until_drained":            {kind: readMethod},
 	"deactivate_agent":              {kind: keyedMethod},

@@ -19,7 +19,8 @@ func (c *Client) Task(ctx context.Context, task string) (TaskDescription, error)
 }
 
 // KillTask asks the task with this id to end, and kills it after its grace period. A service
-// replaces it.
+// replaces it. A task of an array is cancelled, and the others continue. In other batches, it is a
+// failed attempt.
 func (c *Client) KillTask(
 	ctx context.Context,
 	id string,

@@ -60,6 +60,8 @@ type AgentInfo struct {
 	Subnet string `json:"subnet"`
 	// Operators set these. Placement rules treat them as attributes that override the agent's.
 	Labels map[string]string `json:"labels"`
+	// Its drain stops tasks of batches at this time.
+	DrainDeadline *time.Time `json:"drain_deadline"`
 }
 
 // Says what still depends on an agent, as far as the caller may see it.

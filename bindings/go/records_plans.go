@@ -34,6 +34,8 @@ type ChangePlan struct {
 type PlanOptions struct {
 	// Also drains these agents, or all with an attribute: "rack=3".
 	Drain []string `json:"drain"`
+	// As in `VersionDiffOptions`.
+	ShowValues bool `json:"show_values"`
 }
 
 type Explanation struct {
@@ -45,6 +47,9 @@ type Explanation struct {
 	Changes []string `json:"changes"`
 	// Says how clients reach the service.
 	Reach []string `json:"reach"`
+	// The first that applies now: "crash_loop", "out_of_memory", "failing_checks", "agent_absent",
+	// "waiting", "failed" or "deployment_failed". Empty: none does. Later versions may add causes.
+	Cause string `json:"cause"`
 }
 
 type WhyOptions struct {
@@ -64,4 +69,6 @@ type VersionDiffOptions struct {
 	From int `json:"from"`
 	// Default: the version that was deployed last.
 	To int `json:"to"`
+	// Also shows values that look like credentials, if the caller has the permission `exec`.
+	ShowValues bool `json:"show_values"`
 }

@@ -108,4 +108,6 @@ type DrainAgentsOptions struct {
 	Force bool `json:"force"`
 	// As in `ChangeOptions`.
 	IdempotencyKey string `json:"idempotency_key"`
+	// Tasks of batches may run for this long.
+	Deadline time.Duration `json:"deadline"`
 }

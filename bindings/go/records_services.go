@@ -70,6 +70,8 @@ type ServiceInfo struct {
 	IsStopping bool `json:"is_stopping"`
 	// So many tasks of the serving and the latest version have failed, or were lost or preempted.
 	Restarts uint64 `json:"restarts"`
+	// Describes its crash loop with the last error. Empty: it has none.
+	Problem string `json:"problem"`
 }
 
 type DeploymentProgress struct {

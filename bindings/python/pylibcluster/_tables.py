@@ -142,6 +142,7 @@ METHOD_KINDS = {
     "agents": "read",
     "agent": "read",
     "drain_agent": "keyed",
+    "drain_agent_within": "keyed",
     "drain_status": "read",
     "wait_until_drained": "read",
     "deactivate_agent": "keyed",

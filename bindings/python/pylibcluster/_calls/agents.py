@@ -45,6 +45,34 @@ class AgentsCalls(Caller):
             "force": force,
         })
 
+    async def drain_agent_within(
+        self,
+        agent: str,
+        deadline: Seconds,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.AgentInfo:
+        """Drains the agent, but lets tasks of batches run for up to `deadline`. Each further drain
+        replaces the deadline.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.AgentInfo, "drain_agent_within", timeout, {
+            "agent": agent,
+            "deadline": deadline,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
     async def drain_status(self, agent: str, *, timeout: Seconds | None = None) -> api.DrainStatus:
         """Says which tasks, volumes and outputs still depend on the agent."""
         return await self._call(api.DrainStatus, "drain_status", timeout, {"agent": agent})
@@ -92,7 +120,7 @@ class AgentsCalls(Caller):
         force: bool = False,
         timeout: Seconds | None = None,
     ) -> api.AgentInfo:
-        """Starts tasks on a drained or deactivated agent again.
+        """Starts tasks on a drained or deactivated agent again, or cancels its drain.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.

@@ -356,13 +356,19 @@ class JobsCalls(Caller):
         spec: api.JobSpec,
         *,
         drain: Sequence[str] | None = None,
+        show_values: bool = False,
         timeout: Seconds | None = None,
     ) -> api.ChangePlan:
         """Says which tasks would start, stop or move if the spec were submitted or deployed.
 
         `drain`: Also drains these agents, or all with an attribute: "rack=3".
+        `show_values`: As in `VersionDiffOptions`.
         """
-        return await self._call(api.ChangePlan, "plan", timeout, {"spec": spec, "drain": drain})
+        return await self._call(api.ChangePlan, "plan", timeout, {
+            "spec": spec,
+            "drain": drain,
+            "show_values": show_values,
+        })
 
     async def plan_drain(
         self,

@@ -106,17 +106,21 @@ class ServicesCalls(Caller):
         *,
         from_: int = 0,
         to: int = 0,
+        show_values: bool = False,
         timeout: Seconds | None = None,
     ) -> api.VersionDiff:
         """Lists the fields that differ between two versions of a service.
 
         `from_`: Default: the version that `to` has replaced.
         `to`: Default: the version that was deployed last.
+        `show_values`: Also shows values that look like credentials, if the caller has the
+        permission `exec`.
         """
         return await self._call(api.VersionDiff, "diff_versions", timeout, {
             "name": name,
             "from": from_,
             "to": to,
+            "show_values": show_values,
         })
 
     async def scale(

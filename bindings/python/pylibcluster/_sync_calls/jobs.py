@@ -347,13 +347,19 @@ class JobsCalls(SyncCaller):
         spec: api.JobSpec,
         *,
         drain: Sequence[str] | None = None,
+        show_values: bool = False,
         timeout: Seconds | None = None,
     ) -> api.ChangePlan:
         """Says which tasks would start, stop or move if the spec were submitted or deployed.
 
         `drain`: Also drains these agents, or all with an attribute: "rack=3".
+        `show_values`: As in `VersionDiffOptions`.
         """
-        return self._call(api.ChangePlan, "plan", timeout, {"spec": spec, "drain": drain})
+        return self._call(api.ChangePlan, "plan", timeout, {
+            "spec": spec,
+            "drain": drain,
+            "show_values": show_values,
+        })
 
     def plan_drain(
         self,

@@ -159,6 +159,7 @@ class NodeCalls(SyncCaller):
         keep_volumes: bool = False,
         force: bool = False,
         idempotency_key: str = "",
+        deadline: Seconds = 0,
         timeout: Seconds | None = None,
     ) -> list[api.AgentInfo]:
         """Begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding
@@ -169,12 +170,14 @@ class NodeCalls(SyncCaller):
         their data.
         `force`: Leaves all volumes behind except those of ordered instances.
         `idempotency_key`: As in `ChangeOptions`.
+        `deadline`: Tasks of batches may run for this long.
         """
         return self._call(list[api.AgentInfo], "drain_agents", timeout, {
             "attribute": attribute,
             "keep_volumes": keep_volumes,
             "force": force,
             "idempotency_key": idempotency_key,
+            "deadline": deadline,
         })
 
     def activate_agents(

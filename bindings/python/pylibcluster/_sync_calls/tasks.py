@@ -45,7 +45,8 @@ class TasksCalls(SyncCaller):
         timeout: Seconds | None = None,
     ) -> api.TaskInfo:
         """Asks the task with this id to end, and kills it after its grace period. A service
-        replaces it.
+        replaces it. A task of an array is cancelled, and the others continue. In other batches, it
+        is a failed attempt.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.

@@ -65,6 +65,8 @@ class AgentInfo:
     subnet: str = ""
     #: Operators set these. Placement rules treat them as attributes that override the agent's.
     labels: dict[str, str] = field(default_factory=dict)
+    #: Its drain stops tasks of batches at this time.
+    drain_deadline: datetime | None = None
 
 
 @dataclass(slots=True, kw_only=True)

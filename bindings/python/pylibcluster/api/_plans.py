@@ -48,6 +48,9 @@ class Explanation:
     changes: list[str] = field(default_factory=list)
     #: Says how clients reach the service.
     reach: list[str] = field(default_factory=list)
+    #: The first that applies now: "crash_loop", "out_of_memory", "failing_checks", "agent_absent",
+    #: "waiting", "failed" or "deployment_failed". Empty: none does. Later versions may add causes.
+    cause: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -72,6 +72,8 @@ class ServiceInfo:
     is_stopping: bool = False
     #: So many tasks of the serving and the latest version have failed, or were lost or preempted.
     restarts: int = 0
+    #: Describes its crash loop with the last error. Empty: it has none.
+    problem: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -41,6 +41,8 @@ static void describe(Type& type, const AgentInfo& plain) {
   add(type, plain.labels, "labels",
       "Operators set these. Placement rules treat them as attributes that override the "
       "agent's.");
+  add(type, plain.drain_deadline, "drain_deadline",
+      "Its drain stops tasks of batches at this time.");
 }
 
 static void describe(Type& type, const DrainStatus& plain) {

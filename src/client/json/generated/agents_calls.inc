@@ -30,6 +30,17 @@ static void add_agents_calls(std::vector<Method>& table) {
     encode_result(client.drain_agent(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "drain_agent_within", subject,
+      "Drains the agent, but lets tasks of batches run for up to `deadline`. Each further "
+      "drain replaces the deadline.");
+  add_parameter<std::string>(*method, "agent");
+  add_parameter<Duration>(*method, "deadline");
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<AgentInfo>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.drain_agent_within(take<std::string>(given, 0), take<Duration>(given, 1), take<ChangeOptions>(given, 2)), done);
+  };
+
   method = &add_method(table, "drain_status", subject,
       "Says which tasks, volumes and outputs still depend on the agent.");
   add_parameter<std::string>(*method, "agent");
@@ -57,7 +68,7 @@ static void add_agents_calls(std::vector<Method>& table) {
   };
 
   method = &add_method(table, "activate_agent", subject,
-      "Starts tasks on a drained or deactivated agent again.");
+      "Starts tasks on a drained or deactivated agent again, or cancels its drain.");
   add_parameter<std::string>(*method, "agent");
   add_parameter<ChangeOptions>(*method);
   method->result = &type_of<AgentInfo>();

@@ -109,6 +109,7 @@
 {.name = "agents"},
 {.name = "agent"},
 {.name = "drain_agent"},
+{.name = "drain_agent_within"},
 {.name = "drain_status"},
 {.name = "wait_until_drained"},
 {.name = "deactivate_agent"},

@@ -34,6 +34,7 @@ static void describe(Type& type, const PlanOptions& plain) {
   set_record(type, "PlanOptions", "");
   add(type, plain.drain, "drain",
       "Also drains these agents, or all with an attribute: \"rack=3\".");
+  add(type, plain.show_values, "show_values", "As in `VersionDiffOptions`.");
 }
 
 static void describe(Type& type, const Explanation& plain) {
@@ -43,6 +44,10 @@ static void describe(Type& type, const Explanation& plain) {
       "\"4 agents have too little memory free: 200 MB are missing\"");
   add(type, plain.changes, "changes", "\"reactivate agent a-17\"; each would be enough.");
   add(type, plain.reach, "reach", "Says how clients reach the service.");
+  add(type, plain.cause, "cause",
+      "The first that applies now: \"crash_loop\", \"out_of_memory\", \"failing_checks\", "
+      "\"agent_absent\", \"waiting\", \"failed\" or \"deployment_failed\". Empty: none does. Later "
+      "versions may add causes.");
 }
 
 static void describe(Type& type, const WhyOptions& plain) {
@@ -62,4 +67,6 @@ static void describe(Type& type, const VersionDiffOptions& plain) {
   set_record(type, "VersionDiffOptions", "");
   add(type, plain.from, "from", "Default: the version that `to` has replaced.");
   add(type, plain.to, "to", "Default: the version that was deployed last.");
+  add(type, plain.show_values, "show_values",
+      "Also shows values that look like credentials, if the caller has the permission `exec`.");
 }

@@ -84,4 +84,5 @@ static void describe(Type& type, const DrainAgentsOptions& plain) {
       "data.");
   add(type, plain.force, "force", "Leaves all volumes behind except those of ordered instances.");
   add(type, plain.idempotency_key, "idempotency_key", "As in `ChangeOptions`.");
+  add(type, plain.deadline, "deadline", "Tasks of batches may run for this long.");
 }

@@ -54,6 +54,8 @@ static void describe(Type& type, const ServiceInfo& plain) {
   add(type, plain.restarts, "restarts",
       "So many tasks of the serving and the latest version have failed, or were lost or "
       "preempted.");
+  add(type, plain.problem, "problem",
+      "Describes its crash loop with the last error. Empty: it has none.");
 }
 
 static void describe(Type& type, const DeploymentProgress& plain) {

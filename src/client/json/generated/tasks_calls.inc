@@ -21,7 +21,8 @@ static void add_tasks_calls(std::vector<Method>& table) {
 
   method = &add_method(table, "kill_task", subject,
       "Asks the task with this id to end, and kills it after its grace period. A service "
-      "replaces it.");
+      "replaces it. A task of an array is cancelled, and the others continue. In other "
+      "batches, it is a failed attempt.");
   add_parameter<std::string>(*method, "id");
   add_parameter<ChangeOptions>(*method);
   method->result = &type_of<TaskInfo>();
