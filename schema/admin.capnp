@@ -1048,12 +1048,16 @@ struct UsageHistoryRow {
 
 struct ListLoggedTasks {
   jobs @0 :JobSelector;
+  since @1 :Int64;
+  withGaps @2 :Bool;
 }
 
 struct LoggedTask {
   framework @0 :Text;
   task @1 :Text;
   role @2 :Text;
+  removedTasks @3 :UInt64;
+  removedUntil @4 :Int64;
 }
 
 struct LogCursor {
@@ -1086,6 +1090,7 @@ struct LogMatches {
   isOpen @6 :Bool;
   isRefused @7 :Bool;
   problem @8 :Text;
+  isMissing @9 :Bool;
 }
 
 struct DiscoveryTopic {

@@ -88,7 +88,7 @@ struct AgentOptions {
   // Offers what running tasks were given but do not use, as `revocable_cpus` and `revocable_mem`.
   bool offer_unused = false;
   UnusedEstimator estimate_unused{};  // Empty: what nobody used in the last minutes.
-  // Empty: finds NVIDIA's GPUs. The agent offers them as `gpus`.
+  // Empty: finds NVIDIA's GPUs, or else those of CDI. The agent offers them as `gpus`.
   GpuFinder find_gpus{};
   OutputSink output_sink{};                  // Also gets what tasks write.
   std::shared_ptr<TaskLauncher> launcher{};  // Null: tasks are processes of this machine.
@@ -105,6 +105,12 @@ struct AgentOptions {
   std::string version{};  // Shown by `cluster agents`. Default: `NodeOptions::version`.
   TaskNetworkOptions network{};
   ConfinementOptions confinement{};
+  // Limits the logs of all tasks whose sandboxes were removed; 0: none are kept. The job that uses
+  // most space loses its oldest logs first.
+  std::uint64_t log_bytes_max = 1 << 30;
+  Duration log_age_max = std::chrono::hours(7 * 24);  // It counts from the end of the task.
+  // They hold the CDI specifications of GPUs (docs/gpus.md). Later directories take precedence.
+  std::vector<std::string> cdi_directories = {"/etc/cdi", "/var/run/cdi"};
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the

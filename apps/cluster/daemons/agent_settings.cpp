@@ -11,6 +11,24 @@
 namespace cluster::app {
 namespace {
 
+void add_agent_retention(CliCommand command, AgentSettings& options) {
+  constexpr const char* group = "Files of ended tasks";
+  command.number("--sandboxes-max", options.sandboxes_max, "How many sandboxes to keep", 1, 100'000)
+      .shows_default()
+      .under(group);
+  command.duration("--sandbox-age", options.sandbox_age_max, "How long to keep a sandbox")
+      .shows_default("1d")
+      .under(group);
+  command
+      .size("--logs-max", options.log_bytes_max,
+            "Space for the logs of removed sandboxes, shared fairly between jobs; 0: none")
+      .shows_default("1GiB")
+      .under(group);
+  command.duration("--log-age", options.log_age_max, "How long to keep those logs")
+      .shows_default("7d")
+      .under(group);
+}
+
 void add_agent_files(CliCommand command, AgentSettings& options) {
   command.option("--attribute", options.attributes,
                  "NAME=VALUE that describes this machine, as in rack=a7; may be repeated");
@@ -157,7 +175,11 @@ void add_agent_settings(CliCommand command, AgentSettings& options) {
             "How much of a task's stdout, and of its stderr, to keep: the newest "
             "part (64MiB, 1GiB); 0: all")
       .shows_default("64MiB");
+  command.option("--cdi-dir", options.cdi_directories,
+                 "A directory with CDI specifications of GPUs; may be repeated; default: /etc/cdi "
+                 "and /var/run/cdi");
   add_agent_files(command, options);
+  add_agent_retention(command, options);
   add_agent_network(command, options.network);
   add_agent_confinement(command, options);
   command.flag("--no-cgroups", options.no_cgroups,
@@ -185,6 +207,11 @@ Result<AgentOptions> agent_options_of(const AgentSettings& settings) {
                      .offer_unused = settings.offer_unused,
                      .csi_plugins = settings.csi_plugins};
   agent.network = settings.network;
+  agent.sandboxes_max = settings.sandboxes_max;
+  agent.sandbox_age_max = settings.sandbox_age_max;
+  agent.log_bytes_max = settings.log_bytes_max;
+  agent.log_age_max = settings.log_age_max;
+  if (!settings.cdi_directories.empty()) agent.cdi_directories = settings.cdi_directories;
   agent.confinement = confinement_of(settings);
   agent.cached_images_on_auth_error = settings.cached_images_on_auth_error;
   for (const std::string& attribute : settings.attributes) {

@@ -16,6 +16,11 @@ struct AgentSettings {
   std::string supervisor;
   std::uint64_t output_bytes_max = AgentOptions{}.output_bytes_max;
   std::uint32_t output_files = AgentOptions{}.output_files;
+  std::uint32_t sandboxes_max = AgentOptions{}.sandboxes_max;
+  Duration sandbox_age_max = AgentOptions{}.sandbox_age_max;
+  std::uint64_t log_bytes_max = AgentOptions{}.log_bytes_max;
+  Duration log_age_max = AgentOptions{}.log_age_max;
+  std::vector<std::string> cdi_directories;
   std::vector<std::string> attributes;  // NAME=VALUE
   bool offer_unused = false;
   std::string registry = AgentOptions{}.registry;

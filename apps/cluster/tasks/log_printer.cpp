@@ -26,19 +26,35 @@ std::string LogPrinter::decorate(const LogEvent& event) {
   const auto entry = lines_.try_emplace({event.task, event.standard_error}).first;
   Line& line = entry->second;
   const std::string start = line_start(event);
+  const ByteView ends = prefix_ == Prefix::index ? "\r\n" : "\n";
+  const std::string& progress_task = progress_tasks_[event.standard_error];
   std::string ready;
   for (ByteView data = event.data.view(); !data.empty();) {
-    const ByteView part = data.substr(0, std::min(data.find('\n'), data.size() - 1) + 1);
+    const ByteView part = data.substr(0, std::min(data.find_first_of(ends), data.size() - 1) + 1);
     data.remove_prefix(part.size());
-    if (!line.has_begun) line.text = start;
+    const bool is_end = ends.find(part.back()) != ends.npos;
+    if (std::exchange(line.is_after_return, is_end && part.back() == '\r') && part == "\n") {
+      if (progress_task != event.task) continue;  // Another task's line has ended it already.
+    } else if (!line.has_begun) {
+      line.text = start;
+    }
     line.text += part;
-    line.has_begun = !part.ends_with('\n');
-    if (!line.has_begun || prefix_ == Prefix::none) ready += std::exchange(line.text, {});
+    line.has_begun = !is_end;
+    if (is_end || prefix_ == Prefix::none) ready += take_line(event, line);
   }
   if (event.kind != LogEventKind::closed) return ready;
-  if (!line.text.empty()) ready = line.text + '\n';
+  line.is_after_return = false;
+  if (!line.text.empty() || (!progress_task.empty() && progress_task == event.task))
+    ready = take_line(event, line) + '\n';
   lines_.erase(entry);
   return ready;
+}
+
+// A task overwrites only its own progress line.
+std::string LogPrinter::take_line(const LogEvent& event, Line& line) {
+  const std::string before =
+      std::exchange(progress_tasks_[event.standard_error], line.is_after_return ? event.task : "");
+  return (before.empty() || before == event.task ? "" : "\n") + std::exchange(line.text, {});
 }
 
 std::string LogPrinter::line_start(const LogEvent& event) const {

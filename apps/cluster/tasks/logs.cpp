@@ -148,6 +148,7 @@ int cmd_logs(ReadLogsOptions options) {
   if (!name) return fail(name.error());
   options.task = *name;
   if (needs_search(**client, options)) return print_search(**client, options, signals);
+  options.both = !options.standard_output && !options.standard_error;
   const auto task = single_task_of(**client, options);
   if (!task) return fail(task.error());
   const LogsOptions wanted = logs_options_of(options);
@@ -168,10 +169,6 @@ int cmd_logs(ReadLogsOptions options) {
       return fail_logs(options, printer, std::string("cannot write it: ") + std::strerror(error));
     if (task->empty() && event.standard_error != wanted.standard_output)
       complain_if_incomplete(event);
-  }
-  if (!wanted.standard_error && !printer.has_printed()) {
-    complain("it has written nothing to standard output; `cluster logs --all " +
-             shell_word(options.task) + "` shows standard error, too");
   }
   return 0;
 }
@@ -194,13 +191,12 @@ void add_logs(CliCommand program) {
                "Print the tasks of the job or service one after another, with -f also later ones");
   command.flag("-f,--follow", options->follow, "Keep printing until the task ends");
   const CliOption error = command.flag("--stderr", options->standard_error,
-                                       "Print its standard error instead of its standard output");
-  const CliOption output = command
-                               .flag("--stdout", options->standard_output,
-                                     "Print only standard output, also in a search")
-                               .excludes(error);
+                                       "Print only standard error, to standard output");
+  const CliOption output =
+      command.flag("--stdout", options->standard_output, "Print only standard output")
+          .excludes(error);
   command
-      .flag("-a,--all", options->both, "Print both; its standard error goes to standard error here")
+      .flag("-a,--all", options->both, "Print standard error to standard error, also in a search")
       .excludes(error)
       .excludes(output);
   command.flag("-t,--timestamps", options->timestamps,
@@ -225,7 +221,7 @@ void add_logs(CliCommand program) {
       "  cluster logs -f --all-tasks web\n"
       "  cluster logs web-1f0c9a3b.main.0.1\n"
       "  cluster logs -f --stderr web-1f0c9a3b.main.0.1\n"
-      "  cluster logs --all --timestamps --since 10m web-1f0c9a3b.main.0.1\n\n"
+      "  cluster logs --timestamps --since 10m web-1f0c9a3b.main.0.1\n\n"
       "A project, a service with several instances, --grep, --until and --json make a search: it\n"
       "includes ended tasks and both streams, and merges the lines by time.");
 }

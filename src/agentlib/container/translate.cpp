@@ -24,6 +24,7 @@
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/network/task_link.hpp"
+#include "agentlib/retention/archive_files.hpp"
 #include "api/images/image_codec.hpp"
 #include "api/model/task_class.hpp"
 #include "base/task/process_model.hpp"
@@ -319,8 +320,8 @@ class Translator {
     if (!is_isolated(settings_) || tasks.filename() != "tasks") return false;
     plan_.mounts.push_back(
         {.target = tasks.string(), .type = "tmpfs", .options = "mode=755,size=4k"});
-    for (const char* name :
-         {"volumes", "downloads", "removed", "checkpoint", "built-images", "host-paths"}) {
+    for (const char* name : {"volumes", "downloads", "removed", "checkpoint", "built-images",
+                             "host-paths", log_archive_name}) {
       plan_.masked.push_back((tasks.parent_path() / name).string());
     }
     return true;

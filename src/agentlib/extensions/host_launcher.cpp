@@ -30,7 +30,8 @@ HostLauncher::HostLauncher(runtime::Host& host, const AgentOptions& options)
     : directory_(options.directory),
       launcher_(options.launcher),
       gate_(std::make_shared<Gate>()),
-      keeper_(options.directory, options.sandboxes_max, options.sandbox_age_max) {
+      keeper_(options.directory, options.sandboxes_max, options.sandbox_age_max,
+              SandboxKeeper::delete_now, {options.log_bytes_max, options.log_age_max}) {
   gate_->host = &host;
   thread_ = std::thread([this] {
     while (loop_.run_commands()) loop_.wait(-1, [](std::uint64_t) {});

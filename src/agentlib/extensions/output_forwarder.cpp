@@ -7,6 +7,7 @@
 
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/retention/archive_files.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/files/worker.hpp"
@@ -168,13 +169,14 @@ bool OutputForwarder::pass_on(const TaskKey& key, Task& task) {
 }
 
 bool OutputForwarder::pass_on(const TaskKey& key, Stream& stream, bool has_ended) {
-  const std::string sandbox = sandbox_directory(directory_, key);
   const std::string file = output_name(stream.container, stream.standard_error);
   if (!has_ended) stream.is_over = false;  // It was restarted.
   for (;;) {
     std::string state = state_of(sandbox + "/" + file);
     if ((!has_ended || stream.is_over) && state == stream.state) return true;
-    auto part = read_log(sandbox, file.c_str(), stream.offset, forwarded_size_max);
+    auto part = with_output_directory(directory_, key, [&](const std::string& sandbox) {
+      return read_log(sandbox, file.c_str(), stream.offset, forwarded_size_max);
+    });
     if (!part) part = LogPart{.offset = stream.offset, .reached_end = true};  // It is gone.
     const bool is_last = has_ended && part->reached_end;
     if (!part->data.empty() || is_last) {

@@ -1,6 +1,7 @@
 #include "agentlib/history/history_service.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -115,11 +116,10 @@ void HistoryService::filter_usage(const SharedQuery& query, const std::vector<Jo
 
 void HistoryService::list_tasks(const SharedQuery& query) {
   run(query, [this, query]() -> Continuation {
-    return
-        [this, query,
-         tasks = list_logged_tasks(directory_, query->request.get<wire::ListLoggedTasks>().jobs)] {
-          filter_tasks(query, tasks);
-        };
+    return [this, query,
+            tasks = list_logged_tasks(directory_, query->request.get<wire::ListLoggedTasks>())] {
+      filter_tasks(query, tasks);
+    };
   });
 }
 
@@ -164,13 +164,26 @@ void HistoryService::search(const SharedQuery& query) {
 
 void HistoryService::check(const SharedQuery& query, std::vector<wire::AccessQuery> objects,
                            std::function<void(const Refusals&)> on_checked) {
+  // A job and its role decide the verdict, so the leader is asked once for all tasks of an array.
+  std::vector<wire::AccessQuery> distinct;
+  std::map<JobOwner, std::size_t> asked;
+  std::vector<std::size_t> indexes;
   for (wire::AccessQuery& object : objects) {
+    std::size_t index = distinct.size();
+    if (!object.job.empty() && !object.role.empty())
+      index = asked.try_emplace({object.job, object.role}, index).first->second;
+    indexes.push_back(index);
+    if (index < distinct.size()) continue;
     object.caller = query->caller;
     object.right = query->right;
+    distinct.push_back(std::move(object));
   }
-  gate_.check_all(std::move(objects),
-                  lifeline_.guard([query, on_checked](const Result<Refusals>& refusals) {
-                    refusals ? on_checked(*refusals) : query->answer(refusals.error());
+  gate_.check_all(std::move(distinct),
+                  lifeline_.guard([query, on_checked, indexes](const Result<Refusals>& verdicts) {
+                    if (!verdicts) return query->answer(verdicts.error());
+                    Refusals refusals;
+                    for (const std::size_t index : indexes) refusals.push_back((*verdicts)[index]);
+                    on_checked(refusals);
                   }));
 }
 

@@ -25,7 +25,8 @@ bool selects(const wire::JobSelector&, std::string_view job);
 void store_job_role(const std::string& agent_directory, const TaskKey&, const std::string& role);
 std::string stored_job_role(const std::string& agent_directory, const TaskKey&);
 
+// Lists running tasks, kept sandboxes and archived logs, and then the gaps.
 std::vector<wire::LoggedTask> list_logged_tasks(const std::string& agent_directory,
-                                                const wire::JobSelector&);
+                                                const wire::ListLoggedTasks&);
 
 }  // namespace cluster::agentlib

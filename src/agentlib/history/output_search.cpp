@@ -8,6 +8,7 @@
 #include "agentlib/history/job_owner.hpp"
 #include "agentlib/history/output_lines.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/retention/archive_files.hpp"
 #include "base/check.hpp"
 #include "base/text/line_pattern.hpp"
 #include "cluster/text.hpp"
@@ -18,6 +19,8 @@ namespace {
 constexpr std::uint32_t search_response_max = 1 << 20;
 // After the deadline, the last block of each remaining output is still searched for its tail.
 constexpr std::chrono::milliseconds tail_overtime{300};
+
+constexpr const char* partial_output = "its agent did not keep or could not store all of it";
 
 class OutputSearch {
  public:
@@ -33,17 +36,23 @@ class OutputSearch {
     return room_ > 0 && Clock::now() < (cursor.seeks_tail ? deadline_ + tail_overtime : deadline_);
   }
 
-  void search(const std::string& sandbox, const wire::LogCursor& cursor, wire::LogMatches& row) {
+  void search(const std::string& directory, const wire::LogCursor& cursor, wire::LogMatches& row) {
     const std::string name = output_name(request_.container, cursor.standard_error);
-    auto parts = open_parts(sandbox, name.c_str());
+    const TaskKey key{cursor.source.framework, cursor.source.task};
+    auto parts = with_output_directory(directory, key, [&](const std::string& sandbox) {
+      auto opened = open_parts(sandbox, name.c_str());
+      if (opened && !opened->empty() && cursor.offset < opened->back().end())
+        times_ = read_output_times(sandbox + "/" + name);
+      return opened;
+    });
     if (!parts) {
       if (parts.error().code != Errc::not_found) row.problem = parts.error().context;
+      row.is_missing = row.problem.empty() && !row.is_open;
       return;
     }
     row.size = parts->empty() ? 0 : parts->back().end();
     if (cursor.offset >= row.size) return;
     OutputLines output(*std::move(parts));
-    times_ = read_output_times(sandbox + "/" + name);
     std::uint64_t end =
         row.is_open && request_.whole_lines ? output.start_of_line(row.size) : row.size;
     if (request_.until != WallTime()) end = std::min(end, offset_after(output, request_.until));
@@ -58,22 +67,20 @@ class OutputSearch {
     if (cursor.seeks_tail) {
       row.offset = find_tail(output, row.offset, end, row.problem);
     } else {
-      scan(output, end, cursor.offset > 0, row);
+      scan(output, end, row);
     }
     row.at_end = row.offset >= end;
     row.next_at = time_of(row.offset);
   }
 
  private:
-  void scan(OutputLines& output, std::uint64_t end, bool continues, wire::LogMatches& row) {
+  void scan(OutputLines& output, std::uint64_t end, wire::LogMatches& row) {
     const std::size_t size_max =
         std::clamp<std::size_t>(request_.cursor_size_max, 1, std::max<std::size_t>(room_, 1));
     std::string lines;
     while (row.offset < end && lines.size() < size_max) {
       const OutputLines::Block block = output.first_block(row.offset, end);
-      if (std::exchange(continues, true) && block.offset != row.offset) {
-        row.problem = "its agent did not keep or could not store all of it";
-      }
+      if (block.text.empty() || block.offset != row.offset) row.problem = partial_output;
       std::string_view rest = block.text;
       while (lines.size() < size_max) {
         const auto line = pattern_.take_match(rest);
@@ -96,6 +103,7 @@ class OutputSearch {
     std::vector<std::uint64_t> offsets;
     for (std::uint32_t wanted = request_.tail, blocks = 0; wanted > 0; ++blocks) {
       const OutputLines::Block block = output.last_block(begin, end);
+      if (block.text.empty() && begin < end) problem = partial_output;
       if (block.text.empty()) break;
       if (blocks > 0 && Clock::now() >= deadline_) {
         const std::string reached = utc_text(time_of(end));
@@ -166,9 +174,10 @@ Result<wire::LogMatchRows> search_outputs(const std::string& agent_directory,
     const std::string& role = cursor.source.role;
     if (row.is_refused || (!role.empty() && role != stored_job_role(agent_directory, key))) {
       row.is_open = false;
+      row.is_missing = !row.is_refused;
       continue;
     }
-    search.search(sandbox_directory(agent_directory, key), cursor, row);
+    search.search(agent_directory, cursor, row);
   }
   rows.resize(done);
   return wire::LogMatchRows{std::move(rows)};

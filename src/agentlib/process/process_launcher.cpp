@@ -66,8 +66,10 @@ ProcessLauncher::ProcessLauncher(runtime::Host& host, ProcessLauncherOptions opt
       server_(options_.supervisor, options_.supervisor_groups),
       files_(with_places(options_.files, options_.directory), host.logger().with_part("agent")),
       removed_(options_.directory + "/removed"),
-      keeper_(options_.directory, options_.sandboxes_max, options_.sandbox_age_max,
-              [this](const std::string& directory) { removed_.remove(directory); }),
+      keeper_(
+          options_.directory, options_.sandboxes_max, options_.sandbox_age_max,
+          [this](const std::string& directory) { removed_.remove(directory); },
+          options_.log_limits),
       outputs_(options_.directory, options_.output_bytes_max, host.logger().with_part("agent")),
       machine_({.directory = options_.directory,
                 .supervisor = options_.supervisor,

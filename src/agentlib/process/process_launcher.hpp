@@ -50,6 +50,7 @@ struct ProcessLauncherOptions {
   std::string isolation;
   std::uint32_t sandboxes_max = 200;
   std::chrono::system_clock::duration sandbox_age_max = std::chrono::hours(24);
+  LogLimits log_limits{};
   std::uint64_t output_bytes_max = 64 << 20;  // Per output; 0: no limit.
   std::uint32_t output_files = 4;             // How many files have the output.
   TaskFilesOptions files{};                   // Without directories: they are below `directory`.

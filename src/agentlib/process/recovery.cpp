@@ -32,6 +32,16 @@ SandboxKeeper::Clock::time_point time_of(const fs::path& path) {
   return SandboxKeeper::Clock::from_time_t(info.st_mtime);
 }
 
+// Writing to a file does not change the time of its sandbox.
+SandboxKeeper::Clock::time_point time_of_last_output(const fs::path& task) {
+  auto latest = time_of(task / "sandbox");
+  std::error_code error;
+  for (fs::directory_iterator at(task, error), last; !error && at != last; at.increment(error)) {
+    if (at->path().extension() == ".times") latest = std::max(latest, time_of(at->path()));
+  }
+  return latest;
+}
+
 // True if the records in a run directory are not yet those of the task's latest restart.
 bool is_of_earlier_run(const std::optional<LaunchOrder>& order, const TaskRow& row) {
   return order && row.restarts > 0 && restarts_of(*order) != row.restarts;
@@ -66,6 +76,8 @@ void ProcessLauncher::recover_all(const std::vector<TaskRow>& known) {
   problems_.clear();
   look_at_ = {};
   for (const TaskRow& row : known) {
+    // An agent without an archive may have launched a task with the id of an archived one.
+    if (!is_terminal(row.status.state)) keeper_.drop(row.key);
     if (is_terminal(row.status.state)) {
       runs_[row.key].phase = Phase::ended;
       outputs_.end(row.key);
@@ -137,9 +149,9 @@ void ProcessLauncher::clean_up() {
                   TaskId(task->path().filename().string())};
       if (!is_safe(key) || runs_.contains(key)) continue;
       removed_.remove(run_directory(options_.directory, key));
-      keeper_.drop(key);
+      keeper_.dequeue(key);
       // The time of the list is that of the task's end, if it has one.
-      keeper_.add(key, std::max(time_of(sandbox_directory(options_.directory, key)),
+      keeper_.add(key, std::max(time_of_last_output(task->path()),
                                 time_of(task->path() / stage_outputs_file)));
     }
   }

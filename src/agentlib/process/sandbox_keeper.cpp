@@ -1,20 +1,16 @@
 #include "agentlib/process/sandbox_keeper.hpp"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <optional>
-#include <vector>
 
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/preparation/task_access.hpp"
-#include "agentlib/process/output_file.hpp"
-#include "agentlib/process/output_limiter.hpp"
-#include "agentlib/process/output_parts.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/retention/archive_files.hpp"
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
@@ -23,15 +19,13 @@ namespace {
 
 // For readers that follow a task to its end.
 constexpr std::chrono::seconds output_age_min{10};
-// A failure's output keeps this much of its end: in whole blocks of the disk, and for so many
-// times the age of other sandboxes.
-constexpr off_t end_size = 16 * 1024;
-constexpr std::size_t ended_outputs_max = 4;  // A task may have thousands of files with such names.
-constexpr std::size_t ends_per_sandbox = 5;   // For each sandbox that may be kept.
+constexpr std::size_t ends_per_sandbox = 5;  // For each sandbox that may be kept.
+// Layers, and the tails of failures' logs, stay so many times as long as sandboxes.
 constexpr int end_age_factor = 30;
+constexpr std::chrono::years sandbox_age_limit{5};  // That product must not overflow.
 constexpr std::chrono::hours needed_age_min{24};
 constexpr const char* failed_file = "failed";  // In the task's directory: it has failed.
-constexpr const char* only_end = "end";        // In that file: only the end of its output is left.
+constexpr const char* only_end = "end";        // In that file: its sandbox was emptied.
 
 void keep_output_only(const std::string& sandbox, const SandboxKeeper::Remove& remove) {
   std::error_code error;
@@ -41,64 +35,34 @@ void keep_output_only(const std::string& sandbox, const SandboxKeeper::Remove& r
   }
 }
 
-// Releases all but the last `size` bytes of a file. Offsets do not change. Returns the file's size,
-// or none if it cannot be made small.
-std::optional<off_t> keep_end(const std::string& directory, const std::string& name, off_t size) {
-  const auto file = OutputFile::open(directory, name.c_str(), O_RDWR);
-  if (!file) return std::nullopt;
-  const off_t block = std::max<off_t>(file->block_size(), 1);
-  const off_t begin = (file->size() - size) / block * block;
-  if (begin > 0 && release_blocks(file->descriptor(), 0, begin) != 0) return std::nullopt;
-  return file->size();
+WallTime in_wall_time(SandboxKeeper::Clock::time_point at) {
+  return WallTime(std::chrono::ceil<WallTime::duration>(at.time_since_epoch()));
 }
 
-// Keeps the end of an output, which may be in the last of its full files. That file stays in any
-// case, because its name says at which offset the newest one begins.
-void keep_end_of_output(const std::string& sandbox, const std::string& name,
-                        const SandboxKeeper::Remove& remove) {
-  const auto newest = keep_end(sandbox, name, end_size);
-  if (!newest) remove(sandbox + "/" + name);
-  const off_t missing = std::max<off_t>(end_size - newest.value_or(0), 0);
-  const std::vector<OutputPart> parts = list_output_parts(sandbox, name);
-  for (const OutputPart& part : parts) {
-    const std::filesystem::path path(part.path);
-    const bool stays = &part == &parts.back() &&
-                       keep_end(path.parent_path().string(), path.filename().string(), missing);
-    if (!stays) remove(part.path);
-  }
-}
-
-void remove_output(const std::string& sandbox, const std::string& name,
-                   const SandboxKeeper::Remove& remove) {
-  for (const OutputPart& part : list_output_parts(sandbox, name)) remove(part.path);
-  remove(sandbox + "/" + name);
-}
-
-void keep_ends_only(const std::string& sandbox, const SandboxKeeper::Remove& remove) {
+// The empty sandbox stays, because its time is that of the task's end.
+void keep_layer_only(const std::string& directory, const SandboxKeeper::Remove& remove) {
+  const std::string sandbox = directory + "/sandbox";
   std::error_code error;
-  // The sandbox's time is that of the task's end.
   const auto changed = std::filesystem::last_write_time(sandbox, error);
-  keep_output_only(sandbox, remove);
-  std::vector<std::string> names;
-  for (std::filesystem::directory_iterator at(sandbox, error), last; !error && at != last;
-       at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    if (is_output_name(name)) names.push_back(name);
-  }
-  // The output of the task's own command matters most.
-  const auto is_of_container = [](const std::string& name) {
-    return name != "stdout" && name != "stderr";
-  };
-  std::sort(names.begin(), names.end(), [&](const std::string& a, const std::string& b) {
-    return std::pair(is_of_container(a), a) < std::pair(is_of_container(b), b);
-  });
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    (i < ended_outputs_max ? keep_end_of_output : remove_output)(sandbox, names[i], remove);
+  for (const std::string& parent : {sandbox, directory}) {
+    for (std::filesystem::directory_iterator at(parent, error), last; !error && at != last;
+         at.increment(error)) {
+      if (parent == sandbox || is_output_name(at->path().stem().string()))
+        remove(at->path().string());
+    }
   }
   std::filesystem::last_write_time(sandbox, changed, error);
 }
 
 }  // namespace
+
+SandboxKeeper::SandboxKeeper(std::string agent_directory, std::uint32_t kept_max,
+                             Clock::duration age_max, Remove remove, LogLimits log_limits)
+    : directory_(std::move(agent_directory)),
+      kept_max_(kept_max),
+      age_max_(std::min<Clock::duration>(age_max, sandbox_age_limit)),
+      remove_(std::move(remove)),
+      logs_(directory_, log_limits, end_age_factor * age_max_, remove_) {}
 
 void SandboxKeeper::insert(Queue& queue, Kept kept) {
   const auto after =
@@ -118,11 +82,20 @@ void SandboxKeeper::add(const TaskKey& key, Clock::time_point ended_at, bool has
     mark = read_file(directory + "/" + failed_file);
   }
   const Kept kept{.ended_at = ended_at, .key = key, .has_failed = has_failed || mark};
+  std::error_code error;
+  if (mark == only_end || std::filesystem::exists(directory + "/" + logs_moved_file, error))
+    return retire(kept, remove_);
+  logs_.drop(key);  // An earlier process may have been interrupted while it moved them.
   if (!kept.has_failed && !read_stage_outputs(directory).empty()) return insert(needed_, kept);
-  insert(mark == only_end ? ends_ : kept_, kept);
+  insert(kept_, kept);
 }
 
 void SandboxKeeper::drop(const TaskKey& key) {
+  logs_.drop(key);
+  dequeue(key);
+}
+
+void SandboxKeeper::dequeue(const TaskKey& key) {
   for (Queue* queue : {&kept_, &ends_, &needed_}) {
     std::erase_if(*queue, [&](const Kept& kept) { return kept.key == key; });
   }
@@ -146,6 +119,7 @@ void SandboxKeeper::collect(Clock::time_point now) {
     remove(ends_.front(), remove_);
     ends_.pop_front();
   }
+  logs_.collect(in_wall_time(now));
 }
 
 void SandboxKeeper::make_room(Clock::time_point now, const std::function<bool()>& has_room) {
@@ -160,12 +134,14 @@ void SandboxKeeper::make_room(Clock::time_point now, const std::function<bool()>
   while (!kept_.empty() && !is_recent(kept_.front()) && !has_room()) {
     reduce(std::find_if(kept_.begin(), kept_.end(), is_recent), delete_now);
   }
+  logs_.make_room(has_room);
   while (!ends_.empty() && !is_recent(ends_.front()) && !has_room()) {
     remove(ends_.front(), delete_now);
     ends_.pop_front();
   }
   while (!needed_.empty() && !is_recent(needed_.front()) && !has_room()) {
-    remove(needed_.front(), delete_now);
+    retire(needed_.front(), delete_now);
+    logs_.make_room(has_room);
     needed_.pop_front();
   }
 }
@@ -177,9 +153,21 @@ void SandboxKeeper::reduce(Queue::iterator end, const Remove& remove_now) {
   if (next == end) next = kept_.begin();
   const Kept kept = *next;
   kept_.erase(next);
-  if (!kept.has_failed) return remove(kept, remove_now);
-  keep_ends_only(sandbox_directory(directory_, kept.key), remove_now);
-  write_file(task_directory(directory_, kept.key), failed_file, only_end, {});
+  retire(kept, remove_now);
+}
+
+void SandboxKeeper::retire(const Kept& kept, const Remove& remove_now) {
+  const std::string directory = task_directory(directory_, kept.key);
+  std::error_code error;
+  const bool has_moved = std::filesystem::exists(directory + "/" + logs_moved_file, error);
+  if (!has_moved) logs_.add(kept.key, in_wall_time(kept.ended_at), kept.has_failed);
+  if (!kept.has_failed || !std::filesystem::exists(layer_directory(directory_, kept.key), error))
+    return remove(kept, remove_now);
+  if (!has_moved) {
+    write_file(directory, logs_moved_file, "", {});
+    write_file(directory, failed_file, only_end, {});
+  }
+  keep_layer_only(directory, remove_now);
   insert(ends_, kept);
 }
 

@@ -1,9 +1,8 @@
-// Keeps the sandboxes of ended tasks for a while, so that their logs can be read. Their number and
-// age are limited, and fewer are kept when the disk fills up. Used only on the process launcher's
-// thread.
+// Keeps the sandboxes of ended tasks for a while. Their number and age are limited, and fewer are
+// kept when the disk fills up. Used only on the process launcher's thread.
 //
-// Those of successes go first. Of a failure, the end of its output stays for longer, because it
-// explains the failure: at most 64 KiB of each task, and of 1000 tasks.
+// Those of successes go first. The logs then move to the archive (retention/log_archive.hpp). A
+// writable layer that a later task may take over stays for longer.
 //
 // If later stages of a job may need files of a success (access/stage_outputs.hpp), its sandbox
 // stays for a day before all this applies to it, unless the disk fills up and nothing else is left.
@@ -16,6 +15,7 @@
 #include <string>
 #include <utility>
 
+#include "agentlib/retention/log_archive.hpp"
 #include "api/model/task_key.hpp"
 
 namespace cluster::agentlib {
@@ -25,22 +25,19 @@ class SandboxKeeper {
   // The system clock, because ages must survive the agent's process.
   using Clock = std::chrono::system_clock;
 
-  // Removes a file or directory: nothing is at `path` on return. Its space may be freed later.
-  using Remove = std::function<void(const std::string& path)>;
+  using Remove = LogArchive::Remove;
+  static void delete_now(const std::string& path);
 
   SandboxKeeper(std::string agent_directory, std::uint32_t kept_max, Clock::duration age_max,
-                Remove remove = delete_now)
-      : directory_(std::move(agent_directory)),
-        kept_max_(kept_max),
-        age_max_(age_max),
-        remove_(std::move(remove)) {}
+                Remove remove = delete_now, LogLimits log_limits = {});
 
   // An earlier process of the agent may have said that the task has failed.
   void add(const TaskKey& key, Clock::time_point ended_at, bool has_failed = false);
-  void drop(const TaskKey& key);  // The sandbox is in use again.
+  void drop(const TaskKey& key);     // The sandbox is in use again.
+  void dequeue(const TaskKey& key);  // Leaves all files, for an `add` that follows.
   void collect(Clock::time_point now);
   // Removes kept sandboxes, oldest first, until `has_room` returns true: first all files except the
-  // tasks' output, then the rest, then what explains failures, and what later stages may need last.
+  // tasks' output, then logs, then layers, and what later stages may need last.
   // Recent output is kept a little longer, because it may still be read. On return, the files are
   // deleted.
   void make_room(Clock::time_point now, const std::function<bool()>& has_room);
@@ -56,19 +53,20 @@ class SandboxKeeper {
   };
   using Queue = std::deque<Kept>;  // Oldest first.
 
-  static void delete_now(const std::string& path);
   static void insert(Queue&, Kept);
-  // Removes the oldest success among the first `end` sandboxes. If there is none, it keeps only the
-  // end of the oldest failure's output.
+  // Retires the oldest success among the first `end` sandboxes, or else the oldest failure.
   void reduce(Queue::iterator end, const Remove& remove);
+  // Moves the logs to the archive, and removes everything else except a layer.
+  void retire(const Kept&, const Remove& remove);
   void remove(const Kept&, const Remove& remove) const;
 
   std::string directory_;
   std::uint32_t kept_max_;
   Clock::duration age_max_;
   Remove remove_;
+  LogArchive logs_;
   Queue kept_;
-  Queue ends_;    // Failures of which only the end of their output is left.
+  Queue ends_;    // Tasks of which only the layer is left.
   Queue needed_;  // Successes with files that later stages may need.
 };
 

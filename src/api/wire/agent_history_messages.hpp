@@ -57,14 +57,19 @@ struct UsageHistoryRows {
 // Lists the tasks of jobs whose output the agent has. The response is LoggedTasks.
 struct ListLoggedTasks {
   JobSelector jobs{};
-  CLUSTER_FIELDS(jobs)
+  WallTime since{};        // The agent may omit tasks that ended earlier.
+  bool with_gaps = false;  // Adds a row for each job of which logs were removed.
+  CLUSTER_FIELDS(jobs, since, with_gaps)
   friend bool operator==(const ListLoggedTasks&, const ListLoggedTasks&) = default;
 };
 struct LoggedTask {
   FrameworkId framework{};
   TaskId task{};
   std::string role{};  // The agent has stored it with the task. Empty: the masters look it up.
-  CLUSTER_FIELDS(framework, task, role)
+  // Above 0, the row is a gap: the logs of so many tasks of the job in `task` were removed.
+  std::uint64_t removed_tasks = 0;
+  WallTime removed_until{};  // The latest of them ended then.
+  CLUSTER_FIELDS(framework, task, role, removed_tasks, removed_until)
   friend bool operator==(const LoggedTask&, const LoggedTask&) = default;
 };
 struct LoggedTasks {
@@ -108,7 +113,9 @@ struct LogMatches {
   bool is_open = false;     // The task may write more.
   bool is_refused = false;  // The caller lacks the permission.
   std::string problem{};    // Says why lines are missing.
-  CLUSTER_FIELDS(lines, times, offset, next_at, size, at_end, is_open, is_refused, problem)
+  bool is_missing = false;  // The agent has no log of this task.
+  CLUSTER_FIELDS(lines, times, offset, next_at, size, at_end, is_open, is_refused, problem,
+                 is_missing)
   friend bool operator==(const LogMatches&, const LogMatches&) = default;
 };
 struct LogMatchRows {

@@ -82,7 +82,10 @@ void LogMerger::add(Agent& agent, const wire::LoggedTask& task, const wire::Task
                        .standard_error = standard_error,
                        .seeks_tail = options_.tail && !is_launched_later};
     }
+    // Tasks of other frameworks may write to the log of their executor.
+    output.has_run = output.has_run || known == nullptr || (known->job && known->status.exit);
     if (known == nullptr) continue;
+    if (is_terminal(known->status.state)) output.ended_at = known->status.at;
     output.is_known = true;
     output.is_running = output.is_running || !is_terminal(known->status.state);
   }
@@ -116,7 +119,14 @@ void LogMerger::on_response(const Request& request, const Result<wire::AdminBody
   const auto* matches = response ? response->get_if<wire::LogMatchRows>() : nullptr;
   if (search == nullptr && listed != nullptr) {
     agent.needs_listing = false;
-    for (const wire::LoggedTask& task : listed->rows) add(agent, task, nullptr);
+    for (const wire::LoggedTask& task : listed->rows) {
+      if (task.removed_tasks > 0) {
+        removed_.on_gap(agent.target.id, task);
+      } else {
+        add(agent, task, nullptr);
+      }
+    }
+    has_found_tasks_ = has_found_tasks_ || !listed->rows.empty();
   } else if (search != nullptr && matches != nullptr && !matches->rows.empty()) {
     for (std::size_t i = 0; i < std::min(matches->rows.size(), search->cursors.size()); ++i) {
       const wire::LogCursor& cursor = search->cursors[i];
@@ -146,6 +156,8 @@ void LogMerger::on_matches(const Agent& agent, Output& output, const wire::LogMa
     batch_.warnings.push_back("the output of " + task.task.value() +
                               " is not complete: " + matches.problem);
   }
+  if (matches.is_missing && output.has_run)
+    removed_.on_missing(agent.target.id, task, output.ended_at);
   const ByteView text = matches.lines.view();
   auto time = matches.times.begin();
   for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
@@ -199,6 +211,12 @@ std::optional<LogBatch> LogMerger::take_batch() {
   if (!was_caught_up && options_.tail && lines.size() > *options_.tail)
     lines.erase(lines.begin(), lines.end() - *options_.tail);
   if (failure() || (!is_caught_up_ && (options_.tail || lines.empty()))) return std::nullopt;
+  if (is_caught_up_) {
+    // What is older than a full tail would not have been part of it.
+    const bool is_full = !was_caught_up && options_.tail == lines.size();
+    const WallTime since = !is_full ? WallTime() : lines.empty() ? WallTime::max() : lines[0].at;
+    if (auto warning = removed_.take_warning(since)) batch_.warnings.push_back(*std::move(warning));
+  }
   if (was_caught_up && lines.empty() && batch_.skipped.empty() && batch_.warnings.empty())
     return std::nullopt;
   batch_.is_caught_up = is_caught_up_;
@@ -232,8 +250,10 @@ std::vector<LogMerger::Request> LogMerger::take_requests(Time now) {
   for (auto& [id, agent] : agents_) {
     if (agent.is_busy || now < agent.retry_at || !agent.excuse.empty()) continue;
     if (agent.needs_listing) {
-      requests.push_back({agent.target, wire::ListLoggedTasks{jobs_.value_or(wire::JobSelector())},
-                          history_timeout});
+      requests.push_back(
+          {agent.target,
+           wire::ListLoggedTasks{jobs_.value_or(wire::JobSelector()), options_.since, true},
+           history_timeout});
     } else if (auto search = search_of(agent, open_outputs)) {
       requests.push_back(*std::move(search));
     } else {

@@ -16,6 +16,7 @@
 #include "api/admin/agent_target.hpp"
 #include "api/wire/agent_history_messages.hpp"
 #include "api/wire/resource_messages.hpp"
+#include "client/history/removed_logs.hpp"
 #include "client/tasks/log_reader.hpp"
 #include "cluster/client/log_search.hpp"
 
@@ -49,6 +50,8 @@ class LogMerger {
     std::deque<TaskLogLine> lines{};
     WallTime next_at{};  // Lines that are still at the agent are not older.
     std::optional<std::uint64_t> first_size{};
+    WallTime ended_at{};   // 0: it is not known.
+    bool has_run = false;  // Its agent must have had a log.
     bool at_end = false;
     bool is_polled = false;  // It was at its end, and is being asked for new lines.
     bool is_known = false;   // The masters list its task.
@@ -81,6 +84,7 @@ class LogMerger {
   const std::optional<wire::JobSelector> jobs_;
   std::map<AgentId, Agent> agents_;
   LogBatch batch_;
+  RemovedLogs removed_;
   std::optional<Error> failure_;
   std::optional<Error> refusal_;
   std::optional<Error> outage_;

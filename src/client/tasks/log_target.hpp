@@ -19,7 +19,9 @@ class LogTarget {
   Op<void> resolve(Call);
   // Returns the resolved job, service or schedule; empty for a task.
   std::string job_name() const {
-    return kind_ == Kind::task ? "" : kind_ == Kind::job ? job_.value() : name_;
+    // The name of a removed service or schedule resolves to the latest of its jobs.
+    const bool is_one_job = kind_ == Kind::job && !job_.value().starts_with(name_ + ".");
+    return kind_ == Kind::task ? "" : is_one_job ? job_.value() : name_;
   }
   // Yields the present tasks. From the second call on, it first waits a while for changes.
   Op<LogTasks> next_tasks(Call);
