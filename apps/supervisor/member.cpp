@@ -88,6 +88,7 @@ std::optional<ExitRecord> Member::start(SharedSpaces& shared) {
   if (process < 0) return failed_launch(problem + ": " + std::strerror(error), error);
   if (n != static_cast<ssize_t>(sizeof failure)) {
     process_ = process;
+    if (container_) container_->on_started(process);
     return std::nullopt;
   }
   ::waitpid(process, nullptr, 0);

@@ -44,9 +44,9 @@ def built() -> dict[str, pathlib.Path]:
     # static ones cannot be linked into a shared library. OpenSSL comes from the system, which keeps
     # it up to date.
     linked = subprocess.run(["ldd", library], capture_output=True, text=True, check=True).stdout
+    bundled = r"(lib(?:capnp|kj|lmdb|zstd|cctz|llhttp|re2|seccomp|yaml|absl_)\S*) => (\S+)"
     return {"libcluster.so.1": library, "cluster-supervisor": folder / "apps/cluster/cluster-supervisor"} | {
-        name: pathlib.Path(path)
-        for name, path in re.findall(r"(lib(?:capnp|kj|lmdb|zstd|cctz|llhttp|re2|seccomp|absl_)\S*) => (\S+)", linked)}
+        name: pathlib.Path(path) for name, path in re.findall(bundled, linked)}
 
 
 def run(*command: str) -> None:

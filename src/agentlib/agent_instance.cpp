@@ -5,6 +5,7 @@
 
 #include "agentlib/csi/csi_launcher.hpp"
 #include "agentlib/extensions/gpu_launcher.hpp"
+#include "agentlib/extensions/gpu_setup.hpp"
 #include "agentlib/extensions/host_launcher.hpp"
 #include "agentlib/extensions/output_forwarder.hpp"
 #include "agentlib/limits/machine.hpp"
@@ -39,6 +40,7 @@ std::unique_ptr<Launcher> make_launcher(runtime::Host& host, const AgentOptions&
   const bool hides_devices =
       options.launcher || (of_processes.cgroups && of_processes.cgroups->has("devices"));
   const std::shared_ptr<ExternalVolumes> external = of_processes.files.volumes.external;
+  of_processes.files.gpu_edits = make_gpu_edits_finder(gpus, options.cdi_directories);
   std::unique_ptr<Launcher> launcher;
   if (options.launcher) {
     launcher = std::make_unique<HostLauncher>(host, options);
@@ -47,9 +49,11 @@ std::unique_ptr<Launcher> make_launcher(runtime::Host& host, const AgentOptions&
   }
   if (external) launcher = std::make_unique<CsiLauncher>(host, std::move(launcher), external);
   if (!gpus->gpus().all.empty()) {
-    launcher = std::make_unique<GpuLauncher>(
-        host, std::move(launcher), gpus,
-        GpuOptions{.directory = options.directory, .hides_devices = hides_devices});
+    launcher =
+        std::make_unique<GpuLauncher>(host, std::move(launcher), gpus,
+                                      GpuOptions{.directory = options.directory,
+                                                 .hides_devices = hides_devices,
+                                                 .has_host_launcher = options.launcher != nullptr});
   }
   if (options.output_sink) {
     launcher = std::make_unique<OutputForwarder>(host, std::move(launcher), options.directory,
@@ -66,9 +70,7 @@ Result<void> AgentInstance::open(AgentOptions options, OpenedCheckpoint opened,
   directory = options.directory;
   options.masters = known_masters.emplace(directory, options.masters).all();
   checkpoint = std::move(opened.checkpoint);
-  const auto gpus = options.find_gpus ? std::make_shared<GpuPool>(options.find_gpus())
-                                      : std::make_shared<GpuPool>(
-                                            find_nvidia_gpus(), [] { return find_nvidia_gpus(); });
+  const auto gpus = make_gpu_pool(options, host.logger().with_part("agent"));
   resources = resources_of(options, gpus->gpus());
   const std::vector<CgroupPlace> places = own_places();
   AgentIsolation limits = make_isolation(options, id, supervisor, places, gpus);

@@ -17,6 +17,7 @@
 #include "container/init_process.hpp"
 #include "container/kernel_settings.hpp"
 #include "container/new_namespaces.hpp"
+#include "container/oci_hooks.hpp"
 #include "process_priority.hpp"
 #include "task_user.hpp"
 #include "terminal.hpp"
@@ -66,7 +67,7 @@ pid_t Container::start(const StandardFiles& files, int report, std::string& prob
   } else {
     give_pipes_to_container(plan, {files.input.pipe, files.output, files.error});
     mapped.map_to(first, files.error);
-    if (::write(go_[1], "g", 1) == 1) return first;
+    if (::write(go_[1], "g", 1) == 1 && run_runtime_hooks(first, problem)) return first;
   }
   const int error = errno;
   ::kill(first, SIGKILL);
@@ -74,6 +75,43 @@ pid_t Container::start(const StandardFiles& files, int report, std::string& prob
   disconnect();
   errno = error;
   return -1;
+}
+
+std::string Container::hook_id() const {
+  return "cluster-" + std::to_string(std::hash<std::string>()(run_directory_));
+}
+
+// The first process waits for this in `run_creation_hooks`.
+bool Container::run_runtime_hooks(pid_t first, std::string& problem) {
+  char mounted = 0;
+  // If it has ended instead, its report says why.
+  if (order_.container->hooks.empty() || ::read(status_[0], &mounted, 1) != 1) return true;
+  needs_poststop_ = true;
+  const std::string root = "/proc/" + std::to_string(first) + "/root" + hook_root;
+  const std::string failed = run_hooks(*order_.container, HookStage::create_runtime,
+                                       {hook_id(), first, run_directory_, root});
+  problem = "could not " + (failed.empty() ? "continue after its CDI hooks" : failed);
+  return failed.empty() && ::write(go_[1], "g", 1) == 1;
+}
+
+void Container::run_creation_hooks(const LaunchReport& report) const {
+  char go = 0;
+  if (::write(status_[1], "m", 1) != 1 || ::read(go_[0], &go, 1) != 1) ::_exit(127);
+  const std::string failed = run_hooks(*order_.container, HookStage::create_container,
+                                       {hook_id(), ::getpid(), hook_bundle, hook_root});
+  if (!failed.empty()) report.fail(LaunchStep::container, failed);
+}
+
+void Container::on_started(pid_t first) const {
+  const std::string root = "/proc/" + std::to_string(first) + "/root";
+  run_hooks(*order_.container, HookStage::poststart, {hook_id(), first, run_directory_, root});
+}
+
+void Container::disconnect() {
+  network_.disconnect();
+  if (!std::exchange(needs_poststop_, false)) return;
+  const std::string root = run_directory_ + "/rootfs";  // The container's root no longer exists.
+  run_hooks(*order_.container, HookStage::poststop, {hook_id(), 0, run_directory_, root});
 }
 
 // The file is mounted when the first process goes on.
@@ -128,7 +166,7 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
   }
   apply_kernel_settings(plan, sysctls, report);
   if (has_root) {
-    root.enter();
+    root.enter([&] { run_creation_hooks(report); });
     if (has_host_users(plan) && files.input.pipe < 0) reopen_empty_input();
   } else if (const std::string& path = plan.directory.empty() ? order_.sandbox : plan.directory;
              ::chdir(path.c_str()) != 0) {
@@ -138,6 +176,9 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
   // takes it over gains nothing, and an agent of an ordinary user can enter its namespaces.
   if (const char* action = take_identity(plan)) report.fail(LaunchStep::setting, action);
   die_with_supervisor();
+  const std::string failed =
+      run_hooks(plan, HookStage::start_container, {hook_id(), ::getpid(), "/"});
+  if (!failed.empty()) report.fail(LaunchStep::container, failed);
   if (has_init(plan)) run_below_init(files.input, report);
   run_command(order_, files.input, report);
 }

@@ -40,8 +40,10 @@ class Container {
   // died before the command, or it was the command.
   std::optional<int> command_status() const;
 
+  // Call it once the command runs. From then on, failures of hooks are ignored.
+  void on_started(pid_t first) const;
   // Call it after everything in the container has ended.
-  void disconnect() { network_.disconnect(); }
+  void disconnect();
 
  private:
   [[noreturn]] void run_first_process(const MappedMounts& mapped, const StandardFiles& files,
@@ -49,12 +51,16 @@ class Container {
   [[noreturn]] void run_below_init(const InputFiles& input, const LaunchReport& report) const;
   void die_with_supervisor() const;
   bool name_address() const;
+  std::string hook_id() const;
+  bool run_runtime_hooks(pid_t first, std::string& problem);
+  void run_creation_hooks(const LaunchReport& report) const;
 
   const cluster::agentlib::LaunchOrder& order_;
   const std::string& run_directory_;
   SharedSpaces& shared_;
   const bool hides_memory_;
   NetworkLink network_;
+  bool needs_poststop_ = false;
   int go_[2] = {-1, -1};      // The first process waits here until its namespaces are ready.
   int status_[2] = {-1, -1};  // The first process writes the command's status here.
 };

@@ -13,6 +13,7 @@
 
 #include "container/container_path.hpp"
 #include "container/file_systems.hpp"
+#include "container/oci_hooks.hpp"
 #include "container/unshifted_mounts.hpp"
 #include "container/volume_contents.hpp"
 
@@ -205,7 +206,7 @@ int ContainerRoot::clone_source(int source, const MountPlan& mount) const {
   return tree;
 }
 
-void ContainerRoot::enter() {
+void ContainerRoot::enter(const std::function<void()>& on_mounted) {
   DIR* const descriptors = ::opendir("/proc/self/fd");
   if (descriptors == nullptr) report_.fail(LaunchStep::container, "list its open files");
   // The kernel allows a new /proc in a user namespace only while the machine's is visible.
@@ -213,8 +214,14 @@ void ContainerRoot::enter() {
     trees_[i] = complete_tree(trees_[i], plan_.mounts[i]);
   }
   make_secrets();
+  int machine_root = -1;
   if (has_own_root(plan_)) {
     mount_root();
+    if (plan_.hooks.empty()) {
+      replace_root("/proc");
+    } else {
+      machine_root = enter_root_for_now();
+    }
     if (plan_.has_own_system_files) add_container_marks();
   } else if (plan_.read_only) {
     const int root = ::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -224,6 +231,13 @@ void ContainerRoot::enter() {
   }
   for (const std::string& path : plan_.volumes) make_volume(path);
   attach_mounts();
+  if (machine_root >= 0) {
+    if (::fchdir(machine_root) != 0 || ::chroot(".") != 0)
+      report_.fail(LaunchStep::container, "return to the machine's root for its hooks");
+    ::close(machine_root);
+    on_mounted();
+    replace_root(hook_root);
+  }
   for (const std::string& path : plan_.masked) mask(path);
   for (const std::string& path : plan_.read_only_paths) protect(path);
   close_directories(descriptors);
@@ -264,8 +278,7 @@ void ContainerRoot::make_secrets() {
   }
 }
 
-// Mounts the new root on /proc, which exists on every machine and which every user can reach, and
-// then replaces the machine's root by it.
+// Mounts the new root on /proc, which exists on every machine and which every user can reach.
 void ContainerRoot::mount_root() const {
   if (upper_ >= 0) {
     mount_overlay();
@@ -279,7 +292,23 @@ void ContainerRoot::mount_root() const {
       report_.fail(LaunchStep::container, "mount " + plan_.layers[0] + " as its root");
     }
   }
-  if (::chdir("/proc") != 0 || ::syscall(SYS_pivot_root, ".", ".") != 0 ||
+}
+
+// Hooks need the machine's files, including its /proc. Returns the machine's root.
+int ContainerRoot::enter_root_for_now() const {
+  const int machine_root = ::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (machine_root < 0 ||
+      ::mount("tmpfs", hook_bundle, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") != 0 ||
+      ::mkdir(hook_root, 0755) != 0 ||
+      ::mount("/proc", hook_root, nullptr, MS_MOVE, nullptr) != 0 || ::chroot(hook_root) != 0 ||
+      ::chdir("/") != 0) {
+    report_.fail(LaunchStep::container, std::string("mount its root at ") + hook_root);
+  }
+  return machine_root;
+}
+
+void ContainerRoot::replace_root(const char* path) const {
+  if (::chdir(path) != 0 || ::syscall(SYS_pivot_root, ".", ".") != 0 ||
       ::umount2(".", MNT_DETACH) != 0 || ::chdir("/") != 0) {
     report_.fail(LaunchStep::container, "enter its root");
   }

@@ -4,6 +4,7 @@
 // resolved after it. So no link in an image leads to a file of the machine.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,9 @@ class ContainerRoot {
   // namespace of the task's own.
   void open(const MappedMounts& mapped);
   // Enters the new root and mounts everything in it. Call it as the superuser of the namespaces.
-  void enter();
+  // If the plan has hooks, `on_mounted` runs with the machine's root, and the new one at
+  // `hook_root`.
+  void enter(const std::function<void()>& on_mounted);
 
  private:
   int open_source(const cluster::agentlib::MountPlan& mount) const;
@@ -33,6 +36,8 @@ class ContainerRoot {
   int open_in_sandbox(const std::string& path) const;
   void mount_root() const;
   void mount_overlay() const;
+  int enter_root_for_now() const;
+  void replace_root(const char* path) const;
   void make_secrets();
   void attach(int tree, const std::string& target) const;
   void attach_in_sandbox(int tree, const std::string& target) const;

@@ -94,6 +94,30 @@ bool take_mount_field(std::vector<MountPlan>& mounts, std::string_view name,
   return true;
 }
 
+void put_hook(std::string& out, const HookPlan& hook) {
+  put_numbers(out, "hook", static_cast<unsigned>(hook.stage), hook.timeout_seconds);
+  put_part(out, "hook.program", hook.program);
+  for (const std::string& argument : hook.arguments)
+    put_field(out, std::string(prefix) + "hook.argument", argument);  // It may be empty.
+  for (const std::string& variable : hook.environment) put_part(out, "hook.variable", variable);
+}
+
+bool take_hook_field(std::vector<HookPlan>& hooks, std::string_view name, std::string_view value) {
+  if (name == "hook") {
+    std::array<std::uint64_t, 2> numbers{};
+    if (!take_numbers(value, numbers) || numbers[0] > static_cast<unsigned>(HookStage::poststop) ||
+        numbers[1] > UINT32_MAX)
+      return false;
+    hooks.push_back({.stage = static_cast<HookStage>(numbers[0]),
+                     .timeout_seconds = static_cast<std::uint32_t>(numbers[1])});
+  }
+  if (hooks.empty()) return false;
+  if (name == "hook.program") hooks.back().program = value;
+  if (name == "hook.argument") hooks.back().arguments.emplace_back(value);
+  if (name == "hook.variable" && !value.empty()) hooks.back().environment.emplace_back(value);
+  return true;
+}
+
 }  // namespace
 
 bool has_own_root(const ContainerPlan& plan) { return plan.has_empty_root || !plan.layers.empty(); }
@@ -127,6 +151,7 @@ void put_plan(std::string& out, const ContainerPlan& plan) {
   put_number(out, "read_only", plan.read_only);
   for (const std::string& path : plan.volumes) put_part(out, "volume", path);
   for (const MountPlan& mount : plan.mounts) put_mount(out, mount);
+  for (const HookPlan& hook : plan.hooks) put_hook(out, hook);
   for (const LinkPlan& link : plan.links) {
     put_part(out, "link", link.target);
     put_part(out, "link.leads_to", link.leads_to);
@@ -177,6 +202,7 @@ bool take_plan_field(ContainerPlan& plan, std::string_view name, std::string_vie
   if (name == "read_only") plan.read_only = true;
   if (name == "volume") plan.volumes.emplace_back(value);
   if (name.starts_with("mount")) return take_mount_field(plan.mounts, name, value);
+  if (name.starts_with("hook")) return take_hook_field(plan.hooks, name, value);
   if (name == "link") plan.links.push_back({.target = std::string(value)});
   if (name == "link.leads_to") {
     if (plan.links.empty()) return false;

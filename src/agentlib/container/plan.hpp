@@ -64,6 +64,24 @@ struct NetworkPlugin {
   friend bool operator==(const NetworkPlugin&, const NetworkPlugin&) = default;
 };
 
+// The points at which the OCI runtime specification runs hooks. The numbers are stored.
+enum class HookStage : std::uint8_t {
+  create_runtime,
+  create_container,
+  start_container,
+  poststart,
+  poststop
+};
+
+struct HookPlan {
+  HookStage stage = HookStage::create_container;
+  std::string program{};
+  std::vector<std::string> arguments{};  // They begin with the program's name.
+  std::vector<std::string> environment{};
+  std::uint32_t timeout_seconds = 60;
+  friend bool operator==(const HookPlan&, const HookPlan&) = default;
+};
+
 struct ContainerPlan {
   std::uint32_t namespaces = 0;  // CLONE_NEW* of clone(2), as a set of flags.
   std::vector<IdRange> users{};  // Required with CLONE_NEWUSER, like `groups`.
@@ -117,6 +135,7 @@ struct ContainerPlan {
   std::vector<std::string> sysctls{};  // "NAME=VALUE"
   bool has_empty_root = false;  // Without layers: the root has only the plan's mounts and links.
   std::vector<std::string> blocked_ranges{};  // See `ConfinementOptions`.
+  std::vector<HookPlan> hooks{};              // Only with layers.
 
   friend bool operator==(const ContainerPlan&, const ContainerPlan&) = default;
 };

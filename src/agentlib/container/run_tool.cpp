@@ -15,13 +15,6 @@ namespace cluster::agentlib {
 
 namespace {
 
-std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  for (const std::string& text : texts) pointers.push_back(const_cast<char*>(text.c_str()));
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 // Returns -1 and sets errno if the program can't be started.
 pid_t start(const Tool& tool, int input, int output) {
   posix_spawn_file_actions_t files;
@@ -42,8 +35,9 @@ pid_t start(const Tool& tool, int input, int output) {
   std::vector<std::string> environment = tool.environment;
   environment.emplace_back("PATH=/usr/sbin:/usr/bin:/sbin:/bin");
   pid_t pid = -1;
-  const int error = ::posix_spawn(&pid, tool.program.c_str(), &files, &attributes,
-                                  pointers_to(arguments).data(), pointers_to(environment).data());
+  const int error =
+      ::posix_spawn(&pid, tool.program.c_str(), &files, &attributes,
+                    exec_pointers(arguments).data(), exec_pointers(environment).data());
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&files);
   errno = error;
@@ -61,6 +55,13 @@ std::string read_all(int file) {
 }
 
 }  // namespace
+
+std::vector<char*> exec_pointers(const std::vector<std::string>& texts) {
+  std::vector<char*> pointers;
+  for (const std::string& text : texts) pointers.push_back(const_cast<char*>(text.c_str()));
+  pointers.push_back(nullptr);
+  return pointers;
+}
 
 bool run_tool(const Tool& tool, std::string& output) {
   int in[2];

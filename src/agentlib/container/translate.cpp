@@ -82,7 +82,7 @@ class Translator {
          {&Translator::set_namespaces, &Translator::set_kernel_settings, &Translator::set_network,
           &Translator::set_user, &Translator::set_capabilities, &Translator::confine,
           &Translator::set_limits, &Translator::set_root, &Translator::set_files,
-          &Translator::mark_shifted_mounts, &Translator::give_files}) {
+          &Translator::mark_shifted_mounts, &Translator::add_gpu_edits, &Translator::give_files}) {
       if (auto done = (this->*step)(); !done) return done;
     }
     plan_.directory = decision_.directory;
@@ -310,6 +310,15 @@ class Translator {
                          !mount.source.starts_with(shared_memory.string());
     }
     return {};
+  }
+
+  Result<void> add_gpu_edits() {
+    const bool has_gpus = request_.spec.resources.scalar("gpus") > Scalar();
+    if (!has_gpus || image_ == nullptr || !request_.gpu_edits) return {};
+    auto edits = request_.gpu_edits(settings_.devices);
+    if (!edits) return std::move(edits).error();
+    return apply_cdi_edits(*std::move(edits), request_.run, request_.volumes.size(), plan_,
+                           decision_.environment);
   }
 
   // Isolated tasks of different roles often have the same user, so file permissions are not enough.

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/cdi/cdi_container.hpp"
 #include "agentlib/container/network.hpp"
 #include "agentlib/container/plan.hpp"
 #include "agentlib/container/rootless_ids.hpp"
@@ -31,6 +32,7 @@ struct ContainerRequest {
   std::string root_volume{};  // Replaces `run` as the place of the writable layer.
   KeptIds kept{};             // For a rootless agent. The image's layers must fit them.
   ConfinementOptions confinement{};
+  GpuEditsFinder gpu_edits{};
 };
 
 // Adds a container to an order that `make_order` has composed. It also changes the order's command

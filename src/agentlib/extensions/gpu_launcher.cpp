@@ -115,7 +115,13 @@ Result<Bytes> GpuLauncher::add_gpus(const TaskKey& key, const Bytes& bytes) {
     files.insert(files.end(), gpu.files.begin(), gpu.files.end());
   }
   spec->command.environment[ids_variable] = ids;
-  if (!known.variable.empty()) spec->command.environment[known.variable] = ids;
+  // CUDA numbers the GPUs that a task can open from 0, so the machine's numbers would miss them.
+  const auto lacks_uuid = [](const Gpu& gpu) {
+    return std::ranges::count(gpu.files, "/dev/nvidia" + gpu.id) > 0;
+  };
+  const bool is_misleading = known.variable == Gpus().variable && !options_.has_host_launcher &&
+                             std::ranges::any_of(*gpus, lacks_uuid);
+  if (!known.variable.empty() && !is_misleading) spec->command.environment[known.variable] = ids;
   if (has_own_devices) {
     std::vector<std::string>& devices = spec->settings.devices;
     devices.insert(devices.end(), files.begin(), files.end());

@@ -16,6 +16,7 @@ struct GpuOptions {
   std::string directory;  // The agent's.
   // False: this machine cannot refuse devices to tasks, so only tasks with an image get GPUs.
   bool hides_devices = true;
+  bool has_host_launcher = false;  // Its tasks may be able to open all GPUs.
 };
 
 class GpuLauncher final : public LauncherLayer {

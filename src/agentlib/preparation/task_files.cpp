@@ -346,7 +346,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                                      .network = options_.network,
                                      .root_volume = volumes->root,
                                      .kept = *kept,
-                                     .confinement = options_.confinement});
+                                     .confinement = options_.confinement,
+                                     .gpu_edits = options_.gpu_edits});
   if (!added || !order.container) return added;
   for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
   return give_volumes(*volumes, *order.container);

@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "agentlib/cdi/cdi_container.hpp"
 #include "agentlib/container/network.hpp"
 #include "agentlib/image/image_cache.hpp"
 #include "agentlib/model.hpp"
@@ -42,6 +43,7 @@ struct TaskFilesOptions {
   NetworkContext network{};
   ConfinementOptions confinement{};
   std::string agent_directory{};
+  GpuEditsFinder gpu_edits{};
 };
 
 // The images of a task and its containers, by their names. Keeps their layers.
