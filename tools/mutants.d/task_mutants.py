@@ -69,6 +69,15 @@ MASTER = [
 ]
 
 AGENT = [
+    ("a log is removed without a gap", "src/agentlib/retention/log_archive.cpp",
+     "  add_gap(log);\n  evicted.push_back", "  evicted.push_back",
+     (), ("history/log_search_test",)),
+    ("earlier clients get gaps as tasks", "src/agentlib/history/job_owner.cpp",
+     "  if (!request.with_gaps) return rows;\n", "",
+     (), ("history/log_search_test",)),
+    ("the smallest job loses its logs first", "src/agentlib/retention/log_shares.cpp",
+     "role.ranks.rbegin()", "role.ranks.begin()",
+     (), ("history/log_shares_test",)),
     ("an agent registers with what it has not stored", "src/agentlib/tasks_queries.cpp",
      " || !task.is_stored", "",
      (), ("agentlib/core_test",)),

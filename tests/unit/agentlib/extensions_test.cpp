@@ -104,11 +104,13 @@ class FunctionLauncher final : public TaskLauncher {
 class NoLauncher final : public Launcher {
  public:
   void start(LaunchObserver&, const std::vector<TaskRow>&) override {}
-  void launch(const TaskKey&, const Bytes&, bool) override {}
+  void launch(const TaskKey&, const Bytes& spec, bool) override { launched = spec; }
   void restart(const TaskKey&, const Bytes&, bool, std::uint32_t) override {}
   void terminate(const TaskKey&) override {}
   void destroy(const TaskKey&) override {}
   void forget(const TaskKey&) override {}
+
+  Bytes launched;
   std::string isolation() const override { return "none"; }
 };
 
@@ -206,6 +208,24 @@ TEST_CASE("GPUs have numbers until their driver knows their ids, and files that 
   GpuPool later(find(), find);  // An agent that finds the task again.
   later.keep("a", {"3"}, Scalar::whole(1));
   CHECK(later.take("b", Scalar::whole(1)) == std::nullopt);
+}
+
+TEST_CASE("CUDA gets the UUID of a GPU, or no variable", "[agentlib][extensions]") {
+  std::vector<std::map<std::string, std::string>> seen;
+  net::ThreadsHost host{RuntimeOptions{.security = cluster::Insecure{}}};
+  runtime::run_on_node(host, [&] {
+    const Gpus gpus{.all = {{"1", {"/dev/nvidia1"}}, {"GPU-5d3f", {"/dev/nvidia2"}}}};
+    auto inner = std::make_unique<NoLauncher>();
+    const Bytes& launched = inner->launched;
+    GpuLauncher launcher(host, std::move(inner), std::make_shared<GpuPool>(gpus), GpuOptions{});
+    for (const char* id : {"a", "b"}) {
+      launcher.launch(key_of(id), wire::encode(gpu_task(id, "1", "true")), false);
+      seen.push_back(wire::decode_task_spec(launched.view())->command.environment);
+    }
+  });
+  CHECK(seen.at(0).at("CLUSTER_GPUS") == "1");
+  CHECK(!seen.at(0).contains("CUDA_VISIBLE_DEVICES"));
+  CHECK(seen.at(1).at("CUDA_VISIBLE_DEVICES") == "GPU-5d3f");
 }
 
 TEST_CASE("a task can use only its own GPUs, also after a restart of the agent",

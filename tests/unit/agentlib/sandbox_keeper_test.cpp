@@ -7,6 +7,7 @@
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/output_parts.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/retention/archive_files.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;
@@ -26,6 +27,13 @@ class EndedTasks {
   bool has(const std::string& path) const { return std::filesystem::exists(task(path)); }
   std::string sandbox(const std::string& name) const {
     return sandbox_directory(directory.path(), key_of(name));
+  }
+  std::string logs(const std::string& name) const {
+    return output_directory(directory.path(), key_of(name));
+  }
+  std::string errors(const std::string& name) const {
+    const auto read = read_log(logs(name), "stderr", 0, 100);
+    return read ? std::string(read->data.view()) : "removed";
   }
   std::string task(const std::string& path) const {
     return tasks_directory(directory.path()) + "/" + framework.value() + "/" + path;
@@ -53,26 +61,28 @@ TEST_CASE("many later tasks do not remove the output of a failure", "[agentlib][
   tasks.keeper->collect(tasks.now);
   CHECK_FALSE(tasks.has("good4"));
   CHECK_FALSE(tasks.has("bad/sandbox/data"));
-  const auto read = read_log(tasks.sandbox("bad"), "stderr", 0, 100);
+  const auto read = read_log(tasks.logs("bad"), "stderr", 0, 100);
   REQUIRE(read);
   CHECK(read->data.view() == "why it failed");
-  CHECK(tasks.keeper->kept() == 4);
+  CHECK(tasks.keeper->kept() == 2);
+  CHECK(tasks.errors("good0") == "why it failed");
 }
 
 TEST_CASE("of a failure's long output, the end stays at its place", "[agentlib][output]") {
   EndedTasks tasks;
-  tasks.add("bad", 25h, true, std::string(1 << 20, 'x') + "the end");
+  tasks.add("bad", 8 * 24h, true, std::string(1 << 20, 'x') + "the end");
   tasks.keeper->collect(tasks.now);
   struct stat info {};
-  REQUIRE(::stat((tasks.sandbox("bad") + "/stderr").c_str(), &info) == 0);
+  REQUIRE(::stat((tasks.logs("bad") + "/stderr").c_str(), &info) == 0);
   CHECK(info.st_size == (1 << 20) + 7);
   CHECK(info.st_blocks * 512 <= 32 << 10);
-  const auto read = read_log(tasks.sandbox("bad"), "stderr", 1 << 20, 100);
+  const auto read = read_log(tasks.logs("bad"), "stderr", 1 << 20, 100);
   REQUIRE(read);
   CHECK(read->data.view() == "the end");
 
   tasks.keeper->collect(tasks.now + 24h * 30);
   CHECK_FALSE(tasks.has("bad"));
+  CHECK(tasks.errors("bad") == "removed");
 }
 
 TEST_CASE("another process of the agent knows which tasks failed", "[agentlib][output]") {
@@ -134,12 +144,11 @@ TEST_CASE("for another process of the agent, the end of an output takes no task'
   tasks.keeper->collect(tasks.now);
   REQUIRE_FALSE(tasks.has("bad0/sandbox/data"));
   tasks.start_again();
-  tasks.keeper->add(key_of("bad0"), tasks.now - 9min);
   for (int i = 0; i < 2; ++i) tasks.add("good" + std::to_string(i), 2min - i * 1min, false);
   tasks.keeper->collect(tasks.now);
   CHECK(tasks.has("good0/sandbox/data"));
   CHECK(tasks.has("good1/sandbox/data"));
-  CHECK(tasks.has("bad0/sandbox/stderr"));
+  CHECK(tasks.errors("bad0") == "why it failed");
 }
 
 TEST_CASE("a failure's files are removed in the way that the keeper was told",
@@ -150,13 +159,13 @@ TEST_CASE("a failure's files are removed in the way that the keeper was told",
                        [&](const std::string& path) { removed.push_back(path); });
   tasks.add("bad", 25h, true);
   tasks.keeper->collect(tasks.now);
-  CHECK(removed == std::vector<std::string>{tasks.sandbox("bad") + "/data"});
+  CHECK(removed == std::vector<std::string>{tasks.task("bad")});
 }
 
 TEST_CASE("the end of a failure's output can be in two files", "[agentlib][output]") {
   EndedTasks tasks;
   if (!can_release(tasks.directory.path())) return;
-  tasks.add("bad", 25h, true, "end");
+  tasks.add("bad", 8 * 24h, true, "end");
   constexpr std::uint64_t begin = 1 << 20;
   constexpr std::uint64_t end = 2 << 20;
   const std::string first = output_part_path(tasks.sandbox("bad"), "stderr", 0, begin);
@@ -164,8 +173,45 @@ TEST_CASE("the end of a failure's output can be in two files", "[agentlib][outpu
   std::ofstream(first) << std::string(begin, 'x');
   std::ofstream(last) << std::string(end - begin - 4, 'x') << "the ";
   tasks.keeper->collect(tasks.now);
-  CHECK_FALSE(std::filesystem::exists(first));
-  CHECK(occupied(last) <= 32 << 10);
-  CHECK(read_log(tasks.sandbox("bad"), "stderr", end - 4, 100)->data.view() == "the ");
-  CHECK(read_log(tasks.sandbox("bad"), "stderr", end, 100)->data.view() == "end");
+  CHECK_FALSE(std::filesystem::exists(output_part_path(tasks.logs("bad"), "stderr", 0, begin)));
+  CHECK(occupied(output_part_path(tasks.logs("bad"), "stderr", begin, end)) <= 32 << 10);
+  CHECK(read_log(tasks.logs("bad"), "stderr", end - 4, 100)->data.view() == "the ");
+  CHECK(read_log(tasks.logs("bad"), "stderr", end, 100)->data.view() == "end");
+}
+
+TEST_CASE("the ends that an agent without an archive has kept move there", "[agentlib][output]") {
+  EndedTasks tasks;
+  std::filesystem::create_directories(tasks.task("bad"));
+  std::ofstream(tasks.task("bad/failed")) << "end";
+  tasks.add("bad", 20 * 24h, false);
+  tasks.keeper->collect(tasks.now);
+  CHECK(tasks.keeper->kept() == 0);
+  CHECK(tasks.errors("bad") == "why it failed");
+}
+
+TEST_CASE("a layer outlasts its sandbox and its log", "[agentlib][output]") {
+  EndedTasks tasks;
+  std::filesystem::create_directories(tasks.task("db/layer"));
+  tasks.add("db", 25h, true);
+  tasks.keeper->collect(tasks.now);
+  tasks.start_again();
+  tasks.keeper->add(key_of("db"), tasks.now - 25h);
+  CHECK_FALSE(tasks.has("db/sandbox/stderr"));
+  CHECK(tasks.errors("db") == "why it failed");
+
+  tasks.keeper->make_room(tasks.now, [&] { return tasks.errors("db") == "removed"; });
+  CHECK(tasks.errors("db") == "removed");
+  CHECK(tasks.has("db/layer"));
+  tasks.keeper->collect(tasks.now + 30 * 24h);
+  CHECK_FALSE(tasks.has("db"));
+}
+
+TEST_CASE("a task does not show the archived log of an earlier one with its id",
+          "[agentlib][output]") {
+  EndedTasks tasks;
+  tasks.add("t", 25h, false);
+  tasks.keeper->collect(tasks.now);
+  tasks.start_again();
+  tasks.keeper->drop(key_of("t"));
+  CHECK(tasks.logs("t") == tasks.sandbox("t"));
 }

@@ -7,6 +7,8 @@
 #include "agentlib/history/output_search.hpp"
 #include "agentlib/process/output_parts.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/retention/archive_files.hpp"
+#include "agentlib/retention/log_archive.hpp"
 #include "client/history/log_merger.hpp"
 #include "scratch_agent.hpp"
 
@@ -42,11 +44,22 @@ struct SearchWorld {
     sizes[agent] += text.size();
   }
 
+  // Each call stands for another process of the agent.
+  agentlib::LogArchive archive(std::size_t agent) const {
+    return {disks[agent].directory, {.age_max = 1h}, 1h, [](const std::string& path) {
+              std::filesystem::remove_all(path);
+            }};
+  }
+  void remove_sandbox(std::size_t agent, WallTime ended_at) const {
+    archive(agent).add(task_on(agent), ended_at, false);
+    std::filesystem::remove_all(agentlib::parent_of_sandbox(sandbox(agent)));
+  }
+
   Result<wire::AdminBody> respond(const LogMerger::Request& request) const {
     if (request.agent.id.value() == silent) return Error{Errc::timed_out, "silent"};
     const std::string& directory = disks.at(std::stoul(request.agent.id.value())).directory;
     if (const auto* list = request.body.get_if<wire::ListLoggedTasks>())
-      return wire::AdminBody(wire::LoggedTasks{agentlib::list_logged_tasks(directory, list->jobs)});
+      return wire::AdminBody(wire::LoggedTasks{agentlib::list_logged_tasks(directory, *list)});
     const auto& query = request.body.get<wire::SearchLogs>();
     const std::vector rows(query.cursors.size(), wire::LogMatches{.is_open = are_tasks_open});
     return wire::AdminBody(
@@ -187,6 +200,60 @@ TEST_CASE("output is read only under the role with which it was stored", "[logs]
 
   CHECK(size_as("red") == 8);
   CHECK(size_as("blue") == 0);
+  world.remove_sandbox(0, WallTime(1s));
+  CHECK(size_as("red") == 8);
+  CHECK(size_as("blue") == 0);
+}
+
+TEST_CASE("a search reads archived logs, and reports those that it would have read", "[logs]") {
+  SearchWorld world;
+  world.write(0, 1, "a\n");
+  world.write(1, 2, "b\n");
+  world.write(0, 3, "c\n");
+  world.write(1, 9, "d\n");
+  world.remove_sandbox(0, WallTime(4s));
+  world.archive(0).collect(WallTime(1h));
+  CHECK(world.search({}) == "a\nb\nc\nd\n");
+
+  world.archive(0).collect(WallTime(2h));
+  CHECK(world.search({.since = WallTime(8s)}) == "d\n");
+  CHECK(world.search({.tail = 1}) == "d\n");
+  CHECK(world.notes.empty());
+  CHECK(world.search({.tail = 2}) == "b\nd\n");
+  REQUIRE(world.notes.size() == 1);
+  CHECK_THAT(world.notes[0], Catch::Contains("the logs of 1 task of web.1 were removed"));
+  // Earlier clients would take a gap for a task.
+  CHECK(agentlib::list_logged_tasks(world.disks[0].directory, {}).empty());
+}
+
+TEST_CASE("an archived log with a torn record is still read, and expires", "[logs]") {
+  SearchWorld world;
+  world.write(0, 1, "a\n");
+  world.remove_sandbox(0, WallTime(1s));
+  const std::string log =
+      agentlib::archived_log_directory(world.disks[0].directory, SearchWorld::task_on(0));
+  std::filesystem::resize_file(log + "/record", 3);
+
+  CHECK(world.search({}) == "a\n");
+  world.archive(0).collect(WallTime::max());
+  CHECK(!std::filesystem::exists(log));
+}
+
+TEST_CASE("a search reports the beginning that rotation has removed, if it is in range", "[logs]") {
+  SearchWorld world;
+  world.write(0, 1, "a\n");
+  std::filesystem::remove(world.sandbox(0) + "/stdout");
+  world.write(0, 5, "b\n");
+  std::filesystem::rename(world.sandbox(0) + "/stdout",
+                          agentlib::output_part_path(world.sandbox(0), "stdout", 2, 4));
+  world.write(0, 6, "c\n");
+
+  CHECK(world.search({.since = WallTime(4s)}) == "b\nc\n");
+  CHECK(world.search({.tail = 2}) == "b\nc\n");
+  CHECK(world.notes.empty());
+  CHECK(world.search({}) == "b\nc\n");
+  CHECK(world.search({.tail = 3}) == "b\nc\n");
+  CHECK(world.notes.size() == 2);
 }
 
 }  // namespace
