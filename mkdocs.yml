@@ -32,6 +32,7 @@ nav:
       - Core concepts: concepts.md
       - Jobs and scheduling: jobs.md
       - Agents and containers: agent.md
+      - GPUs: gpus.md
       - Inside a container: containers.md
       - Confined tasks: isolation.md
       - Replicated log: log.md
