@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "agentlib/access/file_requests.hpp"
+#include "agentlib/access/task_log.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "agentlib/retention/archive_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "api/model/caller.hpp"
 #include "api/model/volume_backups.hpp"
@@ -413,29 +413,10 @@ void AdminService::read(Readers::iterator reader) {
       [this, reader, was_open](Result<LogPart> part, std::vector<wire::LogTime> times) {
         on_read(reader, was_open, std::move(part), std::move(times));
       });
-  host_.post_disk([&host = host_, directory = directory_, key,
-                   name = output_name(question.container, question.standard_error), question,
+  host_.post_disk([&host = host_, directory = directory_, question,
                    finish = std::move(finish)]() mutable {
-    const char* file = name.c_str();
-    const LogStart start{
-        .lines = question.lines, .since = question.since, .only_new = question.only_new};
     std::vector<wire::LogTime> times;
-    auto part = with_output_directory(directory, key, [&](const std::string& sandbox) {
-      std::uint64_t offset = question.offset;
-      if (start.lines > 0 || start.since != WallTime{} || start.only_new) {
-        offset = std::max(offset, find_log_start(sandbox, file, start));
-      }
-      auto found = read_log(sandbox, file, offset,
-                            std::clamp<std::uint32_t>(question.size_max, 1, chunk_size_max));
-      times.clear();
-      if (found && !found->data.empty() && question.with_times) {
-        const std::uint64_t end = found->offset + found->data.size();
-        for (const OutputTime& time : log_times(sandbox, file, found->offset, end)) {
-          times.push_back({time.offset, WallTime(std::chrono::milliseconds(time.at))});
-        }
-      }
-      return found;
-    });
+    auto part = read_task_log(directory, question, chunk_size_max, times);
     host.post([finish = std::move(finish), part = std::move(part),
                times = std::move(times)]() mutable { finish(std::move(part), std::move(times)); });
   });

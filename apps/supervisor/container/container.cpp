@@ -35,6 +35,7 @@ void reopen_empty_input() {
 }  // namespace
 
 Container::~Container() {
+  run_poststop_hooks();  // A sidecar that restarts is not disconnected.
   for (const int file : {go_[0], go_[1], status_[0], status_[1]}) {
     if (file >= 0) ::close(file);
   }
@@ -109,6 +110,10 @@ void Container::on_started(pid_t first) const {
 
 void Container::disconnect() {
   network_.disconnect();
+  run_poststop_hooks();
+}
+
+void Container::run_poststop_hooks() {
   if (!std::exchange(needs_poststop_, false)) return;
   const std::string root = run_directory_ + "/rootfs";  // The container's root no longer exists.
   run_hooks(*order_.container, HookStage::poststop, {hook_id(), 0, run_directory_, root});

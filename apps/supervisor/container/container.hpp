@@ -52,6 +52,7 @@ class Container {
   void die_with_supervisor() const;
   bool name_address() const;
   std::string hook_id() const;
+  void run_poststop_hooks();
   bool run_runtime_hooks(pid_t first, std::string& problem);
   void run_creation_hooks(const LaunchReport& report) const;
 

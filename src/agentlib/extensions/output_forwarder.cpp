@@ -172,7 +172,7 @@ bool OutputForwarder::pass_on(const TaskKey& key, Stream& stream, bool has_ended
   const std::string file = output_name(stream.container, stream.standard_error);
   if (!has_ended) stream.is_over = false;  // It was restarted.
   for (;;) {
-    std::string state = state_of(sandbox + "/" + file);
+    std::string state = state_of(output_directory(directory_, key) + "/" + file);
     if ((!has_ended || stream.is_over) && state == stream.state) return true;
     auto part = with_output_directory(directory_, key, [&](const std::string& sandbox) {
       return read_log(sandbox, file.c_str(), stream.offset, forwarded_size_max);

@@ -62,7 +62,8 @@ SandboxKeeper::SandboxKeeper(std::string agent_directory, std::uint32_t kept_max
       kept_max_(kept_max),
       age_max_(std::min<Clock::duration>(age_max, sandbox_age_limit)),
       remove_(std::move(remove)),
-      logs_(directory_, log_limits, end_age_factor * age_max_, remove_) {}
+      logs_(directory_, log_limits, std::chrono::ceil<Duration>(end_age_factor * age_max_),
+            remove_) {}
 
 void SandboxKeeper::insert(Queue& queue, Kept kept) {
   const auto after =
