@@ -1,13 +1,19 @@
-# Writes the files of FOLDER into the source OUTPUT, for src/node/gateway/web/site.hpp. Run as a script:
-#   cmake -DFOLDER=web -DOUTPUT=site_files.cpp -P cmake/embed_files.cmake
+# Writes the files of FOLDER and GENERATED into the source OUTPUT, for src/node/gateway/web/site.hpp. Run as a script:
+#   cmake -DFOLDER=web -DGENERATED=site -DOUTPUT=site_files.cpp -P cmake/embed_files.cmake
 file(GLOB_RECURSE files RELATIVE ${FOLDER} ${FOLDER}/*)
+file(GLOB_RECURSE generated RELATIVE ${GENERATED} ${GENERATED}/*)
+list(APPEND files ${generated})
 list(FILTER files INCLUDE REGEX "\\.(html|js|css|svg|png|json|webmanifest)$")
 list(SORT files)
 set(arrays "")
 set(rows "")
 set(number 0)
 foreach(file IN LISTS files)
-  file(READ ${FOLDER}/${file} hex HEX)
+  if(EXISTS ${FOLDER}/${file})
+    file(READ ${FOLDER}/${file} hex HEX)
+  else()
+    file(READ ${GENERATED}/${file} hex HEX)
+  endif()
   string(LENGTH "${hex}" size)
   math(EXPR size "${size} / 2")
   string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${hex}")

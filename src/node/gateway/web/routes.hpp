@@ -53,6 +53,9 @@ enum class WebHandler : std::uint8_t {
   backup,
 };
 
+// What a `method` does with the session of an interactive command (calls/exec_sessions.hpp).
+enum class ExecStep : std::uint8_t { none, start, read, control };
+
 // Types are written in the notation of openapi/schemas.hpp.
 struct RouteParameter {
   std::string_view name{};  // One that ends in a dot is a prefix.
@@ -95,6 +98,7 @@ struct WebRoute {
   std::string_view options{};
   std::string_view spread{};      // The members of this record argument take its place.
   std::string_view fixed = "{}";  // Arguments that the caller cannot choose, as JSON.
+  ExecStep exec_step = ExecStep::none;
 
   std::vector<RouteParameter> parameters{};  // In the query, besides those of a method or list.
   RouteGuards guards{};

@@ -23,8 +23,10 @@ struct ClientCalls::Exchange {
   Caller caller;
   bool is_head = false;
   std::shared_ptr<HttpReply> reply;  // Null once the response has begun.
-  std::shared_ptr<calls::Connection> connection;
+  std::shared_ptr<CallerClient> owner;
   Client client;
+  ExecStep exec_step = ExecStep::none;
+  std::string exec_session{};
   std::optional<Stream<std::string>> values{};
   std::shared_ptr<HttpStream> out{};
   const char* empty_result = "{}";
@@ -35,6 +37,7 @@ ClientCalls::ClientCalls(const MasterParts& parts, bool is_secure)
       is_secure_(is_secure),
       host_(std::make_shared<runtime::InnerHost>(parts.runtime_host != nullptr ? *parts.runtime_host
                                                                                : parts.host)),
+      exec_sessions_(parts.host),
       alarm_(parts.host.make_alarm([this] {
         for (const ExchangeId id : std::exchange(slow_, {})) read_next(id);
       })) {}
@@ -45,11 +48,25 @@ ClientCalls::~ClientCalls() {
 }
 
 void ClientCalls::start(const WebRoute& route, const WebCall& call) {
-  if (open_.size() >= open_calls_max) {
+  if (open_.size() + exec_sessions_.size() >= open_calls_max) {
     return call.refuse(Errc::overloaded, "too many requests are open; try again later");
   }
   const ExchangeId id = ++last_id_;
-  Exchange& exchange = open(id, call);
+  const bool is_reader = route.exec_step == ExecStep::read;
+  const bool has_session = is_reader || route.exec_step == ExecStep::control;
+  const std::string session = has_session ? call.path[1] : "";
+  const Result<std::shared_ptr<CallerClient>> owner =
+      has_session ? exec_sessions_.join(session, call.sender, is_reader) : make_client(id, call);
+  if (!owner) return call.refuse(owner.error());
+  open_[id] = std::make_unique<Exchange>(
+      Exchange{.caller = call.caller,
+               .is_head = call.request.method == "HEAD",
+               .reply = call.reply,
+               .owner = *owner,
+               .client = (*owner)->client().with_project(call.parameter("project")),
+               .exec_step = route.exec_step,
+               .exec_session = session});
+  Exchange& exchange = *open_[id];
   if (route.handler == WebHandler::backup) {
     exchange.reply.reset();
     calls::start(exchange.client, send_backup, call).then(finisher(id));
@@ -65,7 +82,7 @@ void ClientCalls::start(const WebRoute& route, const WebCall& call) {
   }
 }
 
-ClientCalls::Exchange& ClientCalls::open(ExchangeId id, const WebCall& call) {
+std::shared_ptr<CallerClient> ClientCalls::make_client(ExchangeId id, const WebCall& call) {
   const auto make_backend = [&](runtime::Host&) {
     const bool is_plain = !is_secure_ && !is_loopback(Endpoint{call.request.address, 0});
     // The call would wait for the next leader, which only the HTTP client can reach.
@@ -74,13 +91,7 @@ ClientCalls::Exchange& ClientCalls::open(ExchangeId id, const WebCall& call) {
   const std::shared_ptr<calls::Connection> connection(
       new calls::Connection(*host_, {}, make_backend),
       [host = host_](const calls::Connection* ended) { delete ended; });
-  open_[id] = std::make_unique<Exchange>(
-      Exchange{.caller = call.caller,
-               .is_head = call.request.method == "HEAD",
-               .reply = call.reply,
-               .connection = connection,
-               .client = ClientAccess::make(connection).with_project(call.parameter("project"))});
-  return *open_[id];
+  return std::make_shared<CallerClient>(connection, call.sender);
 }
 
 Result<void> ClientCalls::call_method(ExchangeId id, const WebRoute& route, const WebCall& call) {
@@ -145,6 +156,7 @@ void ClientCalls::finish(ExchangeId id, Result<std::string> json) {
   const auto ended = open_.extract(id);
   if (ended.empty()) return;
   const Exchange& exchange = *ended.mapped();
+  update_exec_session(exchange, json);
   if (exchange.out) {
     if (!json) exchange.out->write(json_refusal(json.error(), exchange.caller).body + "\n");
     exchange.out->close();
@@ -154,7 +166,20 @@ void ClientCalls::finish(ExchangeId id, Result<std::string> json) {
   } else if (exchange.reply) {
     exchange.reply->respond(json_refusal(json.error(), exchange.caller));
   }
-  exchange.connection->close();
+}
+
+void ClientCalls::update_exec_session(const Exchange& exchange, const Result<std::string>& json) {
+  if (exchange.exec_step == ExecStep::none) return;
+  if (exchange.exec_step == ExecStep::start) {
+    if (json) exec_sessions_.add(record_from_json<ExecSession>(*json)->id, exchange.owner);
+    return;
+  }
+  // Abandoned input would stay in this master's memory for as long as the command does not read.
+  const bool is_abandoned =
+      !json && (json.error().code == Errc::cancelled || json.error().code == Errc::timed_out);
+  if (is_abandoned) exchange.owner->close();
+  if (is_abandoned || exchange.exec_step == ExecStep::read)
+    exec_sessions_.remove(exchange.exec_session);
 }
 
 std::function<void(Result<std::string>)> ClientCalls::finisher(ExchangeId id) {

@@ -69,5 +69,6 @@ RouteTable& RouteTable::spreads(Text argument, Text required) {
   return set(&WebRoute::spread, argument).set(&WebRoute::required, required);
 }
 RouteTable& RouteTable::fixes(Text arguments) { return set(&WebRoute::fixed, arguments); }
+RouteTable& RouteTable::in_exec_session(ExecStep step) { return set(&WebRoute::exec_step, step); }
 
 }  // namespace cluster::gateway

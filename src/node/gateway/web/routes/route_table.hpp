@@ -58,6 +58,7 @@ class RouteTable {
 
   RouteTable& spreads(Text argument, Text required = {});
   RouteTable& fixes(Text arguments);
+  RouteTable& in_exec_session(ExecStep);
 
   std::vector<WebRoute> routes() && { return std::move(routes_); }
 

@@ -214,6 +214,31 @@ void add_task_routes(RouteTable& table) {
       .fixes(R"({"output_size_max": 8388608})");
 }
 
+void add_exec_session_routes(RouteTable& table) {
+  table.post("exec/{task}/start", "start_exec", "Start an interactive command in a task")
+      .note(
+          "Request its output within 30 seconds, or it is ended. Only requests with the same "
+          "credentials can use the session.")
+      .needs(Right::exec)
+      .calls("terminal size environment container")
+      .in_exec_session(ExecStep::start);
+  const auto use = [&](const char* path, const char* id, const char* summary,
+                       ExecStep step = ExecStep::control) -> RouteTable& {
+    return table.post(path, id, summary)
+        .needs(Right::exec)
+        .calls()
+        .spreads("session")
+        .in_exec_session(step);
+  };
+  use("exec-sessions/{id}/output", "exec_output", "Stream the output of a command", ExecStep::read)
+      .note("The last event has the exit status. Closing the response ends the command.");
+  use("exec-sessions/{id}/input", "write_exec", "Write to the input of a command")
+      .note("Waits while the command does not read. Cancelling the request ends the command.");
+  use("exec-sessions/{id}/close-input", "close_exec_input", "End the input of a command");
+  use("exec-sessions/{id}/resize", "resize_exec", "Resize the terminal of a command");
+  use("exec-sessions/{id}/signal", "signal_exec", "Send a signal to a command");
+}
+
 void add_planning_routes(RouteTable& table) {
   table.subject("Planning");
   table.post("plan", "plan", "Show what a job file or a drain would change")
@@ -241,6 +266,7 @@ void add_workload_routes(RouteTable& table) {
   add_job_routes(table);
   add_schedule_routes(table);
   add_task_routes(table);
+  add_exec_session_routes(table);
   add_planning_routes(table);
 }
 
