@@ -24,6 +24,7 @@ import { rolesView } from "./views/roles.js";
 import { routesView } from "./views/routes.js";
 import { runView } from "./views/run.js";
 import { schedulesView } from "./views/schedules.js";
+import { secretsView } from "./views/secrets.js";
 import { serviceView } from "./views/service.js";
 import { servicesView } from "./views/services.js";
 import { tasksView } from "./views/tasks.js";
@@ -36,6 +37,7 @@ const ROUTES = [
   { pattern: "projects", open: projectsView },
   { pattern: "services", open: servicesView },
   { pattern: "services/:name", open: serviceView },
+  { pattern: "services/:name/:part", open: serviceView },
   { pattern: "deploy", open: deployView },
   { pattern: "jobs", open: jobsView },
   { pattern: "jobs/:id", open: jobView },
@@ -55,6 +57,7 @@ const ROUTES = [
   { pattern: "events", open: eventsView },
   { pattern: "logs", open: logsView },
   { pattern: "metrics", open: metricsView },
+  { pattern: "secrets", open: secretsView },
   { pattern: "audit", open: auditView },
   { pattern: "permissions", open: grantsView },
   { pattern: "permissions/tokens", open: tokensView },
@@ -62,26 +65,21 @@ const ROUTES = [
   { pattern: "login", open: loginView },
 ];
 
-/** @type {[string, string][]} */
-const PLACES = [
-  ["", "Overview"],
-  ["projects", "Projects"],
-  ["services", "Services"],
-  ["jobs", "Jobs"],
-  ["schedules", "Schedules"],
-  ["tasks", "Tasks"],
-  ["routes", "Ingress"],
-  ["volumes", "Volumes"],
-  ["agents", "Agents"],
-  ["pools", "Node pools"],
-  ["frameworks", "Frameworks"],
-  ["roles", "Roles"],
-  ["events", "Events"],
-  ["logs", "Logs"],
-  ["metrics", "Metrics"],
-  ["audit", "Audit log"],
-  ["permissions", "Permissions"],
-];
+/** @type {Record<string, Record<string, string>>} The groups of the menu, with paths and labels. */
+const MENU = {
+  "": { "": "Overview" },
+  Workloads: {
+    projects: "Projects",
+    services: "Services",
+    jobs: "Jobs",
+    schedules: "Schedules",
+    tasks: "Tasks",
+    frameworks: "Frameworks",
+  },
+  Infrastructure: { agents: "Agents", pools: "Node pools", routes: "Ingress", volumes: "Volumes" },
+  Monitoring: { events: "Events", logs: "Logs", metrics: "Metrics" },
+  Access: { roles: "Roles", permissions: "Permissions", secrets: "Secrets", audit: "Audit log" },
+};
 
 /** @type {Record<string, string>} Views that belong to another place. */
 const BELONGS_TO = { run: "jobs", deploy: "services" };
@@ -102,6 +100,19 @@ const unknownView = () => ({
     h("p", null, h("a", { href: to`` }, "Go to the overview")),
   ],
 });
+
+/** @param {string} current */
+const menuOf = (current) =>
+  Object.entries(MENU).map(([group, places]) => [
+    group ? h("p", { class: "group", "aria-hidden": "true" }, group) : null,
+    h(
+      "ul",
+      { "aria-label": group || null },
+      Object.entries(places).map(([path, label]) =>
+        h("li", null, h("a", { href: to`` + path, "aria-current": path === current && "page" }, label)),
+      ),
+    ),
+  ]);
 
 function drawNavigation() {
   const place = openPath.split("/")[0];
@@ -126,24 +137,7 @@ function drawNavigation() {
   const navigation = byId("navigation");
   navigation.classList.toggle("open", isMenuOpen);
   render(navigation, [
-    h(
-      "ul",
-      null,
-      PLACES.map(([path, label]) =>
-        h(
-          "li",
-          null,
-          h(
-            "a",
-            {
-              href: to`` + path,
-              "aria-current": path === (BELONGS_TO[place] ?? place) ? "page" : null,
-            },
-            label,
-          ),
-        ),
-      ),
-    ),
+    h("div", null, menuOf(BELONGS_TO[place] ?? place)),
     h(
       "div",
       { class: "settings" },

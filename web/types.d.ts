@@ -40,7 +40,10 @@ interface List<Row> {
 interface Amount {
   name: string;
   total: number;
-  used: number;
+  used: number; // Reserved.
+  measured?: number;
+  reclaimable?: number;
+  reclaimed?: number;
 }
 
 interface Overview {
@@ -50,7 +53,7 @@ interface Overview {
   tasks: Record<string, number>;
   resources: Amount[];
   masters: { id: number; endpoint: string; reachable: boolean; leads: boolean }[];
-  problems: { kind: string; id: string; message: string; blocks?: boolean }[];
+  problems: { kind: string; id: string; name?: string; message: string; blocks?: boolean }[];
   problems_total?: number;
   services?: { total: number; broken: number; troubled: number; deploying: number };
   worst_services?: ServiceRow[];
@@ -69,6 +72,12 @@ interface AgentRow {
   cpus: number;
   mem_used: number;
   mem: number;
+  cpus_measured: number;
+  cpus_reclaimable: number;
+  cpus_reclaimed: number;
+  mem_measured: number;
+  mem_reclaimable: number;
+  mem_reclaimed: number;
   resources: string;
   since: string;
   isolation: string;
@@ -212,6 +221,7 @@ interface VersionCount {
   ready: number;
 }
 interface ServiceRow {
+  problem?: string; // It is in a crash loop.
   restarts?: number;
   name: string;
   version: number;
@@ -260,6 +270,7 @@ interface ServiceVersion {
   settings: ServiceSettings;
 }
 interface Service {
+  problem?: string;
   restarts?: number;
   name: string;
   role?: string;

@@ -23,6 +23,12 @@ export function path(texts, ...parts) {
   return texts.reduce((all, text, i) => all + encodeURIComponent(parts[i - 1]) + text);
 }
 
+/**
+ * Encodes bytes for a field of a request.
+ * @param {Iterable<number>} bytes
+ */
+export const base64 = (bytes) => btoa(Array.from(bytes, (one) => String.fromCharCode(one)).join(""));
+
 /** @param {string} where A path below the API's root, with its query. */
 export function urlOf(where) {
   return ROOT + where;
@@ -130,11 +136,12 @@ export async function post(where, body, type) {
  * Yields the values of a route that streams lines of JSON.
  * @param {string} where @param {AbortSignal} signal @returns {AsyncGenerator<any>}
  */
-export async function* stream(where, signal) {
+export async function* stream(where, signal, method = "GET") {
   const lost = () => {
     throw new ApiError(0, "The master does not respond.");
   };
-  const response = await fetch(urlOf(where), { signal, redirect: "manual" }).catch(lost);
+  const headers = { "X-Cluster-Request": "1" };
+  const response = await fetch(urlOf(where), { method, headers, signal, redirect: "manual" }).catch(lost);
   if (response.type === "opaqueredirect") {
     moveToLeader();
     throw new ApiError(0, "Another master leads now.");
@@ -148,7 +155,7 @@ export async function* stream(where, signal) {
     rest = lines.pop() ?? "";
     for (const line of lines) {
       const data = JSON.parse(line);
-      if (data.error) throw errorOf(0, line);
+      if (data.error && data.code) throw errorOf(0, line);
       yield data;
     }
   }

@@ -35,12 +35,26 @@ export function badge(state, note, text = state) {
   return h("span", { class: `badge ${toneOf(state)}` }, note ? `${text}, ${note}` : text);
 }
 
-/** @param {{state: string, ready: boolean | null, healthy: boolean | null}} task */
+/** @param {{state: string, reason: string, ready: boolean | null, healthy: boolean | null}} task */
 export function taskBadge(task) {
+  if (task.state === "failed" && task.reason === "evicted") return badge("evicted");
   if (task.state !== "running") return badge(task.state);
-  return badge(
-    "running",
-    task.healthy === false ? "unhealthy" : task.ready === false ? "not ready" : "",
+  if (task.healthy === false) return badge("failed", "unhealthy", "running");
+  return task.ready === false ? badge("waiting", "not ready", "running") : badge("running");
+}
+
+/**
+ * Links to the parts of a view.
+ * @param {string} label @param {[string, string][]} parts Their names and labels.
+ * @param {string} chosen @param {(name: string) => string} linkOf
+ */
+export function tabs(label, parts, chosen, linkOf) {
+  return h(
+    "nav",
+    { class: "tabs", "aria-label": label },
+    parts.map(([name, text]) =>
+      h("a", { key: name, href: linkOf(name), "aria-current": name === chosen && "page" }, text),
+    ),
   );
 }
 

@@ -1,9 +1,20 @@
-// Answers "why does it wait?": what prevents something from running, and what would help.
+// Answers "why does it not work?": what prevents something from running, and what would help.
 import { ApiError, get, path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { adviceFor, callout } from "./basics.js";
 
-/** @typedef {{summary: string, reasons: string[], changes: string[]}} Answer */
+/** @typedef {{cause?: string, summary: string, reasons: string[], changes: string[]}} Answer */
+
+/** @type {Record<string, string>} The causes that `cluster why` names. */
+const TITLES = {
+  crash_loop: "It crashes repeatedly",
+  out_of_memory: "It runs out of memory",
+  failing_checks: "Its checks do not pass",
+  agent_absent: "An agent is absent",
+  waiting: "Why it is pending",
+  failed: "It has failed",
+  deployment_failed: "Its deployment has failed",
+};
 
 export class Explanation {
   #page;
@@ -13,6 +24,7 @@ export class Explanation {
   /** @type {ApiError | null} */
   #error = null;
   #isAsking = false;
+  #cause = "";
 
   /** @param {import("../core/page.js").Page} page @param {string} name A task, a job or a service. */
   constructor(page, name) {
@@ -23,13 +35,16 @@ export class Explanation {
   /**
    * The master examines every agent for the answer, so it is only asked on request.
    * @param {string} [known] What is known without asking.
+   * @param {string} [cause] The likely cause. @param {"wait" | "bad"} [tone]
    * @returns {Content}
    */
-  render(known) {
+  render(known, cause = "waiting", tone = "wait") {
+    if (cause !== this.#cause) this.#answer = null; // It explains an earlier problem.
+    this.#cause = cause;
     const answer = this.#answer;
     return callout(
-      "wait",
-      h("strong", null, "Why it is pending"),
+      tone,
+      h("strong", null, TITLES[answer?.cause ?? ""] ?? TITLES[cause]),
       answer
         ? [
             h("p", null, answer.summary),

@@ -53,6 +53,11 @@ export class RowList {
     page.atEnd(() => clearTimeout(this.#typing));
   }
 
+  /** The rows of the present page. */
+  get rows() {
+    return this.#watch.data?.rows ?? [];
+  }
+
   /** The query of the URL changed. */
   changed() {
     const path = this.#path();

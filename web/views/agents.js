@@ -1,36 +1,16 @@
 // All agents, and one agent with its tasks.
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
-import {
-  amount,
-  count,
-  countOf,
-  dateText,
-  percent,
-  resourceAmount,
-  resourceName,
-  scalarsOf,
-  size,
-} from "../core/format.js";
+import { count, countOf, dateText, scalarsOf } from "../core/format.js";
 import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
-import {
-  badge,
-  callout,
-  facts,
-  heading,
-  meter,
-  section,
-  since,
-  whenLoaded,
-} from "../parts/basics.js";
+import { badge, callout, facts, heading, since, whenLoaded } from "../parts/basics.js";
 import { eventCard } from "../parts/event_list.js";
 import { planOfDrain } from "../parts/plan.js";
 import { RowList } from "../parts/row_list.js";
 import { UsagePlots } from "../parts/usage_plots.js";
+import { amountOf, utilizationCard, utilizationCell } from "../parts/utilization.js";
 import { taskList } from "./tasks.js";
-
-const MEGABYTE = 1024 * 1024;
 
 /**
  * Returns what matters first: whether the agent is there, then whether it takes tasks.
@@ -38,20 +18,9 @@ const MEGABYTE = 1024 * 1024;
  */
 const standing = (agent) => (agent.state === "registered" ? agent.service : agent.state);
 
-/** @param {number} used @param {number} total @param {string} text */
-function usedCell(used, total, text) {
-  const part = total > 0 ? used / total : 0;
-  return h(
-    "div",
-    { class: "used", title: text },
-    h(
-      "div",
-      { class: part > 0.9 ? "bar full" : "bar" },
-      h("div", { style: { "--part": Math.min(part, 1) } }),
-    ),
-    percent(part),
-  );
-}
+/** @param {AgentRow} agent */
+const agentBadge = (agent) =>
+  standing(agent) === "active" && agent.problem ? badge("waiting", "", "degraded") : badge(standing(agent));
 
 /** @param {import("../core/page.js").Page} page @returns {View} */
 export function agentsView(page) {
@@ -84,29 +53,19 @@ export function agentsView(page) {
           agent.problem ? h("small", { class: "narrow" }, agent.problem) : null,
         ],
       },
-      { label: "State", sort: "state", cell: (agent) => badge(standing(agent)) },
+      { label: "State", sort: "state", cell: agentBadge },
       { label: "Tasks", sort: "tasks", isNumber: true, cell: (agent) => count(agent.tasks) },
       {
         label: "CPUs",
         sort: "cpus_used",
         isWide: true,
-        cell: (agent) =>
-          usedCell(
-            agent.cpus_used,
-            agent.cpus,
-            `${amount(agent.cpus_used)} of ${amount(agent.cpus)} CPUs reserved`,
-          ),
+        cell: (agent) => utilizationCell(amountOf(agent, "cpus")),
       },
       {
         label: "Memory",
         sort: "mem_used",
         isWide: true,
-        cell: (agent) =>
-          usedCell(
-            agent.mem_used,
-            agent.mem,
-            `${size(agent.mem_used * MEGABYTE)} of ${size(agent.mem * MEGABYTE)} reserved`,
-          ),
+        cell: (agent) => utilizationCell(amountOf(agent, "mem")),
       },
       {
         label: "Problem",
@@ -196,19 +155,12 @@ function actionsFor(agent, page) {
 }
 
 /** @param {Agent} agent */
-function metersOf(agent) {
-  const total = { cpus: agent.cpus, mem: agent.mem, ...scalarsOf(agent.resources) };
-  const used = { ...scalarsOf(agent.used ?? ""), cpus: agent.cpus_used, mem: agent.mem_used };
-  return Object.entries(total)
-    .filter(([name]) => name in used)
-    .map(([name, all]) => {
-      const now = /** @type {Record<string, number>} */ (used)[name];
-      return meter({
-        label: resourceName(name),
-        part: all > 0 ? now / all : 0,
-        text: `${resourceAmount(name, now)} of ${resourceAmount(name, all)}`,
-      });
-    });
+function amountsOf(agent) {
+  const used = scalarsOf(agent.used ?? "");
+  const others = Object.entries(scalarsOf(agent.resources))
+    .filter(([name]) => name in used && name !== "cpus" && name !== "mem")
+    .map(([name, total]) => ({ name, total, used: used[name] }));
+  return [amountOf(agent, "cpus"), amountOf(agent, "mem"), ...others];
 }
 
 /** @param {Agent} agent */
@@ -273,7 +225,7 @@ export function agentView(page) {
       heading({
         above: h("a", { href: to`agents` }, "Agents"),
         title: watch.data?.hostname || id,
-        state: watch.data ? badge(standing(watch.data)) : null,
+        state: watch.data ? agentBadge(watch.data) : null,
         actions: watch.data ? actionsFor(watch.data, page) : null,
       }),
       whenLoaded(
@@ -283,7 +235,7 @@ export function agentView(page) {
           h(
             "div",
             { class: "columns" },
-            section("Reserved resources", metersOf(agent)),
+            utilizationCard(amountsOf(agent)),
             h(
               "section",
               { class: "card", "aria-label": "Details" },

@@ -5,8 +5,9 @@ import { count, countOf, dateText, duration, resources } from "../core/format.js
 import { runOf } from "../core/runs.js";
 import { to, withQuery } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
-import { badge, callout, facts, heading, section, since, whenLoaded } from "../parts/basics.js";
+import { badge, callout, facts, heading, section, since, tabs, whenLoaded } from "../parts/basics.js";
 import { Explanation } from "../parts/explanation.js";
+import { failureText, JobHealth } from "../parts/health.js";
 import { LastLines } from "../parts/last_lines.js";
 import { StageGraph, conditionOf, stateOf } from "../parts/stage_graph.js";
 import { Timeline } from "../parts/timeline.js";
@@ -85,6 +86,13 @@ export function jobView(page) {
   let timeline = null;
   const why = new Explanation(page, id);
   const lastLines = new LastLines(page);
+  const health = new JobHealth(page);
+
+  /** @param {Job} job */
+  const healthOf = (job) => {
+    health.follow([job]);
+    return health.badge(job);
+  };
 
   /** @param {Job} job */
   const scaleButton = (job) =>
@@ -163,7 +171,6 @@ export function jobView(page) {
     const last = failures.data?.rows[0];
     if (!job.message && !last) return null;
     const hasFailed = job.state === "failed" || job.failed > 0;
-    const exit = last === undefined || last.exit === null ? "" : ` with exit code ${last.exit}`;
     const attempts = countOf(Math.max(job.failures, 1), "attempt");
     const isRepeated = hasFailed && job.message?.endsWith(`failed once: exit code ${last?.exit}`);
     return callout(
@@ -174,7 +181,7 @@ export function jobView(page) {
             "p",
             null,
             hasFailed
-              ? `${last.name || last.id} failed${exit}. `
+              ? `${last.name || last.id} ${failureText(last)}. `
               : `${attempts} failed and ${job.failures > 1 ? "were" : "was"} repeated. `,
             h(
               "a",
@@ -221,23 +228,11 @@ export function jobView(page) {
     const isTimeline = page.query.get("show") === "timeline";
     if (isTimeline) timeline ??= new Timeline(page, id);
     return [
-      h(
-        "nav",
-        { class: "tabs", "aria-label": "Tasks" },
-        [
-          ["", "Tasks"],
-          ["timeline", "Timeline"],
-        ].map(([show, label]) =>
-          h(
-            "a",
-            {
-              key: show,
-              href: withQuery({ show }),
-              "aria-current": isTimeline === (show !== "") ? "page" : null,
-            },
-            label,
-          ),
-        ),
+      tabs(
+        "Tasks",
+        Object.entries({ "": "Tasks", timeline: "Timeline" }),
+        isTimeline ? "timeline" : "",
+        (show) => withQuery({ show }),
       ),
       isTimeline
         ? h(
@@ -255,7 +250,7 @@ export function jobView(page) {
       heading({
         above: h("a", { href: to`jobs` }, "Jobs"),
         title: watch.data?.name || id,
-        state: watch.data ? badge(watch.data.state) : null,
+        state: watch.data ? healthOf(watch.data) : null,
         actions: watch.data ? actionsOf(watch.data) : null,
       }),
       whenLoaded(

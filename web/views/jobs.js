@@ -2,7 +2,8 @@
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { to } from "../core/router.js";
-import { badge, heading, since } from "../parts/basics.js";
+import { heading, since } from "../parts/basics.js";
+import { JobHealth } from "../parts/health.js";
 import { RowList } from "../parts/row_list.js";
 
 /** @typedef {{waiting: number, launched: number, succeeded: number, failed: number}} Progress */
@@ -38,6 +39,7 @@ export function progressBar({ waiting, launched, succeeded, failed }) {
 
 /** @param {import("../core/page.js").Page} page @returns {View} */
 export function jobsView(page) {
+  const health = new JobHealth(page);
   /** @type {RowList<JobRow>} */
   const jobs = new RowList(page, {
     path: "jobs",
@@ -66,7 +68,7 @@ export function jobsView(page) {
           h("small", null, job.id),
         ],
       },
-      { label: "State", sort: "state", cell: (job) => badge(job.state) },
+      { label: "State", sort: "state", cell: (job) => health.badge(job) },
       { label: "Tasks", sort: "tasks", cell: progressBar },
       { label: "Kind", sort: "kind", isWide: true, cell: (job) => job.kind },
       {
@@ -85,13 +87,11 @@ export function jobsView(page) {
   });
   return {
     title: () => "Jobs",
-    render: () => [
-      heading({
-        title: "Jobs",
-        actions: h("a", { class: "button primary", href: to`run` }, "Run a job"),
-      }),
-      jobs.render(),
-    ],
+    render() {
+      health.follow(jobs.rows);
+      const actions = h("a", { class: "button primary", href: to`run` }, "Run a job");
+      return [heading({ title: "Jobs", actions }), jobs.render()];
+    },
     changed: () => jobs.changed(),
   };
 }

@@ -1,10 +1,11 @@
 // The whole cluster at once: services, what needs attention, what is reserved, and every agent.
 import { h } from "../core/dom.js";
-import { count, countOf, percent, resourceAmount, resourceName } from "../core/format.js";
+import { count, countOf, percent } from "../core/format.js";
 import { to } from "../core/router.js";
 import { AgentMap, MAP_FIELDS, usedPart } from "../parts/agent_map.js";
-import { badge, heading, meter, section, since, taskBadge, whenLoaded } from "../parts/basics.js";
+import { badge, heading, section, since, taskBadge, whenLoaded } from "../parts/basics.js";
 import { instancesBar } from "../parts/instances.js";
+import { utilizationCard } from "../parts/utilization.js";
 import { serviceBadge } from "./services.js";
 import { taskLink } from "./tasks.js";
 
@@ -19,10 +20,10 @@ function problemRow(problem) {
     job: to`jobs/${problem.id}`,
     framework: to`frameworks/${problem.id}`,
   }[problem.kind];
-  const name = `${problem.kind} ${problem.id}`.replace(/^agent agent-/, "agent-");
+  const name = `${problem.kind} ${problem.name || problem.id}`.replace(/^agent agent-/, "agent-");
   return h(
     "li",
-    { key: name + problem.message, class: problem.blocks === false ? "wait" : "bad" },
+    { key: problem.kind + problem.id + problem.message, class: problem.blocks === false ? "wait" : "bad" },
     href ? h("a", { href }, name) : h("strong", null, name),
     h("span", null, problem.message),
   );
@@ -150,11 +151,7 @@ function agentBar(agent) {
     { key: agent.id },
     h("a", { href: to`agents/${agent.id}` }, agent.hostname || agent.id),
     isThere && agent.service === "active"
-      ? h(
-          "div",
-          { class: part > 0.9 ? "bar full" : "bar" },
-          h("div", { style: { "--part": Math.min(1, part) } }),
-        )
+      ? h("div", { class: "bar" }, h("div", { style: { "--part": Math.min(1, part) } }))
       : badge(isThere ? agent.service : agent.state),
     h("small", null, `${percent(part)} reserved, ${countOf(agent.tasks, "task")}`),
   );
@@ -219,18 +216,10 @@ export function overviewView(page) {
             { class: "aside" },
             attention(data),
             section(
-              "Reserved resources",
-              data.resources.map(({ name, total, used }) =>
-                meter({
-                  label: resourceName(name),
-                  part: total > 0 ? used / total : 0,
-                  text: `${resourceAmount(name, used)} of ${resourceAmount(name, total)}, ${percent(total > 0 ? used / total : 0)}`,
-                }),
-              ),
+              "Masters",
               h(
                 "p",
                 { class: "masters" },
-                "Masters ",
                 data.masters.map((master) =>
                   h(
                     "span",
@@ -248,6 +237,7 @@ export function overviewView(page) {
           h(
             "div",
             { class: "stack" },
+            utilizationCard(data.resources),
             agentsSection(),
             section("Latest failures", whenLoaded(failures, latestFailures)),
           ),

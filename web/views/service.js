@@ -4,14 +4,16 @@ import { h } from "../core/dom.js";
 import { count, countOf } from "../core/format.js";
 import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
-import { badge, callout, facts, heading, section, since, whenLoaded } from "../parts/basics.js";
+import { badge, callout, facts, heading, section, since, tabs, whenLoaded } from "../parts/basics.js";
 import { changesButton, versionChanges } from "../parts/changes.js";
 import { eventCard } from "../parts/event_list.js";
 import { Explanation } from "../parts/explanation.js";
+import { failureText, isOutOfMemory } from "../parts/health.js";
 import { instancesBar, readyOf } from "../parts/instances.js";
 import { LastLines } from "../parts/last_lines.js";
 import { LogSearch } from "../parts/log_search.js";
 import { reachOf } from "../parts/reach.js";
+import { Terminal } from "../parts/terminal.js";
 import { UsagePlots } from "../parts/usage_plots.js";
 import { serviceBadge } from "./services.js";
 import { outputLink } from "./task_parts.js";
@@ -166,7 +168,7 @@ function versionsOf(service, page) {
   /** @param {ServiceVersion} one */
   const stateOf = ({ version, outcome }) => {
     if (version === deployment?.to) return badge("starting", "", "being deployed");
-    if (version === service.version) return badge("active", "", "current");
+    if (version === service.version) return badge("current");
     if (outcome === "succeeded" || outcome === "running") return "";
     return badge(outcome === "cancelled" ? "stopped" : "failed", "", outcome.replace("_", " "));
   };
@@ -286,54 +288,110 @@ function detailsOf(service) {
   );
 }
 
-/** @param {Page} page @returns {View} */
-export function serviceView(page) {
-  const { name } = page.params;
-  /** @type {import("../core/watch.js").Watch<Service>} */
-  const watch = page.watch(path`services/${name}`);
+const TABS = {
+  overview: "Overview",
+  tasks: "Tasks",
+  logs: "Logs",
+  usage: "Usage",
+  versions: "Versions",
+  terminal: "Terminal",
+};
+
+/** @param {Service} service */
+const jobsOf = ({ versions }) => versions.map(({ job }) => job).join(",");
+
+/**
+ * Opens one tab, which requests only its own data.
+ * @param {string} tab @param {Service} first @param {Page} page
+ * @returns {{render: (service: Service) => Content, changed?: () => void}}
+ */
+function openTab(tab, first, page) {
+  const { name } = first;
+  if (tab === "versions") return { render: (service) => versionsOf(service, page) };
+  if (tab === "usage") return new UsagePlots(page, { service: name });
+  if (tab === "logs") {
+    const logs = new LogSearch(page, { name });
+    return { render: () => section("Logs", logs.render()) };
+  }
+  if (tab === "tasks") {
+    const filter = { job: jobsOf(first) };
+    const tasks = taskList(page, filter, "The service has no instance.");
+    return {
+      changed: () => tasks.changed(),
+      render(service) {
+        if (filter.job !== jobsOf(service)) {
+          filter.job = jobsOf(service);
+          tasks.changed();
+        }
+        return tasks.render();
+      },
+    };
+  }
   /** @type {import("../core/watch.js").Watch<{instances: Instance[]}>} */
   const places = page.watch(path`services/${name}/instances`);
-  const explanation = new Explanation(page, name);
+  if (tab === "terminal") {
+    const terminal = new Terminal(page);
+    const targetOf = (/** @type {Instance} */ { task, hostname }) => ({ task, label: `${task} on ${hostname}` });
+    return { render: () => whenLoaded(places, ({ instances }) => terminal.render(instances.map(targetOf))) };
+  }
   const events = eventCard(page, { service: name });
+  return {
+    render: (service) => [
+      h("div", { class: "columns" }, detailsOf(service), events()),
+      places.data ? reachOf(service, places.data.instances) : null,
+    ],
+  };
+}
+
+/** @param {Service} service @param {TaskRow | null} failed @param {Explanation} explanation */
+function troubleOf(service, failed, explanation) {
+  const { instances, counts, problem, version } = service;
+  const ready = readyOf(service);
+  if (service.is_stopping) return null;
+  if (problem) return explanation.render(sentence(problem), "crash_loop", "bad");
+  if (ready >= instances) return null;
+  const isUnready = counts.some((one) => one.running > one.ready);
+  return explanation.render(
+    `${count(ready)} of ${countOf(instances, "instance")} ${instances === 1 ? "is" : "are"} ready.`,
+    isUnready ? "failing_checks" : failed && isOutOfMemory(failed) ? "out_of_memory" : "waiting",
+    ready === 0 && version > 0 ? "bad" : "wait",
+  );
+}
+
+/** @param {Page} page @returns {View} */
+export function serviceView(page) {
+  const { name, part } = page.params;
+  const chosen = Object.hasOwn(TABS, part) ? part : "overview";
+  /** @type {import("../core/watch.js").Watch<Service>} */
+  const watch = page.watch(path`services/${name}`);
+  const explanation = new Explanation(page, name);
   const lastLines = new LastLines(page);
-  const usage = new UsagePlots(page, { service: name });
-  const logs = new LogSearch(page, { name });
-  /** @type {Record<string, string>} The jobs of its versions. */
-  const filter = { job: "" };
-  /** @type {import("../parts/row_list.js").RowList<TaskRow> | null} */
-  let tasks = null;
+  /** @type {ReturnType<typeof openTab> | null} */
+  let tab = null;
   /** @type {import("../core/watch.js").Watch<List<TaskRow>> | null} */
   let failures = null;
 
   /** @param {Service} service */
-  const tasksOf = ({ versions }) => {
-    const jobs = versions.map(({ job }) => job).join(",");
-    if (filter.job !== jobs) {
-      filter.job = jobs;
-      const latest = `tasks?limit=1&state=failed&sort=updated&order=desc&job=${encodeURIComponent(jobs)}`;
-      tasks?.changed();
-      failures?.setPath(latest);
-      tasks ??= taskList(page, filter, "The service has no instance.");
-      failures ??= page.watch(latest);
-    }
-    return tasks;
+  const recentFailure = (service) => {
+    const latest = path`tasks?limit=1&state=failed&sort=updated&order=desc&job=${jobsOf(service)}`;
+    failures ??= page.watch(latest);
+    failures.setPath(latest);
+    const failed = failures.data?.rows[0];
+    return failed && Date.now() - new Date(failed.updated ?? 0).getTime() < RECENT ? failed : null;
   };
 
   /**
    * Leads to the output that explains a failure. Another instance may have replaced it already.
-   * @param {Service} service
+   * @param {Service} service @param {TaskRow} failed
    */
-  const latestFailure = (service) => {
-    const failed = failures?.data?.rows[0];
-    if (!failed || Date.now() - new Date(failed.updated ?? 0).getTime() > RECENT) return null;
-    const exit = failed.exit === null ? "" : ` with exit code ${failed.exit}`;
+  const latestFailure = (service, failed) => {
     const isReplaced = readyOf(service) >= service.instances;
     return callout(
       isReplaced ? "calm" : "bad",
       h(
         "p",
         null,
-        `${failed.name || failed.id} failed${exit}, `,
+        `${failed.name || failed.id} ${failureText(failed)}, `,
         since(failed.updated),
         isReplaced ? " ago, and was replaced. " : " ago. ",
         h("a", { href: outputLink(failed) }, "Read its output"),
@@ -361,7 +419,8 @@ export function serviceView(page) {
       whenLoaded(
         watch,
         (service) => {
-          const list = tasksOf(service);
+          const failed = recentFailure(service);
+          tab ??= openTab(chosen, service, page);
           return [
             service.is_newer
               ? callout(
@@ -374,25 +433,15 @@ export function serviceView(page) {
                 )
               : null,
             deploymentOf(service),
-            readyOf(service) < service.instances
-              ? explanation.render(
-                  `${count(readyOf(service))} of ${countOf(service.instances, "instance")} ${service.instances === 1 ? "is" : "are"} ready.`,
-                )
-              : null,
-            latestFailure(service),
-            h("div", { class: "columns" }, detailsOf(service), events()),
-            places.data ? reachOf(service, places.data.instances) : null,
-            usage.render(),
-            h("h2", null, "Versions"),
-            versionsOf(service, page),
-            h("h2", null, "Tasks"),
-            list?.render(),
-            section("Logs", logs.render()),
+            troubleOf(service, failed, explanation),
+            tabs("Parts of the service", Object.entries(TABS), chosen, (one) => to`services/${name}/${one}`),
+            failed && chosen === "overview" ? latestFailure(service, failed) : null,
+            tab.render(service),
           ];
         },
         "There is no such service.",
       ),
     ],
-    changed: () => tasks?.changed(),
+    changed: () => tab?.changed?.(),
   };
 }

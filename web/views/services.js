@@ -22,12 +22,15 @@ const DEPLOYMENTS = {
 
 /**
  * What matters most about a service: its deployment, missing instances, or that all is well.
- * @param {{deployment: string | null, instances: number, counts: VersionCount[]}} service
+ * @param {{deployment: string | null, instances: number, counts: VersionCount[], version: number,
+ *   problem?: string}} service
  */
-export function serviceBadge({ deployment, instances, counts }) {
+export function serviceBadge({ deployment, instances, counts, version, problem }) {
   const [text, state] = DEPLOYMENTS[deployment ?? ""] ?? [];
-  if (text) return badge(state, "", text);
   const ready = readyOf({ counts });
+  const isDown = ready === 0 && instances > 0 && version > 0 && deployment !== "removing";
+  if (problem && deployment !== "removing") return badge("failed", "", "crash loop");
+  if (text && !isDown) return badge(state, "", text);
   if (ready < instances) return badge(ready === 0 ? "failed" : "waiting", "", `${ready} ready`);
   return instances === 0 ? badge("stopped", "", "scaled to 0") : badge("running");
 }

@@ -10,13 +10,15 @@ import {
   heading,
   section,
   since,
+  tabs,
   taskBadge,
   toneOf,
   whenLoaded,
 } from "../parts/basics.js";
 import { Explanation } from "../parts/explanation.js";
+import { isOutOfMemory } from "../parts/health.js";
 import { historyOf } from "../parts/task_history.js";
-import { filesPart, outputPart, settingsPart, usagePart } from "./task_parts.js";
+import { filesPart, outputPart, settingsPart, terminalPart, usagePart } from "./task_parts.js";
 
 const ENDED = ["finished", "failed", "killed", "lost", "error", "dropped"];
 
@@ -28,6 +30,7 @@ const PARTS = {
   output: ["Output", outputPart],
   files: ["Files", filesPart],
   usage: ["Usage", usagePart],
+  terminal: ["Terminal", terminalPart],
   settings: ["Settings", settingsPart],
 };
 
@@ -52,11 +55,17 @@ function reasonOf(task, explanation) {
         ? `It was ended by signal ${task.exit - 128}. `
         : `It exited with code ${task.exit}. `;
   if (task.state === "waiting") return explanation.render(task.why || "It will be placed soon.");
+  if (task.state === "running" && (task.healthy === false || task.ready === false)) {
+    return explanation.render(task.why, "failing_checks", task.healthy === false ? "bad" : "wait");
+  }
   if (!hasEnded(task)) return task.why ? callout("calm", h("p", null, task.why)) : null;
   if (task.state === "finished") return null;
+  if (task.reason === "evicted") {
+    return callout("calm", h("strong", null, "The task was evicted"), h("p", null, task.why));
+  }
   return callout(
     toneOf(task.state) === "bad" ? "bad" : "calm",
-    h("strong", null, ENDS[task.state] ?? task.state),
+    h("strong", null, isOutOfMemory(task) ? "The task ran out of memory" : (ENDS[task.state] ?? task.state)),
     h("p", null, task.why || exit),
   );
 }
@@ -164,20 +173,11 @@ export function taskView(page) {
             ),
           ),
           task.result ? section("Result", h("pre", { tabindex: "0" }, task.result)) : null,
-          h(
-            "nav",
-            { class: "tabs", "aria-label": "Parts of the task" },
-            Object.entries(PARTS).map(([name, [label]]) =>
-              h(
-                "a",
-                {
-                  key: name,
-                  href: to`tasks/${framework}/${id}/${name}`,
-                  "aria-current": name === chosen ? "page" : null,
-                },
-                label,
-              ),
-            ),
+          tabs(
+            "Parts of the task",
+            Object.entries(PARTS).map(([name, [label]]) => [name, label]),
+            chosen,
+            (name) => to`tasks/${framework}/${id}/${name}`,
           ),
           part.render(),
         ],

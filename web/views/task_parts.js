@@ -1,4 +1,4 @@
-// The parts below a task: its output, files, usage and settings. Each has its own URL.
+// The parts below a task: its output, files, usage, terminal and settings. Each has its own URL.
 import { path, urlOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, dateText, duration, resourceAmount, size } from "../core/format.js";
@@ -6,6 +6,7 @@ import { to, withQuery } from "../core/router.js";
 import { facts, meter, toneOf, whenLoaded } from "../parts/basics.js";
 import { Chart } from "../parts/chart.js";
 import { OutputView } from "../parts/output_view.js";
+import { Terminal } from "../parts/terminal.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 
@@ -268,6 +269,22 @@ export function usagePart(page, task) {
           },
           "The task does not run, so it uses nothing.",
         ),
+      );
+    },
+  };
+}
+
+/** @param {Page} page @param {() => Task | null} task */
+export function terminalPart(page, task) {
+  const { framework, id } = page.params;
+  const terminal = new Terminal(page);
+  return {
+    render() {
+      const known = task();
+      const containers = known?.state === "running" ? ["", ...(known.containers ?? [])] : [];
+      return terminal.render(
+        containers.map((container) => ({ label: container || id, task: `${framework}/${id}`, container })),
+        known,
       );
     },
   };

@@ -3,6 +3,7 @@ import { h } from "../core/dom.js";
 import { resources } from "../core/format.js";
 import { to } from "../core/router.js";
 import { heading, since, taskBadge } from "../parts/basics.js";
+import { isOutOfMemory } from "../parts/health.js";
 import { RowList } from "../parts/row_list.js";
 
 /** @param {TaskRow} task */
@@ -34,6 +35,7 @@ function ownerCell(task) {
 
 /** @param {TaskRow} task */
 function stateCell(task) {
+  if (isOutOfMemory(task)) return [taskBadge(task), h("small", null, "out of memory")];
   // Wide screens have a column with the reason.
   const style = task.why?.includes(`code ${task.exit}`) ? "narrow" : null;
   const exit = task.exit ? h("small", { class: style }, `exit ${task.exit}`) : null;
