@@ -93,6 +93,12 @@ class Rendering(unittest.TestCase):
         for row in ("| 30 | 40 | 0.75 |", "| 3 | 2 | 1.5 |"):
             self.assertIn(row, page.migration([link]).text)
 
+    def test_latency_beside_batch_work_is_relative_to_running_alone(self) -> None:
+        same = dict.fromkeys(("rate", "nginx_percent", "busy_percent", "p50_ms", "p99_ms_min", "p99_ms_max"), 1)
+        runs = [{"bench": "mixed", "mode": mode, "p99_ms": p99, **same}
+                for mode, p99 in (("no classes", 8), ("alone", 2), ("best-effort", 2.2))]
+        self.assertIn("| p99 relative to running alone | 1 | 1.1 | 4 |", page.mixed(runs).text)
+
     def test_a_region_without_its_end_is_an_error(self):
         self.assertRaisesRegex(Failure, "/bench:log", page.replace_region, "<!-- bench:log -->\nprose", "log", "")
 

@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+import mixed_load
 import programs
 from records import Failure, Record, median_run, parse
 
@@ -87,6 +88,11 @@ def launches(setup: Setup) -> list[Record]:
             *setup.run(*script, "cluster", programs.path_of(setup.build, "cluster_program"), *sizes)]
 
 
+def mixed(setup: Setup) -> list[Record]:
+    seconds, rounds = (1, 1) if setup.quick else (5, 5)
+    return mixed_load.measure(programs.path_of(setup.build, "cluster_program"), programs.nginx(), seconds, rounds)
+
+
 def beside_baseline(setup: Setup, *options: object) -> list[Record]:
     assert setup.baseline is not None
     options = ("--dir", "DIR", "--launches", 0, "--instances", 0, "--graph", 0, *options)
@@ -151,7 +157,7 @@ PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),
          "kubernetes": Part("shape_bench", kubernetes), "backups": Part("cluster_program", backups),
-         "migration": Part("cluster_program", migration)}
+         "migration": Part("cluster_program", migration), "mixed": Part("cluster_program", mixed)}
 
 
 def describe_machine(directory: Path) -> str:

@@ -112,6 +112,16 @@ def launches(records: list[Record]) -> Section:
     return Section(f"Nomad {both[1]['version']}", times + idle[:2], idle[2:], times[1])
 
 
+def mixed(records: list[Record]) -> Section:
+    runs = [find(records, "mixed", mode=mode) for mode in ("alone", "best-effort", "no classes")]
+    labels = {"rate": "requests per second", "nginx_percent": "CPU used by nginx (%)", "busy_percent": "CPU busy (%)",
+              "p50_ms": "p50 latency (ms)"}
+    return Section("", [], [], details=table(["", "alone", "with best-effort work", "the same without classes"], [
+        *([label, *(run[key] for run in runs)] for key, label in labels.items()),
+        ["p99 latency: median (range) in ms", *(with_range(run, "p99_ms") for run in runs)],
+        ["p99 relative to running alone", *(run["p99_ms"] / runs[0]["p99_ms"] for run in runs)]]))
+
+
 def with_baseline(records: list[Record], bench: str) -> list[Record]:
     return [find(records, bench, baseline=None), find(records, bench, baseline=True)]
 
@@ -203,7 +213,7 @@ def migration(records: list[Record]) -> Section:
 
 SECTIONS = {section.__name__: section
             for section in (log, propose, state, keys, allocator, launches, arrays, failover, growth, shape,
-                            kubernetes, backups, migration)}
+                            kubernetes, backups, migration, mixed)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:

@@ -88,5 +88,9 @@ def kubernetes() -> Path:
     return Cache(offline=False).conda(f"kubernetes-{KUBERNETES_VERSION}", package).resolve() / "bin"
 
 
+def nginx() -> Path:
+    return Cache(offline=False).debian("nginx").resolve() / "usr/sbin/nginx"
+
+
 def nomad() -> Path:
     return Cache(offline=False).conda(f"nomad-{NOMAD_VERSION}", f"nomad={NOMAD_VERSION}").resolve() / "bin/nomad"
