@@ -103,6 +103,7 @@ std::vector<std::string> fuzz_corpus() {
           "services/web/scale\n{\"instances\":3}",
           "jobs/a/retry\n{\"stage\":\"b\"}",
           "schedules/a/run",
+          "exec-sessions/1/resize\n{\"size\":{\"rows\":1}}",
           "logs/a?follow&tail=1",
           "members/change\n{\"remove\":[1]}",
           "\"17\"",

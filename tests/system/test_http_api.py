@@ -165,6 +165,43 @@ class RoutesTest(ApiTest):
         connection.close()
         until(lambda: not alive(pid), 10, "the command ends")
 
+    def start_exec(self, task: str, script: str, **more: object) -> str:
+        return f"exec-sessions/{self.post(f'exec/{task}/start', {'command': ['sh', '-c', script]}, **more)['id']}/"
+
+    def test_an_interactive_command_belongs_to_its_caller(self) -> None:
+        task = self.deploy("shell")
+        token = self.token_of("ida", ["view", "exec"], job="shell")
+        for name, rights in (("ivo", ["view"]), ("ines", ["exec"])):
+            self.token_of(name, ["view"])
+            self.post("exec/shell/start", {"command": ["true"]}, status=403, token=self.token_of(name, rights, job="other"))
+        session = self.start_exec("shell", "cat; exit 3", token=token)
+        self.audited("ida", "exec on task " + task["id"])
+        for action in ("output", "input", "close-input", "resize", "signal"):
+            self.post(session + action, status=404)  # Even for an administrator.
+        self.post(session + "signal", {"signal": 99}, status=400, token=token)
+        self.post(session + "input", {"data": encoded("hi")}, token=token)
+        self.post(session + "close-input", token=token)
+        events = self.post(session + "output", token=token)
+        self.assertEqual((events[0]["output"], events[-1]["exit"]["code"]), (encoded("hi"), 3))
+        self.post(session + "output", status=404, token=token)
+
+    def test_an_interactive_command_ends_with_its_reader_its_input_or_its_permission(self) -> None:
+        self.deploy("ending")
+        token = self.token_of("jo", ["view", "exec"])
+        for end in ("reader", "input", "permission"):
+            session = self.start_exec("ending", "echo $$; exec sleep 1000", token=token)
+            output = self.send("POST", session + "output", token=token).getresponse()
+            pid = int(base64.b64decode(json.loads(output.readline())["output"]))
+            self.post(session + "output", status=400, token=token)
+            self.assertTrue(alive(pid))
+            if end == "reader":
+                output.close()
+            elif end == "input":
+                self.post(session + "input?timeout=200ms", {"data": encoded("x" * 2_500_000)}, status=504, token=token)
+            else:
+                self.cluster("rights", "revoke", "jo", "exec", check=True)
+            until(lambda: not alive(pid), 30, f"the command ends with its {end}")
+
     def test_changes_are_conditional_and_safe_to_repeat(self):
         job = {**SMALL, "name": "once", "shell": "true"}
         self.assertEqual(self.post("jobs", job, Idempotency_Key="a"), self.post("jobs", job, Idempotency_Key="a"))

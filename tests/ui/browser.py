@@ -28,6 +28,7 @@ QUIET = [
 ]
 KEYS = {
     "Control": "\ue009",
+    "Shift": "\ue008",
     "Enter": "\ue007",
     "Tab": "\ue004",
     "Escape": "\ue00c",

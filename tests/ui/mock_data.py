@@ -8,6 +8,7 @@ from mock_batches import Batches
 
 Row = dict[str, Any]
 
+UTILIZATION = {"measured": 0.75, "reclaimable": 0.5, "reclaimed": 0.25}  # Parts of what is reserved.
 HOSTILE = '<img src=x onerror="window.hacked=1"><script>window.hacked=2</script>\u202e"\'&amp;'
 JOBS = "cluster-jobs"  # The framework of the cluster's own jobs.
 START = datetime.datetime.now(datetime.timezone.utc)
@@ -382,6 +383,7 @@ class Data:
             row.update(tasks=0)
         for row in self.agents:
             row.update(cpus_used=0.0, mem_used=0)
+            row.update({f"{name}_{key}": 0 for name in ("cpus", "mem") for key in UTILIZATION})
         for row in self.jobs:
             row.update(
                 tasks=0, waiting=0, launched=0, succeeded=0, failed=0, launches=0, failures=0
@@ -401,6 +403,8 @@ class Data:
             agent["tasks"] += 1
             agent["cpus_used"] = min(agent["cpus"], agent["cpus_used"] + cpus)
             agent["mem_used"] = min(agent["mem"], agent["mem_used"] + mem)
+            for key, part in UTILIZATION.items():
+                agent[f"cpus_{key}"], agent[f"mem_{key}"] = agent["cpus_used"] * part, agent["mem_used"] * part
             framework["tasks"] += 1
             sums = used.setdefault(framework["id"], [0.0, 0.0])
             sums[0] += cpus
@@ -469,7 +473,7 @@ class Data:
                 {
                     "name": name,
                     "total": sum(row[name] for row in self.agents),
-                    "used": sum(row[f"{name}_used"] for row in self.agents),
+                    **{key: sum(row[f"{name}_{key}"] for row in self.agents) for key in ("used", *UTILIZATION)},
                 }
                 for name in ("cpus", "mem")
             ],

@@ -172,7 +172,7 @@ class Incident(unittest.TestCase):
         page.see(f"loading the full{HTML} cache")
         self.assertRegex(self.inspect(page, "task", "main"), r"(?s)web\.3.*more memory.*Peak memory\s+3\d")
 
-        page.open(url + "services/web")
+        page.open(url + "services/web/versions")
         page.click("//tr[th[.='Version 3']]//button[.='Changes']")
         page.find("dialog .diff")
         self.assertIn(f'env.CACHE\t"small{HTML}"\t"full{HTML}"', self.inspect(page, "diff", "dialog"))
@@ -180,9 +180,11 @@ class Incident(unittest.TestCase):
         page.click_text("Roll back")
         self.assertIn(f'"small{HTML}"\t"tiny{HTML}"', self.inspect(page, "", "dialog .diff"))
         page.press("Escape")
+        page.click("//main//a[.='Logs']")
         page.type("input[name=pattern]", "full" + HTML + browser.KEYS["Enter"])
         page.until(lambda: f"full{HTML} cache" in self.inspect(page, "", ".log-line"), "the search result")
         self.inspect(page, "", "[aria-label=Logs]")
+        page.click_text("Usage")
         page.find("[aria-label=Usage] svg")
 
         page.open(url + "deploy")

@@ -55,6 +55,12 @@ class Pages(unittest.TestCase):
         self.page.see("Declare gone")
         self.assertEqual(self.page.errors(), [])
 
+    def test_reserved_used_and_reclaimed_stand_side_by_side(self) -> None:
+        agent = next(row for row in self.server.data.agents if row["cpus_used"] == 4)
+        self.open("agents", agent["id"])
+        self.page.see("Reserved\tUsed\tReclaimed")
+        self.page.find("//tr[td[1]/text()='4'][td[2]/text()='3'][td[3]/text()='1'][contains(., '2 reclaimable')]")
+
     def test_the_keyboard_is_enough(self) -> None:
         self.open()
         self.page.see("Needs attention")
@@ -159,6 +165,7 @@ class Pages(unittest.TestCase):
 
     def test_a_failed_version_is_deployed_again_only_with_a_warning(self) -> None:
         self.open("services", "search")
+        self.page.click_text("Versions")
         self.page.click_text("Try again")
         self.page.see("Version 5 failed when it was deployed (3 instances of it failed)")
         self.page.press("Escape")
@@ -260,6 +267,8 @@ class Pages(unittest.TestCase):
             ("tasks", task["framework"], task["id"], "settings"),
             ("audit",),
             ("services", "checkout"),
+            ("services", "checkout", "versions"),
+            ("services", "checkout", "terminal"),
             ("permissions",),
             ("permissions", "tokens"),
             ("tasks", task["framework"], task["id"]),
