@@ -73,6 +73,7 @@ void add_commands(CliCommand program) {
   ADD(outputs);
   ADD(build);
   ADD(retry);
+  ADD(mpirun);
   ADD(schedules);
   ADD(task);
   ADD(attach);
