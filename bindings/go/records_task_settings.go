@@ -667,4 +667,6 @@ type TaskSettings struct {
 	Submitter Submitter `json:"submitter"`
 	// The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is the limit.
 	MemMax float64 `json:"mem_max"`
+	// For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage succeeds.
+	EndsWithRank0 bool `json:"ends_with_rank_0"`
 }

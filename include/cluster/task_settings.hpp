@@ -523,6 +523,8 @@ struct TaskSettings {
   Submitter submitter{};  // The leader sets it for tasks with `identity`, and replaces any value.
   // The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is the limit.
   double mem_max = 0;
+  // For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage succeeds.
+  bool ends_with_rank_0 = false;
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

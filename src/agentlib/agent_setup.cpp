@@ -56,12 +56,12 @@ bool is_for_masters(std::string_view need) {
 // such tasks.
 bool is_of_scheduler(std::string_view need) {
   constexpr std::string_view all[] = {
-      "placement",      "stop_delay",    "ordered",         "when",
-      "run_if",         "array",         "inputs",          "running_max",
-      "keep_going",     "retry_on",      "retry_delay",     "retry_delay_max",
-      "stage_time_max", "colocate",      "at_most_once",    "colocate_resources",
-      "restart_when",   "restart_limit", "identity_rights", "identity_lifetime",
-      "submitter"};
+      "placement",      "stop_delay",      "ordered",         "when",
+      "run_if",         "array",           "inputs",          "running_max",
+      "keep_going",     "retry_on",        "retry_delay",     "retry_delay_max",
+      "stage_time_max", "colocate",        "at_most_once",    "colocate_resources",
+      "restart_when",   "restart_limit",   "identity_rights", "identity_lifetime",
+      "submitter",      "ends_with_rank_0"};
   return std::ranges::find(all, need) != std::end(all);
 }
 

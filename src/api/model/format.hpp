@@ -33,6 +33,7 @@
 //  clusters;
 //      one entry launches or ends many tasks;
 //      drains have deadlines and can be cancelled; a kill cancels one task of an array;
+//      a gang can end with its rank 0;
 //      receipts have a table; documents tell progress from changes of their settings
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
@@ -83,6 +84,7 @@ inline constexpr std::uint32_t format_of_task_totals = 10;
 inline constexpr std::uint32_t format_of_routes = 10;
 inline constexpr std::uint32_t format_of_teams = 11;
 inline constexpr std::uint32_t format_of_colocation_pages = 11;
+inline constexpr std::uint32_t format_of_gang_ends = 11;
 inline constexpr std::uint32_t format_of_size_limits = 11;
 inline constexpr std::uint32_t format_of_task_batches = 11;
 inline constexpr std::uint32_t format_of_drain_deadlines = 11;

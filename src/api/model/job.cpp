@@ -177,6 +177,7 @@ std::string_view only_for_batches(const TaskSettings& settings) {
   if (settings.running_max > 0) return "running_max";
   if (settings.keep_going) return "keep_going";
   if (settings.at_most_once) return "at_most_once";
+  if (settings.ends_with_rank_0) return "ends_with_rank_0";
   if (!settings.retry_on.empty()) return "retry_on";
   if (settings.retry_delay > Duration::zero()) return "retry_delay";
   if (settings.stage_time_max > Duration::zero()) return "stage_time_max";
@@ -264,6 +265,7 @@ std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stage
     return "gang is set for " + std::to_string(stage.instances) + " tasks; the most is " +
            std::to_string(rules::instances_max);
   }
+  if (settings.ends_with_rank_0 && !settings.gang) return "ends_with_rank_0 needs gang = true";
   if (settings.gang && settings.running_max > 0) {
     return "gang and running_max are set; a gang starts all its tasks together";
   }
@@ -295,6 +297,7 @@ TaskSettings without_job_settings(const TaskSettings& all) {
   settings.task_class = {};
   settings.priority = {};
   settings.gang = {};
+  settings.ends_with_rank_0 = {};
   settings.ordered = {};
   settings.when = {};
   settings.run_if.clear();
@@ -319,6 +322,9 @@ bool is_discoverable(const JobSpec& job) {
 }
 
 std::uint32_t format_for(const JobSpec& job) {
+  for (const StageSpec& stage : job.stages) {
+    if (stage.settings.ends_with_rank_0) return 11;
+  }
   for (const std::string& other : job.settings.after_jobs) {
     if (!project_of_name(other).empty()) return 10;
   }

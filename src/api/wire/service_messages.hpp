@@ -299,12 +299,13 @@ inline RequestDescriptor descriptor_of(const DeployRequest& request) {
                       settings.every_agent ||
                       (settings.expose && !is_basic_route(*settings.expose));
   const std::uint32_t stored = is_service ? 8U : std::max(8U, format_for(request.job));
-  return {.permission = for_object(Right::run),
-          .format = is_new ? 10U : 0U,
-          .leader_format = settings.parallel_start || !settings.pin_images ? 10U : stored,
-          .row = {RowTable::documents,
-                  is_service ? document_of_service(name) : document_of_schedule(name)},
-          .work_max = image_lookup_max};
+  return {
+      .permission = for_object(Right::run),
+      .format = is_new ? 10U : 0U,
+      .leader_format = std::max(settings.parallel_start || !settings.pin_images ? 10U : 0U, stored),
+      .row = {RowTable::documents,
+              is_service ? document_of_service(name) : document_of_schedule(name)},
+      .work_max = image_lookup_max};
 }
 inline void normalize_for_receipt(DeployRequest& request) {
   clear_admission_fields(request.job);

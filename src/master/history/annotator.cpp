@@ -10,6 +10,7 @@
 #include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
 #include "master/history/service_events.hpp"
+#include "master/state/gang_end.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
@@ -137,6 +138,8 @@ void Annotator::annotate(const ClusterState& state, WallTime now, const std::str
 StopCause Annotator::cause_of_kill(const ClusterState& state, const TaskRecord& task) {
   if (!task.job || is_terminal(task.status.state)) return {};
   const JobRecord& job = *state.find(task.job->job);
+  if (registry::is_gang_complete(state, job, task.job->stage))
+    return {.reason = "gang_complete", .message = "rank 0 of its gang has succeeded"};
   if (job.spec.kind == JobKind::batch || job.state != JobState::active) {
     return cause_in_batch(job, task.job->stage);
   }

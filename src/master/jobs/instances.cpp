@@ -8,6 +8,7 @@
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/kept_files.hpp"
 #include "master/state/disk_quota.hpp"
+#include "master/state/gang_end.hpp"
 
 namespace cluster::jobs {
 
@@ -206,6 +207,7 @@ void JobInstances::find_gangs(JobProgress& book, const JobRecord& record) {
   mark_changed(record.spec.id, book);
   for (std::uint32_t i = 0; i < book.stages.size(); ++i) {
     book.stages[i].is_gang = restarts_as_gang(registry_, record, i);
+    book.stages[i].is_complete = registry::is_gang_complete(registry_, record, i);
     review_gang(record.spec.id, i, book.stages[i]);
   }
 }
@@ -213,7 +215,7 @@ void JobInstances::find_gangs(JobProgress& book, const JobRecord& record) {
 // A member that waits cannot join those that run, because they do not know its next address.
 void JobInstances::review_gang(const JobId& id, std::uint32_t number, const StageProgress& stage) {
   if (!stage.is_gang) return;
-  if (stage.running == 0 || (stage.ready.empty() && stage.resting == 0)) {
+  if (stage.running == 0 || (stage.ready.empty() && stage.resting == 0 && !stage.is_complete)) {
     aborted_.erase({id, number});
   } else if (aborted_.emplace(id, number).second) {
     kills_due_ = true;
@@ -286,11 +288,13 @@ void JobInstances::refresh(const InstanceRef& ref, Time now, WallTime wall) {
   const auto book = find(ref.job);
   const auto record = registry_.jobs().find(ref.job);
   if (book == jobs_.end() || record == registry_.jobs().end()) return;
+  StageProgress& stage = book->second.stages[ref.stage];
+  stage.is_complete = registry::is_gang_complete(registry_, record->second, ref.stage);
   if (unfold(book->second, record->second, now, wall)) return;
   place(ref, book->second, record->second, false, now, wall);
-  const StageProgress& stage = book->second.stages[ref.stage];
-  if (!stage.is_gang || stage.running > 0) return;
-  // The end of the last member decides about all of them.
+  const bool is_decisive = stage.running == 0 || (stage.is_complete && ref.index == 0);
+  if (!stage.is_gang || !is_decisive) return;
+  // This end decides about all members.
   for (std::uint32_t i = 0; i < stage.instances.size(); ++i) {
     place({ref.job, ref.stage, i}, book->second, record->second, false, now, wall);
   }

@@ -37,6 +37,7 @@ struct StageProgress {
   std::uint32_t running_max = 0;  // 0: no limit.
   std::uint32_t resting = 0;
   bool is_gang = false;      // It starts only when all members are ready.
+  bool is_complete = false;  // It is a gang for which rank 0 has succeeded.
   bool has_outcome = false;  // The registry says that it has ended.
   // When an instance first waited for a better agent; reset once all are placed.
   std::optional<Time> held_since;

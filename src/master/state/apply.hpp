@@ -140,8 +140,10 @@ struct RegistryApply {
   bool recompute_inputs(JobRecord&, const JobRef&, const TaskStatus&);
 
   // Gangs (apply_gangs.cpp).
-  // Records an end that aborts the run of a gang, or follows such an end. Returns false for others.
+  // Records an end that aborts the run of a gang or follows such an end, and an unsuccessful end in
+  // a gang that is complete. Returns false for others.
   bool gang_member_ended(JobRecord&, const TaskRecord&, const TaskStatus&);
+  void revoke_gang_abort(JobRecord&, std::uint32_t stage);
   void end_gang_run(JobRecord&, std::uint32_t stage, WallTime);
 
   // Roles, reservations and volumes (apply_operations.cpp).

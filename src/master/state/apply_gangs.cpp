@@ -3,11 +3,12 @@
 // The first member that ends without success aborts the run, and the job scheduler kills the
 // others. Members fail when they lose a peer, and often report that before the peer's own end is
 // known. So the cause is final only when the last member has ended: a preemption or a loss of any
-// member replaces a failure.
+// member replaces a failure. With `ends_with_rank_0`, so does the success of rank 0.
 #include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/task/retry_rules.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/gang_end.hpp"
 
 namespace cluster {
 namespace {
@@ -54,7 +55,26 @@ bool RegistryApply::gang_member_ended(JobRecord& job, const TaskRecord& task,
   if (state_.format_ < registry::format_of_gangs || !is_batch_gang(job, ref.stage)) return false;
   ClusterState::JobCounts& counts = state_.job_counts_[ref.job];
   ClusterState::StageCounts& members = counts.stages[ref.stage];
+  const bool has_succeeded = status.state == TaskState::finished;
+  if (registry::is_gang_complete(state_, job, ref.stage)) {
+    if (has_succeeded) return false;
+    change_instance(job, ref.stage, ref.index, [&](JobTask& member) {
+      member.state = JobTask::State::succeeded;
+      member.exit.reset();
+      member.ended_at = status.at;
+    });
+    --counts.launched;
+    --counts.open;
+    change_job(job, [](JobRecord&) {});
+    stage_progressed(ref, false, status.at);
+    return true;
+  }
   const StageRecord before = job.stages[ref.stage];
+  if (has_succeeded && ref.index == 0 && is_gang_failure(before.abort) &&
+      registry::ends_with_rank_0(state_, job, ref.stage)) {
+    revoke_gang_abort(job, ref.stage);
+    return false;
+  }
   const bool is_first = before.abort == GangAbort::none;
   // Each launch is an entry of its own, so a refusal or a new leader can leave some members out.
   const bool is_partial = is_first && members.open > members.launched;
@@ -92,6 +112,26 @@ bool RegistryApply::gang_member_ended(JobRecord& job, const TaskRecord& task,
   change_job(job, [](JobRecord&) {});
   if (members.launched == 0) end_gang_run(job, ref.stage, status.at);
   return true;
+}
+
+// Counts the members as succeeded whose ends have overtaken the success of rank 0.
+void RegistryApply::revoke_gang_abort(JobRecord& job, std::uint32_t number) {
+  ClusterState::JobCounts& counts = state_.job_counts_[job.spec.id];
+  for (std::size_t i = 0; i < job.tasks[number].size(); ++i) {
+    if (job.tasks[number][i].state != JobTask::State::waiting) continue;
+    --counts.open;
+    --counts.stages[number].open;
+    change_instance(job, number, i, [&](JobTask& member) {
+      member.state = JobTask::State::succeeded;
+      member.exit.reset();
+      --(i == job.stages[number].abort_rank ? member.failures : member.losses);
+    });
+  }
+  change_stage(job.spec.id, number, [](StageRecord& stage) {
+    stage.abort = GangAbort::none;
+    stage.abort_rank = 0;
+    stage.abort_reason.clear();
+  });
 }
 
 // Lets all members of an aborted run start again, or fails the stage if no attempt is left.

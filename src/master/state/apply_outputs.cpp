@@ -8,6 +8,7 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/gang_end.hpp"
 #include "master/state/task_inputs.hpp"
 
 namespace cluster {
@@ -55,6 +56,8 @@ bool RegistryApply::recompute_inputs(JobRecord& job, const JobRef& reader,
     std::set<std::size_t> lost;
     for (std::size_t i = 0; i < tasks.size(); ++i) {
       if (tasks[i].state != JobTask::State::succeeded || !may_run_again(stage, tasks[i])) continue;
+      // A member that was stopped after rank 0 never had outputs.
+      if (!tasks[i].output->agent && registry::ends_with_rank_0(state_, job, stage)) continue;
       const bool is_named = stage == source->stage && i == source->index;
       if (is_named || !registry::has_reachable_outputs(state_, tasks[i])) lost.insert(i);
     }

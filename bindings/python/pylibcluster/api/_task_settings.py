@@ -662,3 +662,5 @@ class TaskSettings:
     #: The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is the
     #: limit.
     mem_max: float = 0
+    #: For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage succeeds.
+    ends_with_rank_0: bool = False

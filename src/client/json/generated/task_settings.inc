@@ -585,4 +585,7 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.mem_max, "mem_max",
       "The memory limit in MiB. The task's `mem` is then only its reservation. 0: `mem` is "
       "the limit.");
+  add(type, plain.ends_with_rank_0, "ends_with_rank_0",
+      "For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage "
+      "succeeds.");
 }
