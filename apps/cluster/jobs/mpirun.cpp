@@ -209,6 +209,9 @@ int become_mpirun(const std::vector<std::string>& options) {
   if (!members) return fail(members.error());
   if (const auto written = write_mpi_hosts(*members); !written) return fail(written.error());
   set_default_variable("SHELL", "/bin/sh");  // Open MPI warns if the user has no login shell.
+  // Hierarchical collectives gain nothing with one rank per host, and crash Open MPI 5 if members
+  // have the same host name.
+  set_default_variable("OMPI_MCA_coll", "^han");
   // These are the names of Open MPI 4 and 5.
   for (const std::string prefix : {"OMPI_MCA_plm_rsh_", "PRTE_MCA_plm_ssh_"}) {
     ::setenv((prefix + "agent").c_str(), fmt::format("/bin/sh {}", mpi_ssh_file).c_str(), 1);
