@@ -119,6 +119,13 @@ struct AgentRow {
   features @5 :List(Spec.AgentFeature);
   version @6 :Text;
   certificate @7 :Spec.CertificateExpiry;
+  utilization @8 :ResourceUtilization;
+}
+
+struct ResourceUtilization {
+  measured @0 :List(Spec.Resource);
+  reclaimable @1 :List(Spec.Resource);
+  reclaimed @2 :List(Spec.Resource);
 }
 
 struct FrameworkRow {

@@ -44,6 +44,7 @@ struct AgentRegistered {
   hearsCondition @3 :Bool;        # True if the master knows AgentCondition.
   hearsExecutors @4 :Bool;        # True if the master knows AgentExecutorMessage.
   hearsAccess @5 :Bool;           # True if the master knows AccessQuestion.
+  hearsLoad @6 :Bool;             # True if the master knows LoadReport.
 }
 
 struct AgentRedirect {
@@ -78,6 +79,12 @@ struct AgentCondition {
   problems @0 :List(Spec.AgentProblem);
   volumes @1 :Text;               # As in RegisterAgentRequest.
   certificate @2 :Spec.CertificateExpiry;
+}
+
+struct LoadReport {
+  measured @0 :List(Spec.Resource);
+  reserved @1 :List(Spec.Resource);
+  idle @2 :List(Spec.Resource);
 }
 
 struct DiskOwner {
@@ -179,5 +186,6 @@ struct AgentMessage {
     diskReport @19 :DiskReport;
     diskVerdict @20 :DiskVerdict;
     taskToken @21 :TaskToken;
+    loadReport @22 :LoadReport;
   }
 }

@@ -111,6 +111,10 @@ struct AgentOptions {
   Duration log_age_max = std::chrono::hours(7 * 24);  // It counts from the end of the task.
   // They hold the CDI specifications of GPUs (docs/gpus.md). Later directories take precedence.
   std::vector<std::string> cdi_directories = {"/etc/cdi", "/var/run/cdi"};
+  // Best-effort jobs may use what other tasks reserve but leave idle (docs/mixed-workloads.md).
+  bool reclaim = true;
+  // The default `estimate_unused` observes a task for so long before it counts any of it as idle.
+  Duration reclaim_after = std::chrono::minutes(1);
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the

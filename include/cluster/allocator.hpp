@@ -61,8 +61,9 @@ struct OfferSize {
 
 // On whose account a framework holds resources.
 struct Account {
-  std::string role{};         // Empty: the framework's own role.
-  bool is_evictable = false;  // The task can be ended when somebody else needs the room.
+  std::string role{};           // Empty: the framework's own role.
+  bool is_evictable = false;    // The task can be ended when somebody else needs the room.
+  bool is_best_effort = false;  // It may also use reclaimed capacity: see `Allocator::set_idle`.
 
   friend bool operator==(const Account&, const Account&) = default;
 };
@@ -102,6 +103,18 @@ struct GpuCost {
 };
 GpuCost gpu_cost(const Resources& total, const Resources& free, const Resources& taken);
 
+// Describes the tasks of an agent that are not best-effort. Only `cpus` and `mem` count.
+struct IdleEstimate {
+  Resources reserved{};  // They held this when they were measured.
+  Resources idle{};      // The part of it that they are not expected to use.
+};
+
+// Describes the best-effort tasks of an agent that has reclaimed capacity.
+struct BestEffortRoom {
+  Resources free{};      // More of them can claim this.
+  Resources reserved{};  // Other tasks would gain this if they all ended.
+};
+
 struct AllocatorOptions {
   // An offer is made only if it reaches this amount in at least one resource. Empty: anything is
   // offered.
@@ -130,6 +143,16 @@ class Allocator {
   void add_agent(const AgentId&, const Resources& total, const std::vector<Usage>& used = {});
   void remove_agent(const AgentId&);
   void set_agent_active(const AgentId&, bool active);  // An inactive agent is not offered.
+
+  // Lets best-effort claims use what other tasks hold but leave idle. They use it before free
+  // capacity, and it counts for their quotas. If the estimate falls, they keep it without reducing
+  // what is available to others, so the agent must evict them when necessary. None: reclaims
+  // nothing.
+  void set_idle(const AgentId&, const std::optional<IdleEstimate>&);
+  Resources reclaimed(const AgentId&) const;  // The part of best-effort tasks that others hold too.
+  // None: they can claim what is `available`, like other tasks.
+  std::optional<BestEffortRoom> best_effort_room(const AgentId&) const;
+  bool has_best_effort() const;  // True if a best-effort task holds resources anywhere.
 
   // Adds a framework, or moves a known one to the role. An inactive framework keeps what it holds,
   // gets no offers and loses its filters.

@@ -149,6 +149,15 @@ void AgentCore::on_disk_report(const wire::DiskReport& report, Effects& effects)
     effects.now.push_back(Send{.link = disk_link_, .message = report});
 }
 
+void AgentCore::on_load(const wire::LoadReport& report, Effects& effects) {
+  if (std::exchange(load_, report) != report) tell_load(effects);
+}
+
+void AgentCore::tell_load(Effects& effects) {
+  if (is_registered() && hears_load_ && load_)
+    effects.now.push_back(Send{.link = link_.link(), .message = *load_});
+}
+
 void AgentCore::on_over_quota(const Timestamp& at, const TaskKey& key, std::string why,
                               Effects& effects) {
   Tasks::Told told;
@@ -205,6 +214,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
   hears_problems_ = registered.hears_condition;
   hears_executors_ = registered.hears_executors;
   hears_access_ = registered.hears_access;
+  hears_load_ = registered.hears_load;
   bool is_new = !is_registered();
   link_.on_registered(at.now, registered.ping_interval);
   // The request may have been made before the latest report, and sent after it.
@@ -215,6 +225,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
                identity_.agent);
   tell_masters(at.now, tasks_.unacknowledged(false), effects);
   if (all_problems() != registered_with_) tell_problems(effects);
+  tell_load(effects);
   if (has_new_description_) register_on(link_.link(), effects);
 }
 

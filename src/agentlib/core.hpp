@@ -98,6 +98,7 @@ class AgentCore {
   bool on_access_query(const wire::AccessQuery&, Effects&);
   // Sends the report if this master has asked for reports.
   void on_disk_report(const wire::DiskReport&, Effects&);
+  void on_load(const wire::LoadReport&, Effects&);
   void on_over_quota(const Timestamp&, const TaskKey&, std::string why, Effects&);
   // Answers `DeleteVolume`. `problem` says why the volume is still there; empty: it is gone.
   void on_volume_removed(const std::string& volume, const std::string& problem, Effects&);
@@ -150,6 +151,7 @@ class AgentCore {
   std::vector<AgentProblem> all_problems() const;
   std::optional<AgentProblem> disk_problem() const;
   void tell_problems(Effects&);
+  void tell_load(Effects&);
   void save_identity(Effects&);
 
   CoreOptions options_;
@@ -174,6 +176,8 @@ class AgentCore {
   bool hears_problems_ = false;
   bool hears_executors_ = false;
   bool hears_access_ = false;
+  bool hears_load_ = false;
+  std::optional<wire::LoadReport> load_;
   bool has_resumed_ = false;
   std::uint64_t registrations_ = 0;
 };

@@ -91,6 +91,10 @@ void AgentDriver::set_total(const Resources& total) {
   feed([&](const Timestamp&, Effects& effects) { core_.on_total(total, effects); });
 }
 
+void AgentDriver::set_load(const wire::LoadReport& report) {
+  feed([&](const Timestamp&, Effects& effects) { core_.on_load(report, effects); });
+}
+
 void AgentDriver::set_features(const std::vector<AgentFeature>& features) {
   options_.features = features;  // For the core that follows a full disk.
   feed([&](const Timestamp&, Effects& effects) { core_.on_features(features, effects); });

@@ -69,6 +69,7 @@ class AgentDriver final : public runtime::SessionHandler,
   // These are for TaskMonitor.
   void evict(const TaskKey&, const std::string& why, bool is_urgent);
   void set_total(const Resources&);
+  void set_load(const wire::LoadReport&);
   void set_features(const std::vector<AgentFeature>&);  // When a CSI plug-in has answered.
   void set_network_problems(const std::vector<AgentProblem>&);
   void set_volumes(const std::string& report);  // A `VolumeReport` as JSON.

@@ -27,6 +27,14 @@ void Allocator::add_agent(const AgentId& id, const Resources& total,
                           const std::vector<Usage>& used) {
   impl_->core.add_agent(id, total, used);
 }
+void Allocator::set_idle(const AgentId& id, const std::optional<IdleEstimate>& estimate) {
+  impl_->core.set_idle(id, estimate);
+}
+Resources Allocator::reclaimed(const AgentId& id) const { return impl_->core.reclaimed(id); }
+std::optional<BestEffortRoom> Allocator::best_effort_room(const AgentId& id) const {
+  return impl_->core.best_effort_room(id);
+}
+bool Allocator::has_best_effort() const { return impl_->core.has_best_effort(); }
 void Allocator::remove_agent(const AgentId& id) { impl_->core.remove_agent(id); }
 void Allocator::set_agent_active(const AgentId& id, bool active) {
   impl_->core.set_agent_active(id, active);

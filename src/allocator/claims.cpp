@@ -34,8 +34,8 @@ std::optional<ClaimRefusal> Core::examine(const Claim& claim, const ResourceVect
   }
   if (refusal.why.empty()) {
     refusal.is_of_agent = true;
-    refusal.why =
-        agent ? shortage(agents_[agent], bag) : "agent " + claim.agent.value() + " is not known";
+    refusal.why = agent ? shortage(agents_[agent], bag, account)
+                        : "agent " + claim.agent.value() + " is not known";
   }
   if (refusal.why.empty()) {
     const FrameworkSlot other = first_before(agent, {framework, named, account.is_evictable});
@@ -48,11 +48,15 @@ std::optional<ClaimRefusal> Core::examine(const Claim& claim, const ResourceVect
   return refusal.why.empty() ? std::nullopt : std::optional(std::move(refusal));
 }
 
-std::string Core::shortage(const AgentEntry& agent, const ResourceVector& bag) const {
+std::string Core::shortage(const AgentEntry& agent, const ResourceVector& bag,
+                           const Account& account) const {
   if (!agent.active) return "agent " + agent.id.value() + " is inactive";
-  if (covers(agent.free, bag)) return {};
+  std::optional<ResourceVector> with_idle;
+  if (account.is_best_effort && !agent.loans.empty()) with_idle = free_for_best_effort(agent);
+  const ResourceVector& room = with_idle ? *with_idle : agent.free;
+  if (covers(room, bag)) return {};
   for (const Amount& asked : bag.scalars) {
-    const std::int64_t free = std::max<std::int64_t>(0, amount_of(agent.free.scalars, asked.name));
+    const std::int64_t free = std::max<std::int64_t>(0, amount_of(room.scalars, asked.name));
     if (asked.thousandths <= free) continue;
     return "too little is free: " + Scalar::thousandths(free).to_string() + " of " +
            Scalar::thousandths(asked.thousandths).to_string() + ' ' + names_[asked.name];

@@ -35,6 +35,8 @@ void Core::set_quota(const std::string& role, const RoleQuota& quota) {
 
 void Core::add_agent(const AgentId& id, const Resources& total,
                      const std::vector<Allocator::Usage>& used) {
+  const AgentSlot replaced = agents_.find(id);
+  std::vector<Loan> loans = replaced ? agents_[replaced].loans : std::vector<Loan>();
   remove_agent(id);
   const AgentSlot slot = agents_.add(id);
   ++active_agents_;
@@ -56,6 +58,7 @@ void Core::add_agent(const AgentId& id, const Resources& total,
       hold(slot, framework, usage.account, bag);
     }
   }
+  if (!loans.empty()) set_loans(slot, std::move(loans));
   mark_room(slot);
   grown(slot);
 }

@@ -39,6 +39,11 @@ class Core {
   void set_kept(const AgentId&, bool is_kept);
   void set_offered_to(const AgentId&, const std::optional<std::string>& role);
 
+  void set_idle(const AgentId&, const std::optional<IdleEstimate>&);
+  Resources reclaimed(const AgentId&) const;
+  std::optional<BestEffortRoom> best_effort_room(const AgentId&) const;
+  bool has_best_effort() const { return !is_empty(best_effort_); }
+
   void add_framework(const FrameworkId&, const std::string& role);
   void remove_framework(const FrameworkId&);
   void set_framework_active(const FrameworkId&, bool active);
@@ -112,10 +117,16 @@ class Core {
   void recompute_others(AgentEntry&);
   void mark_room(AgentSlot);
 
+  // Reclaimed capacity (loans.cpp).
+  void set_loans(AgentSlot, std::vector<Loan>);
+  static void borrow(AgentEntry&, const Amounts& added);  // After best-effort holdings grew.
+  static void repay(AgentEntry&);                         // After they shrank.
+  static ResourceVector free_for_best_effort(const AgentEntry&);
+
   // Claims (claims.cpp).
   std::optional<ClaimRefusal> examine(const Claim&,
                                       const ResourceVector&);  // None: it may have it.
-  std::string shortage(const AgentEntry&, const ResourceVector&) const;
+  std::string shortage(const AgentEntry&, const ResourceVector&, const Account&) const;
   FrameworkSlot first_before(AgentSlot, const Holder&);
 
   // The orders (orders.cpp).
@@ -156,6 +167,7 @@ class Core {
   Slots<FrameworkSlot, FrameworkId, FrameworkEntry> frameworks_;
   Roles roles_;
   Filters filters_;
+  Amounts best_effort_;  // The sum over all agents.
   std::uint64_t next_age_ = 1;
   Time now_ = Time::min();  // The time of the last `allocate`.
 

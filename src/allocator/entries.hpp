@@ -27,6 +27,7 @@ struct Holder {
   FrameworkSlot framework;
   RoleSlot role;  // None: the framework's own role, even if it changes.
   bool is_evictable = false;
+  bool is_best_effort = false;
 
   friend auto operator<=>(const Holder&, const Holder&) = default;
 };
@@ -34,6 +35,14 @@ struct Holder {
 struct Holding {
   Holder holder;
   ResourceVector bag;  // Granted or used.
+};
+
+// The reclaimed capacity of one resource on one agent, in thousandths.
+struct Loan {
+  std::uint32_t name = 0;
+  std::int64_t reserved = 0;  // This and the next are those of `IdleEstimate`.
+  std::int64_t idle = 0;
+  std::int64_t lent = 0;  // Best-effort tasks hold this, but it is not subtracted from `free`.
 };
 
 struct AgentEntry {
@@ -49,6 +58,8 @@ struct AgentEntry {
   ResourceVector free;
   Amounts evictable;              // The part of what is held that can be evicted.
   std::vector<Holding> holdings;  // By holder.
+  Amounts best_effort;            // The part of what is held that best-effort tasks have.
+  std::vector<Loan> loans;        // Empty: the agent has no estimate.
 
   bool is_offered() const { return active && !kept && (!is_limited || role); }
 };

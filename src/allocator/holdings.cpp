@@ -18,10 +18,13 @@ void Core::recover(const FrameworkId& framework_id, const AgentId& agent_id,
   const bool is_own = account.role.empty() || (own && named == own);
   if (is_own || named) {
     const RoleSlot role = account.role.empty() ? RoleSlot() : named;
-    const ResourceVector rest = release(agent, {framework, role, account.is_evictable}, bag);
+    const ResourceVector rest =
+        release(agent, {framework, role, account.is_evictable, account.is_best_effort}, bag);
     // A framework may have named its own role then and not now, or reversed.
     if (is_own && !is_empty(rest)) {
-      release(agent, {framework, role ? RoleSlot() : own, account.is_evictable}, rest);
+      release(agent,
+              {framework, role ? RoleSlot() : own, account.is_evictable, account.is_best_effort},
+              rest);
     }
   }
   if (frameworks_[framework].known && refuse_until > now_ && !is_empty(bag)) {
@@ -46,7 +49,7 @@ void Core::charge(const FrameworkId& framework, const AgentId& agent, const Reso
 void Core::hold(AgentSlot agent, FrameworkSlot framework, const Account& account,
                 const ResourceVector& bag) {
   const RoleSlot role = account.role.empty() ? RoleSlot() : roles_.acquire(account.role);
-  hold(agent, {framework, role, account.is_evictable}, bag);
+  hold(agent, {framework, role, account.is_evictable, account.is_best_effort}, bag);
   roles_.release(role);
 }
 
@@ -64,6 +67,7 @@ void Core::hold(AgentSlot agent_slot, const Holder& holder, const ResourceVector
   change_sums(agent, holder, bag.scalars, add);
 
   subtract(agent.free.scalars, bag.scalars);
+  if (holder.is_best_effort) borrow(agent, bag.scalars);
   if (!agent.free.others.contains(bag.others)) agent.overlapping = true;
   if (agent.overlapping) {
     recompute_others(agent);
@@ -105,6 +109,7 @@ ResourceVector Core::release(AgentSlot agent_slot, const Holder& holder,
   }
 
   add(agent.free.scalars, back.scalars);
+  if (holder.is_best_effort) repay(agent);
   if (agent.overlapping) {
     recompute_others(agent);
   } else {
@@ -121,6 +126,10 @@ void Core::change_sums(AgentEntry& agent, const Holder& holder, const Amounts& a
   FrameworkEntry& framework = frameworks_[holder.framework];
   const Amounts& evictable = holder.is_evictable ? amounts : none;
   change(agent.evictable, evictable);
+  if (holder.is_best_effort) {
+    change(agent.best_effort, amounts);
+    change(best_effort_, amounts);
+  }
   if (holder.role) {
     change(framework.foreign, amounts);
     roles_.change_guests(holder.role, amounts, change);
@@ -137,6 +146,9 @@ void Core::change_usable(const AgentEntry& agent, Change change) {
   if (!agent.active || !roles_.has_guarantees()) return;
   Amounts usable = agent.free.scalars;
   add(usable, agent.evictable);
+  for (const Loan& loan : agent.loans) {
+    if (loan.lent > 0) subtract(usable, {{loan.name, loan.lent}});
+  }
   for (Amount& amount : usable) amount.thousandths = std::max<std::int64_t>(0, amount.thousandths);
   roles_.change_usable(usable, change);
 }

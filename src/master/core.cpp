@@ -119,6 +119,8 @@ void Core::on(Timestamp at, SessionId id, const wire::AgentMessage& message, Eff
     parts_.operations.on(at, agent, *removal, effects);
   } else if (const auto* report = message.get_if<wire::DiskReport>(); report && agent) {
     parts_.disk_quotas.on(at, agent, *report, effects);
+  } else if (const auto* load = message.get_if<wire::LoadReport>(); load && agent) {
+    parts_.agents.on(at, agent, *load);
   } else if (message.is<wire::AgentPong>() && agent) {
     renew_task_tokens(at, parts_, id, effects);
   } else {
@@ -244,6 +246,10 @@ LiveView Core::view(Timestamp at) {
 
 AgentProcess Core::process_of(const AgentId& id) const { return parts_.agents.process_of(id); }
 
+ResourceUtilization Core::utilization_of(const AgentId& id) const {
+  return parts_.agents.utilization_of(id).shown();
+}
+
 Metrics Core::metrics() const {
   auto gauge = [](std::string name, std::string help, std::size_t value) {
     return Metric{std::move(name), std::move(help), Metric::Kind::gauge,
@@ -273,6 +279,8 @@ Metrics Core::metrics() const {
   };
   const Metrics of_allocator = parts_.allocator.metrics();
   metrics.insert(metrics.end(), of_allocator.begin(), of_allocator.end());
+  const Metrics of_agents = parts_.agents.utilization_metrics();
+  metrics.insert(metrics.end(), of_agents.begin(), of_agents.end());
   const Metrics of_activity = parts_.activity.metrics();
   metrics.insert(metrics.end(), of_activity.begin(), of_activity.end());
   return metrics;

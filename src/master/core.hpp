@@ -75,6 +75,7 @@ class Core {
   std::map<AgentId, std::string> held_back_agents(Timestamp) const;
   std::vector<wire::AgentProblem> problems_of(const AgentId&, Time now) const;
   AgentProcess process_of(const AgentId&) const;
+  ResourceUtilization utilization_of(const AgentId&) const;
   std::string caution(const AgentId&) const;
   bool may_have_strays(const AgentId&) const;
   VolumeReports& volume_reports();

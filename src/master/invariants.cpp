@@ -63,6 +63,7 @@ std::string broken_invariant(const Parts& parts) {
     if (parts.offers.is_settling(id)) continue;
     Amounts expected;
     add(expected, parts.state.find(id)->total);
+    add(expected, parts.allocator.reclaimed(id));
     for (const auto& [name, amount] : amounts) expected[name] -= amount;
     std::erase_if(expected, [](const auto& one) { return one.second <= 0; });
     Amounts free;

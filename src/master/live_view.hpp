@@ -8,6 +8,7 @@
 
 #include "api/model/records.hpp"
 #include "api/wire/agent_problem.hpp"
+#include "api/wire/load_report.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/client/certificate_expiry.hpp"
 #include "cluster/client/roles.hpp"
@@ -42,6 +43,13 @@ struct AgentProcess {
   std::optional<CertificateExpiry> certificate{};
 };
 
+struct AgentUtilization {
+  Shared<wire::LoadReport> report{};
+  Resources reclaimed{};  // See `Allocator::reclaimed`.
+
+  ResourceUtilization shown() const { return {report->measured, report->idle, reclaimed}; }
+};
+
 struct LiveView {
   WallTime at{};                        // When the view was taken.
   std::vector<AgentId> agents;          // Those that are connected, sorted.
@@ -51,7 +59,8 @@ struct LiveView {
   LivingTasks::View tasks;
   VolumeReports::ByAgent volumes{};
   std::map<AgentId, AgentProcess> processes{};
-  std::map<std::string, StoredData> stored{};  // It has the roles with a limit for disk.
+  std::map<std::string, StoredData> stored{};         // It has the roles with a limit for disk.
+  std::map<AgentId, AgentUtilization> utilization{};  // Has only agents that have reported it.
 };
 
 }  // namespace cluster::master

@@ -38,6 +38,11 @@ void add_agent_files(CliCommand command, AgentSettings& options) {
       .number("--output-files", options.output_files, "Number of rotated files within --output-max",
               1, 100)
       .shows_default();
+  command.flag("--no-reclaim", options.no_reclaim,
+               "Keep best-effort jobs from using what other tasks reserve but leave idle");
+  command.duration(
+      "--reclaim-after", options.reclaim_after,
+      "How long a task is observed before best-effort jobs may use what it leaves idle");
   command.flag("--offer-unused", options.offer_unused,
                "Oversubscription: offer unused resources as revocable_cpus and revocable_mem");
   constexpr const char* group = "Images, downloads and volumes of tasks";
@@ -214,6 +219,8 @@ Result<AgentOptions> agent_options_of(const AgentSettings& settings) {
   agent.log_bytes_max = settings.log_bytes_max;
   agent.log_age_max = settings.log_age_max;
   if (!settings.cdi_directories.empty()) agent.cdi_directories = settings.cdi_directories;
+  agent.reclaim = !settings.no_reclaim;
+  agent.reclaim_after = settings.reclaim_after;
   agent.confinement = confinement_of(settings);
   agent.cached_images_on_auth_error = settings.cached_images_on_auth_error;
   for (const std::string& attribute : settings.attributes) {

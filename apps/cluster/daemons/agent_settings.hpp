@@ -23,6 +23,8 @@ struct AgentSettings {
   std::vector<std::string> cdi_directories;
   std::vector<std::string> attributes;  // NAME=VALUE
   bool offer_unused = false;
+  bool no_reclaim = false;
+  Duration reclaim_after = AgentOptions().reclaim_after;
   std::string registry = AgentOptions{}.registry;
   std::string registry_auth_file;
   std::vector<std::string> insecure_registries;

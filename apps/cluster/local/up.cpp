@@ -43,6 +43,7 @@ struct UpOptions {
   std::uint16_t http_port = 0;          // The first master's port; 0: 5050 if it is free, else any.
   std::string zookeeper;
   Duration agent_timeout = std::chrono::seconds(15);
+  Duration reclaim_after = AgentOptions().reclaim_after;
   Duration timeout = std::chrono::seconds(60);
   std::string log_level = "info";
   std::vector<std::string> given;  // "--keep" and others.
@@ -119,6 +120,9 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
     if (!agent) return std::move(agent).error();
     auto http = take_free_port(taken, usual_http_of_agent);
     if (!http) return std::move(http).error();
+    if (std::ranges::count(options.given, "--reclaim-after") > 0)
+      agent->settings.insert(agent->settings.end(),
+                             {"--reclaim-after", to_text(options.reclaim_after)});
     agent->settings.insert(
         agent->settings.end(),
         {"--resources", shares.resources_of(number, directory, first_port), "--no-cpu-quota",
@@ -176,6 +180,8 @@ std::vector<std::string> differing_options(const LocalCluster& cluster, const Up
   }
   check("--agent-timeout",
         differs_at(cluster.masters, "--agent-timeout", to_text(options.agent_timeout)));
+  check("--reclaim-after",
+        differs_at(cluster.agents, "--reclaim-after", to_text(options.reclaim_after)));
   check("--zk", differs_at(cluster.masters, "--zk", options.zookeeper));
   check("--log-level", differs_at(cluster.masters, "--log-level", options.log_level));
   return differing;
@@ -362,6 +368,9 @@ void add_up(CliCommand program) {
   command.option(
       "--zk", options->zookeeper,
       "Register the masters in ZooKeeper, for tools that look there: zk://HOST:PORT/PATH");
+  command.duration(
+      "--reclaim-after", options->reclaim_after,
+      "How long a task is observed before best-effort jobs may use what it leaves idle");
   command.duration("--agent-timeout", options->agent_timeout,
                    "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});

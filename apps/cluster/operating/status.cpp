@@ -44,6 +44,14 @@ std::string counts_text(const std::map<std::string, std::uint64_t>& counts) {
   return text.empty() ? "none" : text;
 }
 
+std::string capacity_line(const ClusterStatus& summary, const char* name, const char* unit) {
+  const auto amount = [&](const Resources& all) { return all.scalar(name).to_string(); };
+  const ResourceUtilization& use = summary.utilization;
+  return fmt::format("{:<8} {} of {}{} reserved, {} used, {} reclaimed, {} reclaimable\n", name,
+                     amount(summary.used), amount(summary.total), unit, amount(use.measured),
+                     amount(use.reclaimed), amount(use.reclaimable));
+}
+
 std::string table_of(const ClusterStatus& summary) {
   const auto& leader = summary.leader;
   std::string endpoint;
@@ -54,9 +62,7 @@ std::string table_of(const ClusterStatus& summary) {
   text += fmt::format("leader   master {}{}, term {}\n", leader.id.value(), endpoint, leader.term);
   text += fmt::format("masters  {} of {} answer\n", summary.masters_up, summary.masters);
   text += fmt::format("agents   {}\n", counts_text(summary.agents));
-  text += fmt::format("cpus     {} of {} used, mem {} of {} MiB\n", summary.used.cpus().to_string(),
-                      summary.total.cpus().to_string(), summary.used.mem().to_string(),
-                      summary.total.mem().to_string());
+  text += capacity_line(summary, "cpus", "") + capacity_line(summary, "mem", " MiB");
   text += fmt::format("tasks    {}\n", counts_text(summary.tasks));
   text += fmt::format("jobs     {}\n", counts_text(summary.jobs));
   return text;
@@ -81,6 +87,9 @@ std::string summary_json(const ClusterStatus& summary) {
   root["agents"] = summary.agents;
   root["resources"] = summary.total.to_string();
   root["used"] = summary.used.to_string();
+  root["measured"] = summary.utilization.measured.to_string();
+  root["reclaimable"] = summary.utilization.reclaimable.to_string();
+  root["reclaimed"] = summary.utilization.reclaimed.to_string();
   root["tasks"] = summary.tasks;
   root["jobs"] = summary.jobs;
   return dump_json(root, 2) + "\n";

@@ -20,6 +20,16 @@ struct MaintenanceWindow {
   friend bool operator==(const MaintenanceWindow&, const MaintenanceWindow&) = default;
 };
 
+// Has `cpus` and `mem`, as connected agents last reported them.
+struct ResourceUtilization {
+  Resources measured{};  // All tasks together really use this.
+  Resources
+      reclaimable{};      // Tasks reserve this but leave it idle, so best-effort tasks may use it.
+  Resources reclaimed{};  // Best-effort tasks hold this without reserving it.
+  CLUSTER_FIELDS(measured, reclaimable, reclaimed)
+  friend bool operator==(const ResourceUtilization&, const ResourceUtilization&) = default;
+};
+
 // Changes some labels of an agent, and leaves the others as they are.
 struct AgentLabelChange {
   std::map<std::string, std::string> labels{};  // These are added or replaced.

@@ -50,7 +50,7 @@ struct AgentInfo {
   AgentMode mode = AgentMode::active;
   std::optional<MaintenanceWindow> maintenance{};
   Resources total{};
-  Resources used{};
+  Resources used{};         // Tasks have reserved this.
   std::uint32_t tasks = 0;  // Tasks that have not ended.
   std::string isolation{};  // The mechanism that limits tasks, or why nothing does.
   std::map<std::string, std::string> attributes{};
@@ -64,9 +64,10 @@ struct AgentInfo {
   // Operators set these. Placement rules treat them as attributes that override the agent's.
   std::map<std::string, std::string> labels{};
   std::optional<WallTime> drain_deadline{};  // Its drain stops tasks of batches at this time.
+  ResourceUtilization utilization{};
   CLUSTER_FIELDS(id, hostname, endpoint, state, since, is_connected, mode, maintenance, total, used,
                  tasks, isolation, attributes, reservations, problems, features, version,
-                 certificate, revision, subnet, labels, drain_deadline)
+                 certificate, revision, subnet, labels, drain_deadline, utilization)
   friend bool operator==(const AgentInfo&, const AgentInfo&) = default;
 };
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/client/agent_parts.hpp"
 #include "cluster/client/masters.hpp"
 #include "cluster/events.hpp"
 #include "cluster/fields.hpp"
@@ -26,11 +27,12 @@ struct ClusterStatus {
   std::uint32_t masters_up = 0;
   // The numbers of agents that are "registered", "disconnected" and "unreachable".
   std::map<std::string, std::uint64_t> agents{};
-  Resources total{};  // Unreachable agents do not count.
-  Resources used{};
+  Resources total{};                             // Unreachable agents do not count.
+  Resources used{};                              // Tasks have reserved this.
   std::map<std::string, std::uint64_t> tasks{};  // By state, or "waiting"; at most 100,000.
   std::map<std::string, std::uint64_t> jobs{};   // By state.
-  CLUSTER_FIELDS(leader, masters, masters_up, agents, total, used, tasks, jobs)
+  ResourceUtilization utilization{};
+  CLUSTER_FIELDS(leader, masters, masters_up, agents, total, used, tasks, jobs, utilization)
   friend bool operator==(const ClusterStatus&, const ClusterStatus&) = default;
 };
 

@@ -11,6 +11,14 @@ constexpr double margin = 1.25;  // Tasks may need this much more than they ever
 constexpr double bytes_in_mem_unit = 1 << 20;
 constexpr double cpu_step = 0.1;
 constexpr double mem_step = 64;
+// A shorter sample would make a moment's work the peak of the whole window.
+constexpr Duration peak_sample_min = std::chrono::seconds(4);
+
+// Negative if the task has used more than it was given, which it takes from the others' idle part.
+double unused_part(Scalar given, double peak, bool is_old_enough) {
+  if (peak > given.to_double()) return given.to_double() - peak;
+  return is_old_enough ? std::max(given.to_double() - margin * peak, 0.0) : 0;
+}
 
 Scalar rounded_down(double amount, double step) {
   return Scalar::from_double(std::floor(std::max(amount, 0.0) / step + 1e-6) * step);
@@ -35,21 +43,20 @@ Resources UnusedResources::estimate(const std::vector<TaskUsage>& tasks) {
       task.half_began = usage.at;
     }
     const double seconds = std::chrono::duration<double>(usage.at - task.at).count();
-    if (seconds > 0) {
+    if (seconds > 0 && usage.at - task.at >= std::min(peak_sample_min, age_min_)) {
       const double used = std::chrono::duration<double>(cpu - task.cpu).count() / seconds;
       task.half.cpus = std::max(task.half.cpus, used);
+      task.at = usage.at;
+      task.cpu = cpu;
     }
     task.half.bytes = std::max(task.half.bytes, usage.memory_bytes);
-    task.at = usage.at;
-    task.cpu = cpu;
-    if (usage.at - task.since >= age_min) {
-      const double peak_cpus = std::max(task.half.cpus, task.half_before.cpus);
-      const auto peak_bytes =
-          static_cast<double>(std::max(task.half.bytes, task.half_before.bytes));
-      const Resources given = usage.resources;
-      cpus += std::max(given.cpus().to_double() - margin * peak_cpus, 0.0);
-      mem += std::max(given.mem().to_double() - margin * peak_bytes / bytes_in_mem_unit, 0.0);
-    }
+    const bool is_old_enough = task.at > task.since && usage.at - task.since >= age_min_;
+    const double peak_cpus = std::max(task.half.cpus, task.half_before.cpus);
+    const auto peak_bytes = static_cast<double>(std::max(task.half.bytes, task.half_before.bytes));
+    const Resources given = usage.resources;
+    // The kernel takes CPU time back at once, so a burst need not be kept free.
+    cpus += std::max(unused_part(given.cpus(), peak_cpus, is_old_enough), 0.0);
+    mem += unused_part(given.mem(), peak_bytes / bytes_in_mem_unit, is_old_enough);
     now.emplace(key, task);
   }
   tasks_ = std::move(now);

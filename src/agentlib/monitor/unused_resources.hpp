@@ -12,8 +12,9 @@ namespace cluster::agentlib {
 class UnusedResources {
  public:
   static constexpr std::chrono::milliseconds window = std::chrono::minutes(10);
-  // A task shows its needs only after some time.
-  static constexpr std::chrono::milliseconds age_min = std::chrono::minutes(1);
+
+  // A task shows its needs only after `age_min`.
+  explicit UnusedResources(Duration age_min = std::chrono::minutes(1)) : age_min_(age_min) {}
 
   // Takes the current usage of the ordinary tasks. Returns `cpus` and `mem`.
   Resources estimate(const std::vector<TaskUsage>& tasks);
@@ -31,6 +32,7 @@ class UnusedResources {
     Peak half{};
     Peak half_before{};
   };
+  Duration age_min_;
   std::map<TaskKey, Task> tasks_;
 };
 

@@ -30,6 +30,16 @@ WithText<double> used_of_total(Scalar used, Scalar total) {
   return {total.to_double(), used.to_string() + "/" + total.to_string()};
 }
 
+WithText<double> reclaimed_part(const AgentInfo& agent, std::string_view name) {
+  const Scalar held = agent.utilization.reclaimed.scalar(name);
+  return {held.to_double(),
+          held.to_string() + "/" + agent.utilization.reclaimable.scalar(name).to_string()};
+}
+
+bool reclaims(const AgentInfo& agent) {
+  return !agent.utilization.reclaimable.empty() || !agent.utilization.reclaimed.empty();
+}
+
 std::string problem_text(const std::vector<AgentProblem>& problems) {
   std::string text;
   for (const AgentProblem& problem : problems) {
@@ -123,7 +133,8 @@ const FieldTable<ShownAgent>& stored_agent_table() {
       {agent_details_table(),
        std::identity(),
        {"tasks", "cpus_used", "mem_used", "version", "problem", "revision", "total", "used",
-        "problems", "features"}},
+        "problems", "features", "cpus_measured", "mem_measured", "cpus_reclaimable",
+        "mem_reclaimable", "cpus_reclaimed", "mem_reclaimed"}},
       {"service", [](const Row& row) { return registry::to_string(row.record.service); }}};
   return table;
 }
@@ -159,6 +170,18 @@ const FieldTable<AgentInfo>& agent_row_table() {
        {"mem_used", [](const Row& row) { return row.used.mem().to_double(); }},
        {"mem", [](const Row& row) { return used_of_total(row.used.mem(), row.total.mem()); },
         "MEM"},
+       {"cpus_measured", [](const Row& row) { return row.utilization.measured.cpus().to_double(); },
+        "CPUS USED"},
+       {"mem_measured", [](const Row& row) { return row.utilization.measured.mem().to_double(); },
+        "MEM USED"},
+       {"cpus_reclaimable",
+        [](const Row& row) { return row.utilization.reclaimable.cpus().to_double(); }},
+       {"cpus_reclaimed", [](const Row& row) { return reclaimed_part(row, "cpus"); },
+        HeadingIfAny("CPUS RECLAIMED", reclaims)},
+       {"mem_reclaimable",
+        [](const Row& row) { return row.utilization.reclaimable.mem().to_double(); }},
+       {"mem_reclaimed", [](const Row& row) { return reclaimed_part(row, "mem"); },
+        HeadingIfAny("MEM RECLAIMED", reclaims)},
        {"resources", &Row::total},
        {"since", age_of(&Row::since), "SINCE"},
        {"version", &Row::version, "VERSION"},

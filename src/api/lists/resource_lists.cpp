@@ -38,7 +38,8 @@ AgentInfo without_revision(wire::AgentRow row) {
           .labels = std::move(agent.labels),
           .drain_deadline = agent.drain_deadline == WallTime()
                                 ? std::nullopt
-                                : std::optional(agent.drain_deadline)};
+                                : std::optional(agent.drain_deadline),
+          .utilization = std::move(row.utilization)};
 }
 
 }  // namespace

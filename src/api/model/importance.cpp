@@ -24,9 +24,22 @@ bool may_evict(const StageSpec& stage) {
          stage.settings.priority > 0;
 }
 
+bool preempts_by_default(const JobSpec& job, std::size_t stage) {
+  return job.kind == JobKind::service &&
+         job.stages[stage].settings.task_class == TaskClass::standard;
+}
+
+bool may_preempt(const JobSpec& job, std::size_t stage, const Importance& running) {
+  const StageSpec& spec = job.stages[stage];
+  if (may_evict(spec)) return running < importance_of_waiting(spec);
+  return preempts_by_default(job, stage) && running.task_class == TaskClass::best_effort;
+}
+
 Account account_of(const JobSpec& job, std::size_t stage) {
   const bool is_production = importance_of_running(job, stage).task_class == TaskClass::production;
-  return {.role = job.stages[stage].settings.role, .is_evictable = !is_production};
+  return {.role = job.stages[stage].settings.role,
+          .is_evictable = !is_production,
+          .is_best_effort = is_best_effort(job.stages[stage])};
 }
 
 std::set<std::string> roles_around(const JobSpec& job) {

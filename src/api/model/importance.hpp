@@ -31,6 +31,14 @@ Importance importance_of_running(const JobSpec&, std::size_t stage);
 // True if the stage's tasks may take others' places: they have a class or priority, and not the
 // lowest.
 bool may_evict(const StageSpec&);
+// True for a service without a class, which may preempt best-effort tasks even without `may_evict`.
+bool preempts_by_default(const JobSpec&, std::size_t stage);
+// True if a waiting task of the stage outranks a running task, and may therefore preempt it.
+bool may_preempt(const JobSpec&, std::size_t stage, const Importance& running);
+
+inline bool is_best_effort(const StageSpec& stage) {
+  return stage.settings.task_class == TaskClass::best_effort;
+}
 
 Account account_of(const JobSpec&, std::size_t stage);
 

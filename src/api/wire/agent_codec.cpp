@@ -77,6 +77,7 @@ void write_message(agent::AgentMessage::Builder out, const AgentRegistered& mess
   body.setHearsCondition(message.hears_condition);
   body.setHearsExecutors(message.hears_executors);
   body.setHearsAccess(message.hears_access);
+  body.setHearsLoad(message.hears_load);
 }
 void write_message(agent::AgentMessage::Builder out, const AgentRefused& message) {
   write(out.initRefused(), message.error);
@@ -170,6 +171,9 @@ void write_message(agent::AgentMessage::Builder out, const VolumeRemoval& messag
 void write_message(agent::AgentMessage::Builder out, const DiskWatchList& message) {
   write_fields(out.initDiskWatchList(), message);
 }
+void write_message(agent::AgentMessage::Builder out, const LoadReport& message) {
+  write_fields(out.initLoadReport(), message);
+}
 void write_message(agent::AgentMessage::Builder out, const DiskReport& message) {
   write_fields(out.initDiskReport(), message);
 }
@@ -221,7 +225,8 @@ AgentRegistered read_registered(Decoding& decoding, agent::AgentRegistered::Read
           .ping_interval = read_duration(decoding, in.getPingInterval(), "ping interval"),
           .hears_condition = in.getHearsCondition(),
           .hears_executors = in.getHearsExecutors(),
-          .hears_access = in.getHearsAccess()};
+          .hears_access = in.getHearsAccess(),
+          .hears_load = in.getHearsLoad()};
 }
 
 AgentRedirect read_redirect(Decoding& decoding, agent::AgentRedirect::Reader in) {
@@ -321,6 +326,7 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
       return verdict;
     }
     case Wire::DISK_WATCH_LIST: return read_fields<DiskWatchList>(decoding, in.getDiskWatchList());
+    case Wire::LOAD_REPORT: return read_fields<LoadReport>(decoding, in.getLoadReport());
     case Wire::DISK_REPORT: return read_fields<DiskReport>(decoding, in.getDiskReport());
     case Wire::DISK_VERDICT: return read_fields<DiskVerdict>(decoding, in.getDiskVerdict());
     case Wire::TASK_TOKEN:

@@ -7,6 +7,7 @@
 //   AgentUpdate           ------------->  not stored for a live task; committed when terminal
 //                         <-------------  AgentUpdateAck   (the agent may forget the update)
 //   AgentCondition        ------------->  whenever the agent's problems change
+//   LoadReport            ------------->  whenever the usage of its tasks changes
 //   AgentExecutorMessage  <------------>  between a framework and its executor
 //                         <-------------  AgentPing
 //   AgentPong             ------------->
@@ -30,6 +31,7 @@
 #include "api/model/reservations.hpp"
 #include "api/wire/agent_problem.hpp"
 #include "api/wire/disk_messages.hpp"
+#include "api/wire/load_report.hpp"
 #include "api/wire/task_span.hpp"
 #include "base/compiled_variant.hpp"
 #include "base/task/task_needs.hpp"
@@ -84,6 +86,7 @@ struct AgentRegistered {
   bool hears_condition = false;
   bool hears_executors = false;  // The same for AgentExecutorMessage.
   bool hears_access = false;     // The same for AccessQuery.
+  bool hears_load = false;       // The same for LoadReport.
   friend bool operator==(const AgentRegistered&, const AgentRegistered&) = default;
 };
 
@@ -229,7 +232,7 @@ struct AgentMessageTypes
     : TypeList<RegisterAgentRequest, AgentRegistered, AgentRefused, AgentRedirect, RunTask,
                KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing, AgentPong, AgentCondition,
                AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval,
-               OpenRelay, DiskWatchList, DiskReport, DiskVerdict, TaskToken> {
+               OpenRelay, DiskWatchList, DiskReport, DiskVerdict, TaskToken, LoadReport> {
   static VariantKinds kinds();
 };
 using AgentMessage = CompiledVariant<AgentMessageTypes>;

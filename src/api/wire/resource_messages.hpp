@@ -126,7 +126,9 @@ struct AgentRow {
   std::vector<AgentFeature> features{};
   std::string version{};
   std::optional<CertificateExpiry> certificate{};
-  CLUSTER_FIELDS(record, connected, used, tasks, problems, features, version, certificate)
+  ResourceUtilization utilization{};
+  CLUSTER_FIELDS(record, connected, used, tasks, problems, features, version, certificate,
+                 utilization)
   friend bool operator==(const AgentRow&, const AgentRow&) = default;
 };
 struct AgentRows {

@@ -53,6 +53,9 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
     if (is_lost) continue;
     summary->total += row.record.total;
     summary->used += row.used;
+    summary->utilization.measured += row.utilization.measured;
+    summary->utilization.reclaimable += row.utilization.reclaimable;
+    summary->utilization.reclaimed += row.utilization.reclaimed;
   }
   for (const auto& row : tasks->rows) {
     if (!call.shows(row.key.task.value())) continue;

@@ -53,7 +53,7 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
   }
   starved_.insert(round.were_starved.extract(stage));
   // Nothing that has changed since can help.
-  if (starved_.contains(stage) && !rooms_.has_new(spec.resources)) return nullptr;
+  if (starved_.contains(stage) && !rooms_.has_new(spec)) return nullptr;
   StageAgents* agents = round.agents.find(stage);
   // Room that is kept for some tasks, and rules of other jobs, make a difference between stages.
   if (agents == nullptr && !room_maker_.keeps_room() && holds_.empty() &&
@@ -65,7 +65,7 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
       starved_.erase(stage);
       return emptiest;
     }
-    if (rooms_.is_full_for(spec.resources)) return nullptr;
+    if (rooms_.is_full_for(spec)) return nullptr;
     agents = &round.agents.add(stage, agents_of(stage, false));
     for (const AgentRecord* agent : round.gang) {
       agents->add_tasks(*agent, record.spec, stage.second, 1);
@@ -124,12 +124,12 @@ const AgentRecord* JobCore::choose_emptiest(const StageKey& stage, Round& round)
   const auto [needs, is_new] = round.needs.try_emplace(stage);
   if (is_new) needs->second = needs_of_stage(job, stage.second);
   std::size_t candidates = 0;
-  for (const auto& [rank, room] : rooms_.by_cpus()) {
+  for (const auto& [rank, room] : rooms_.by_cpus(spec)) {
     const AgentId& id = rank.second;
     if (room->is_closed || room->has_problem) continue;
-    if (++candidates > candidates_max || room->free.cpus() < spec.resources.cpus()) break;
+    if (++candidates > candidates_max || room->free_for(spec).cpus() < spec.resources.cpus()) break;
     if (room->free.scalar("gpus") > Scalar()) continue;  // These tend to be the emptiest.
-    if (!has_room_for(spec, room->free) || !unmet_by(id, needs->second).empty()) continue;
+    if (!has_room_for(spec, room->free_for(spec)) || !unmet_by(id, needs->second).empty()) continue;
     const AgentRecord* agent = registry_.find(id);
     if (!is_open_for(stage, agent) || agent->total.scalar("gpus") > Scalar() ||
         !PlacementRules::why_never(job, stage.second, *agent).empty())
@@ -198,7 +198,7 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
     std::string why_stale;
     for (const auto& [agent, volume] : find_stale_holders(round.market, spec.settings)) {
       AgentRoom* room = rooms_.find(agent);
-      if (room == nullptr || room->is_closed || !has_room_for(spec, room->free)) continue;
+      if (room == nullptr || room->is_closed || !has_room_for(spec, room->free_for(spec))) continue;
       kept.push_back(room);
       why_stale = "the copy of its volume on agent " + agent.value() +
                   " is stale; `cluster volumes remove " + volume + " --agent " + agent.value() +
@@ -247,7 +247,7 @@ const AgentRecord* JobCore::choose_home(const StageKey& stage, const AgentId& ho
   const AgentRecord* agent = registry_.find(home);
   const AgentRoom* room = rooms_.find(home);
   const bool is_open = is_open_for(stage, agent) && room != nullptr && !room->is_closed;
-  if (!is_open || !has_room_for(spec, room->free)) return nullptr;
+  if (!is_open || !has_room_for(spec, room->free_for(spec))) return nullptr;
   if (!unmet_by(home, needs_of_stage(job, stage.second)).empty()) return nullptr;
   if (!registry::launch_obstacle(registry_, instances_.record(stage.first), spec).empty())
     return nullptr;

@@ -200,7 +200,9 @@ Time JobCore::hold_room(Time now, const Market& market) {
     StageAgents agents = agents_of(stage, true);
     const auto free_on = [&](const AgentId& agent) {
       const AgentRoom* its = rooms_.find(agent);
-      return its == nullptr ? Resources() : its->free;
+      return its == nullptr
+                 ? Resources()
+                 : its->free_for(instances_.record(stage.first).spec.stages[stage.second]);
     };
     room = find_room(registry_, stage,
                      is_gang ? JobInstances::launchable(book, book.stages[stage.second]) : 1,

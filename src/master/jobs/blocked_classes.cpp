@@ -4,6 +4,12 @@
 
 namespace cluster::jobs {
 
+void Blockage::add_need(const StageSpec& stage) {
+  const bool may_reclaim = is_best_effort(stage);
+  needs.emplace(stage.resources.to_string() + (may_reclaim ? " best-effort" : ""),
+                RoomNeed{stage.resources, may_reclaim});
+}
+
 const Blockage* BlockedClasses::find(const JobClass& its_class) const {
   const auto found = blocked_.find(its_class);
   return found == blocked_.end() ? nullptr : &found->second;
@@ -65,10 +71,14 @@ void BlockedClasses::review(Time now, const ClusterState& state, Rooms& rooms,
     for (const AgentId& agent : rooms.touched()) watch->update(state, rooms, agent);
     if (watch->is_satisfied()) on({Kind::places, text});
   }
-  if (std::ranges::any_of(least_, [&](const Resources& need) { return rooms.has_new(need); })) {
+  if (allocator.has_best_effort()) on({Kind::victims});
+  const auto has_new = [&](const RoomNeed& need) {
+    return rooms.has_new(need.resources, need.may_reclaim);
+  };
+  if (std::ranges::any_of(least_, has_new)) {
     least_.clear();
     for (const auto& [text, need] : needs_) {
-      if (rooms.has_new(need)) {
+      if (has_new(need)) {
         on({Kind::room, text});
       } else {
         add_least(need);
@@ -83,9 +93,9 @@ void BlockedClasses::review(Time now, const ClusterState& state, Rooms& rooms,
     activate(JobClass(timers_.begin()->second));
 }
 
-void BlockedClasses::add_least(const Resources& need) {
-  if (std::ranges::any_of(least_, [&](const Resources& one) { return need.contains(one); })) return;
-  std::erase_if(least_, [&](const Resources& one) { return one.contains(need); });
+void BlockedClasses::add_least(const RoomNeed& need) {
+  if (std::ranges::any_of(least_, [&](const RoomNeed& one) { return need.contains(one); })) return;
+  std::erase_if(least_, [&](const RoomNeed& one) { return one.contains(need); });
   least_.push_back(need);
 }
 

@@ -34,6 +34,7 @@ struct Trigger {
     service,  // The agents of this service's volumes have changed.
     groups,   // The co-location entries of this project have changed.
     secrets,
+    victims,  // Best-effort tasks run, which a service could preempt.
     holds,    // Agents are held for others than before.
     cluster,  // An agent's record, a pool or an evacuation has changed.
   };
@@ -42,15 +43,27 @@ struct Trigger {
   friend auto operator<=>(const Trigger&, const Trigger&) = default;
 };
 
+struct RoomNeed {
+  Resources resources{};
+  bool may_reclaim = false;
+
+  // True if `part` fits wherever this does.
+  bool contains(const RoomNeed& part) const {
+    return may_reclaim == part.may_reclaim && resources.contains(part.resources);
+  }
+};
+
 // Says why no job of a class can get a place.
 struct Blockage {
   std::map<std::size_t, StageFailure> failures{};  // By stage. The first stands for all others.
   std::set<Trigger> triggers{};
-  std::map<std::string, Resources> needs{};                      // For the triggers of kind `room`.
+  std::map<std::string, RoomNeed> needs{};                       // For the triggers of kind `room`.
   std::map<std::string, std::shared_ptr<PlaceWatch>> watches{};  // For those of kind `places`.
   bool is_lasting = true;  // False: it holds only for this round.
   bool preempts = false;
   Time until = time_never;
+
+  void add_need(const StageSpec&);
 };
 
 class BlockedClasses {
@@ -69,15 +82,15 @@ class BlockedClasses {
   void review(Time now, const ClusterState&, Rooms&, Allocator&);
 
  private:
-  void add_least(const Resources&);
+  void add_least(const RoomNeed&);
 
   std::map<JobClass, bool> active_;
   std::map<JobClass, Blockage> blocked_;
   std::map<Trigger, std::set<JobClass>> waiters_;  // No set is empty.
   std::set<Trigger> fired_;
   std::set<std::pair<Time, JobClass>> timers_;
-  std::map<std::string, Resources> needs_;
-  std::vector<Resources> least_;  // Each of `needs_` contains one of these.
+  std::map<std::string, RoomNeed> needs_;
+  std::vector<RoomNeed> least_;  // Each of `needs_` contains one of these.
   std::map<std::string, std::shared_ptr<PlaceWatch>> watches_;
 };
 

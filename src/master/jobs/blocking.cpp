@@ -91,7 +91,11 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
     blockage.triggers.insert({Trigger::Kind::secrets});
     return true;
   }
-  blockage.preempts |= may_evict(spec);
+  if (can_outrank(job, stage.second, round.market.allocator)) {
+    blockage.preempts = true;
+  } else if (preempts_by_default(job, stage.second)) {
+    blockage.triggers.insert({Trigger::Kind::victims});
+  }
   if (has_ties(spec.settings)) {
     blockage.triggers.insert({Trigger::Kind::cluster});
     blockage.triggers.insert({Trigger::Kind::service, job.service});
@@ -116,15 +120,15 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
     if (std::ranges::any_of(instances_to_try(stage), has_home))
       return its_class.is_refined && lacks_room_at_home(stage, blockage);
   }
-  if (rooms_.is_full_for(spec.resources)) {
-    blockage.needs.emplace(spec.resources.to_string(), spec.resources);
+  if (rooms_.is_full_for(spec)) {
+    blockage.add_need(spec);
     return true;
   }
   if (!was_tried || !its_class.is_refined) return false;
   if (!holds_.empty() && its_class.is_simple && !blockage.preempts && starved_.contains(stage) &&
       !room_maker_.keeps_room()) {
     // All room that is large enough is held for others.
-    blockage.needs.emplace(spec.resources.to_string(), spec.resources);
+    blockage.add_need(spec);
     blockage.triggers.insert({Trigger::Kind::holds});
     return true;
   }
@@ -173,7 +177,7 @@ bool JobCore::lacks_room_at_home(const StageKey& stage, Blockage& blockage) cons
   for (const std::uint32_t index : instances_to_try(stage)) {
     const AgentId home = homes_.home_of(job, index, stage.second).value_or(AgentId());
     const AgentRoom* room = rooms_.find(home);
-    if (home.empty() || (room != nullptr && has_room_for(spec, room->free))) return false;
+    if (home.empty() || (room != nullptr && has_room_for(spec, room->free_for(spec)))) return false;
     blockage.triggers.insert({Trigger::Kind::agent, home.value()});
   }
   // A group that is in use changes its agent only with an evacuation, or when that is gone.

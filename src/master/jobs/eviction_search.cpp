@@ -14,6 +14,11 @@ std::string outermost(const std::string& role) { return role.substr(0, role.find
 
 }  // namespace
 
+bool can_outrank(const JobSpec& job, std::size_t stage, const Allocator& allocator) {
+  return may_evict(job.stages[stage]) ||
+         (preempts_by_default(job, stage) && allocator.has_best_effort());
+}
+
 EvictionSearch::EvictionSearch(const ClusterState& state, const Allocator& allocator)
     : state_(state), allocator_(allocator) {}
 
@@ -25,6 +30,8 @@ void EvictionSearch::exclude(const TaskId& id) {
   const std::string& role = role_of(job->spec.stages[task->job->stage]);
   ending_[outermost(role)] += task->resources;
   ending_tasks_.emplace_back(role, task->resources);
+  if (is_best_effort(job->spec.stages[task->job->stage]))
+    ending_best_effort_[task->agent] += task->resources;
   ++ending_of_jobs_[job->spec.id];
   ending_stages_.emplace(job->spec.id, task->job->stage);
 }
@@ -87,7 +94,7 @@ bool EvictionSearch::may_have_more(const JobSpec& job, std::size_t stage) {
                                               .resources = with_expected(job.stages[stage]),
                                               .account = account_of(job, stage)});
   if (!refusal || refusal->is_of_agent) return true;
-  return may_evict(job.stages[stage]) && !excess_of(job.stages[stage]).empty();
+  return can_outrank(job, stage, allocator_) && !excess_of(job.stages[stage]).empty();
 }
 
 std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& agent) const {
@@ -118,13 +125,32 @@ std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& ag
   return victims;
 }
 
-bool EvictionSearch::is_less_important(const Victim& victim, const StageSpec& spec) {
-  return may_evict(spec) && victim.importance < importance_of_waiting(spec);
+std::optional<Resources> EvictionSearch::best_effort_gain_max(const AgentId& agent,
+                                                              const StageSpec& spec) const {
+  const auto room = is_best_effort(spec) ? std::nullopt : allocator_.best_effort_room(agent);
+  if (!room) return std::nullopt;
+  const auto ending = ending_best_effort_.find(agent);
+  return ending == ending_best_effort_.end() ? room->reserved : room->reserved - ending->second;
 }
 
-bool EvictionSearch::may_take(const Victim& victim, const StageSpec& spec,
-                              const Resources& asked) const {
-  if (is_less_important(victim, spec)) return true;
+// Reclaimed capacity stays reserved by its lender when a best-effort task ends.
+Resources EvictionSearch::freed_by(const std::vector<Victim>& victims,
+                                   const std::optional<Resources>& gain_max) {
+  Resources others;
+  Resources best_effort;
+  for (const Victim& victim : victims) {
+    (victim.importance.task_class == TaskClass::best_effort ? best_effort : others) +=
+        victim.task->resources;
+  }
+  if (gain_max) {
+    for (const char* name : {"cpus", "mem"})
+      best_effort.set(name, std::min(best_effort.scalar(name), gain_max->scalar(name)));
+  }
+  return others + best_effort;
+}
+
+bool EvictionSearch::is_owed(const Victim& victim, const StageSpec& spec,
+                             const Resources& asked) const {
   const std::string& owner = role_of(victim.job->spec.stages[victim.task->job->stage]);
   return victim.importance.task_class != TaskClass::production && owner != role_of(spec) &&
          allocator_.is_guaranteed(role_of(spec), asked, owner);
@@ -179,20 +205,23 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
                                                               const JobSpec& job,
                                                               std::size_t stage) {
   const StageSpec& spec = job.stages[stage];
-  Resources room = free;
+  const std::optional<Resources> gain_max = best_effort_gain_max(agent, spec);
+  const auto outranks = [&](const Victim& victim) {
+    return may_preempt(job, stage, victim.importance);
+  };
   std::vector<Victim> chosen;
   const std::vector<Excess> excess = excess_of(spec);
   const auto may_end = [&](const Victim& victim, const Resources& asked) {
-    if (excess.empty()) return may_take(victim, spec, asked);
+    if (excess.empty()) return outranks(victim) || is_owed(victim, spec, asked);
     const std::string& role = role_of(victim.job->spec.stages[victim.task->job->stage]);
-    return is_less_important(victim, spec) && std::ranges::all_of(excess, [&](const Excess& one) {
+    return outranks(victim) && std::ranges::all_of(excess, [&](const Excess& one) {
              return rules::is_role_within(role, one.role);
            });
   };
-  const auto is_enough = [&](const Resources& free_then) {
-    return has_room_for(spec, free_then) && end_excess(excess, chosen);
+  const auto is_enough = [&] {
+    return has_room_for(spec, free + freed_by(chosen, gain_max)) && end_excess(excess, chosen);
   };
-  if (!is_enough(room)) {
+  if (!is_enough()) {
     const Resources asked = with_expected(spec);
     for (const Victim& victim : victims_on(agent)) {
       if (!may_end(victim, asked) || !keeps_healthy(victim, chosen) ||
@@ -200,31 +229,27 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
         continue;
       }
       chosen.push_back(victim);
-      room += victim.task->resources;
-      if (is_enough(room)) break;
+      if (is_enough()) break;
     }
-    if (!is_enough(room)) return std::nullopt;
+    if (!is_enough()) return std::nullopt;
   }
   // Some of them may not be needed; the most important ones stay first.
   for (std::size_t i = chosen.size(); i-- > 0;) {
-    Resources rest = room;
-    rest -= chosen[i].task->resources;
     const auto at = chosen.begin() + static_cast<std::ptrdiff_t>(i);
     const Victim victim = *at;
     chosen.erase(at);
-    if (is_enough(rest)) {
-      room = std::move(rest);
-    } else {
+    if (!is_enough()) {
       chosen.insert(chosen.begin() + static_cast<std::ptrdiff_t>(i), victim);
     }
   }
   Option option;
   option.plan.agent = agent;
+  option.plan.left = free + freed_by(chosen, gain_max);
   if (!excess.empty()) option.plan.limited_role = excess.back().role;  // The outermost one.
   for (const Victim& victim : chosen) {
     option.cost.victims += victim.tasks;
     option.plan.victims.push_back(victim.task->key.task);
-    option.plan.is_guaranteed = option.plan.is_guaranteed || !is_less_important(victim, spec);
+    option.plan.is_guaranteed = option.plan.is_guaranteed || !outranks(victim);
     option.plan.grace =
         std::max(option.plan.grace, victim.job->spec.stages[victim.task->job->stage].kill_grace);
     option.cost.highest = std::max(option.cost.highest, victim.importance);

@@ -28,7 +28,11 @@ struct RoomPlan {
   Duration grace{};             // The longest time that a victim may take to end.
   bool is_guaranteed = false;   // Some have to end only for what the role is guaranteed.
   std::string limited_role{};   // They also make room below the limit of this role.
+  Resources left{};             // This is free for the task when they have ended.
 };
+
+// True if tasks may be running that the stage can preempt by its importance.
+bool can_outrank(const JobSpec&, std::size_t stage, const Allocator&);
 
 class EvictionSearch {
  public:
@@ -79,10 +83,13 @@ class EvictionSearch {
   std::vector<Excess> excess_of(const StageSpec&);
   static bool end_excess(const std::vector<Excess>&, const std::vector<Victim>&);
   std::vector<Victim> victims_on(const AgentId&) const;
-  static bool is_less_important(const Victim&, const StageSpec&);
+  // Returns the most that the stage gains from the best-effort tasks of the agent. None: all that
+  // they hold.
+  std::optional<Resources> best_effort_gain_max(const AgentId&, const StageSpec&) const;
+  static Resources freed_by(const std::vector<Victim>&, const std::optional<Resources>& gain_max);
   // Returns what the role gets with those who are expected and this task.
   Resources with_expected(const StageSpec&) const;
-  bool may_take(const Victim&, const StageSpec&, const Resources& asked) const;
+  bool is_owed(const Victim&, const StageSpec&, const Resources& asked) const;
   // True if the role can do without this task and those that are ending or chosen already.
   bool can_spare(const Victim&, const std::vector<Victim>& chosen, const std::string& to) const;
   bool keeps_healthy(const Victim&, const std::vector<Victim>& chosen);
@@ -96,6 +103,7 @@ class EvictionSearch {
   std::map<std::string, Resources> ending_;    // By the outermost role.
   std::map<std::string, Resources> expected_;  // The same.
   RoleResources ending_tasks_;
+  std::map<AgentId, Resources> ending_best_effort_;
   RoleResources expected_tasks_;
   std::optional<std::map<std::string, Resources>> uses_;  // By role.
   std::map<JobId, std::uint64_t> ending_of_jobs_;

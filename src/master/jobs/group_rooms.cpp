@@ -107,7 +107,7 @@ std::string GroupRooms::why_waiting(const StageSpec& stage) {
   const GroupDemand* group = find(stage);
   if (!has_pools_ || group == nullptr || !agents_for(stage).empty()) return {};
   const bool awaits_pool = is_binding(stage);
-  if (!awaits_pool && (preempts(stage) || !rooms_.is_full_for(stage.resources))) return {};
+  if (!awaits_pool && (preempts(stage) || !rooms_.is_full_for(stage))) return {};
   const Resources& size = group->task().resources;
   const std::string needs = "its co-location group " + stage.settings.colocate + " needs " +
                             size.to_string() + " on one agent";

@@ -322,7 +322,7 @@ std::string JobCore::why_held(const StageKey& key) const {
   std::size_t others = 0;
   for (const auto& [id, agent] : registry_.agents()) {
     const AgentRoom* room = rooms_.find(id);
-    if (room == nullptr || !has_room_for(spec, room->free)) continue;
+    if (room == nullptr || !has_room_for(spec, room->free_for(spec))) continue;
     if (!why.empty()) {
       others += holds_.allows(id, key, wall_) ? 0 : 1;
     } else if (std::string held = holds_.against(id, key, wall_); !held.empty()) {
@@ -442,6 +442,7 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
   if (needs_ports) {
     return "no agent has that much, and a port for each of network.ports, free at present" + away;
   }
+  if (is_best_effort(spec)) return "no agent has that much free or reclaimable at present" + away;
   return "no agent has that much free at present" + away;
 }
 

@@ -10,6 +10,7 @@ JobSpec watched_part_of(const StageSpec& stage) {
   JobSpec job;
   StageSpec& part = job.stages.emplace_back();
   part.resources = stage.resources;
+  part.settings.task_class = stage.settings.task_class;
   part.settings.network.ports = stage.settings.network.ports;
   for (const PlacementRule& one : stage.settings.placement) {
     using enum PlacementOperator;
@@ -31,12 +32,13 @@ PlaceWatch::PlaceWatch(const JobSpec& job, const WaitingStage& stage)
 void PlaceWatch::update(const ClusterState& state, const Rooms& rooms, const AgentId& id) {
   if (const auto known = places_.extract(id)) sum_ -= known.mapped();
   const AgentRoom* room = rooms.find(id);
-  if (room == nullptr || !has_room_for(job_.stages.front(), room->free)) return;
+  if (room == nullptr || !has_room_for(job_.stages.front(), room->free_for(job_.stages.front())))
+    return;
   const AgentRecord* agent = state.find(id);
   if (agent == nullptr || rules_.judge(rules_.class_of(*agent)).broken) return;
   const std::vector<AgentFeature>* features = rooms.features_of(id);
   if (features != nullptr && !unmet_need(needs_, *features).empty()) return;
-  sum_ += places_[id] = capacity_for(job_.stages.front(), room->free);
+  sum_ += places_[id] = capacity_for(job_.stages.front(), room->free_for(job_.stages.front()));
 }
 
 }  // namespace cluster::jobs

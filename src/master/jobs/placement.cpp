@@ -266,7 +266,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       rooms_.close(agent->id);
       continue;
     }
-    rooms_.take(now, agent->id, need);
+    rooms_.take(now, agent->id, need, round.market);
     // The counts of all stages that compare their tasks with this one change.
     round.agents.add_tasks(*agent, record.spec, stage.second, 1);
 
@@ -348,7 +348,7 @@ void JobCore::launch(Time now, Place&& place, Round& round) {
 void JobCore::give_back(const Place& place, Round& round) {
   const auto& [agent, task, account] = place.launch;
   round.market.allocator.recover(jobs_framework(), agent, task.resources, Time::min(), account);
-  rooms_.give_back(agent, task.resources);
+  rooms_.give_back(agent, task.resources, round.market);
   if (const auto address = address_of_task(task)) addresses_.release(*address);
   const JobSpec& job = instances_.record(place.stage.first).spec;
   round.agents.add_tasks(*registry_.find(agent), job, place.stage.second, -1);

@@ -27,7 +27,7 @@ Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord
                                         bool has_address, Round& round) {
   const JobRecord& record = instances_.record(stage.first);
   const StageSpec& spec = record.spec.stages[stage.second];
-  const Resources& offered = rooms_.find(agent.id)->free;
+  const Resources& offered = rooms_.find(agent.id)->free_for(spec);
   const NetworkSettings& network = spec.settings.network;
   const bool maps_ports =
       network.mode == NetworkMode::cluster && (!has_address || is_local_network(agent.network));

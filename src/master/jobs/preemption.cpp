@@ -74,7 +74,8 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
   const StageSpec& spec = job.stages[i];
   if (!spec.settings.colocate.empty() && round.groups.contains(spec.settings.project)) return false;
   const bool is_refused = !failure_of(stage).refusal.empty();
-  if (!may_evict(spec) && (is_refused || !is_within_guarantee(spec, round.market.allocator)))
+  if (!can_outrank(job, i, round.market.allocator) &&
+      (is_refused || !is_within_guarantee(spec, round.market.allocator)))
     return false;
   if (!room_maker_.is_due(now, stage, waiting)) return false;
   if (is_refused && !room_maker_.may_replace_own(now, stage, job, round.market.allocator))

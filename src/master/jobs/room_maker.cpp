@@ -154,7 +154,7 @@ std::vector<RoomPlan> RoomMaker::find_plans(const StageKey& stage, const JobSpec
   const auto free_on = [&](const AgentId& agent) -> Resources {
     if (const auto known = free.find(agent); known != free.end()) return known->second;
     const AgentRoom* room = rooms.find(agent);
-    return room == nullptr ? Resources() : room->free;
+    return room == nullptr ? Resources() : room->free_for(spec);
   };
   const std::size_t options_wanted =
       spec.settings.gang
@@ -197,13 +197,8 @@ std::vector<RoomPlan> RoomMaker::find_plans(const StageKey& stage, const JobSpec
     // If there is room already, something else keeps the task from it.
     if (!best || (best->plan.victims.empty() && !spec.settings.gang)) break;
     const RoomPlan& plan = best->plan;
-    Resources left = free_on(plan.agent);
-    for (const TaskId& victim : plan.victims) {
-      left += state_.find(TaskKey{jobs_framework(), victim})->resources;
-      search.exclude(victim);
-    }
-    left -= spec.resources;
-    free[plan.agent] = std::move(left);
+    for (const TaskId& victim : plan.victims) search.exclude(victim);
+    free[plan.agent] = plan.left - spec.resources;
     search.expect(spec, 1);
     agents.add_tasks(*state_.find(plan.agent), job, stage.second, 1);
     plans.push_back(std::move(best->plan));

@@ -31,7 +31,7 @@ std::set<AgentId> Rooms::collect(Allocator& allocator) {
 void Rooms::begin(Time now, const Market& market) {
   std::erase_if(trials_, [&](const auto& trial) { return trial.second <= now; });
   changed_ = std::exchange(closed_, {});
-  not_new_.clear();
+  not_new_ = {};
   collect(market.allocator);
   touched_ = changed_;
   for (auto& [agent, free] : std::exchange(collected_, {})) {
@@ -40,12 +40,14 @@ void Rooms::begin(Time now, const Market& market) {
     touched_.insert(agent);
     AgentRoom& room = rooms_[agent];
     const Scalar before = room.free.cpus();
-    if (free.empty()) {
+    update_best_effort(agent, room, market.allocator);
+    if (free.empty() && !room.best_effort) {
       by_cpus_.erase({Scalar() - before, agent});
       rooms_.erase(agent);
       changed_.erase(agent);
     } else {
-      room = {.free = std::move(free), .has_problem = facts.has_problem};
+      room.free = std::move(free);
+      room.has_problem = facts.has_problem;
       rank(agent, room, before);
       changed_.insert(agent);
     }
@@ -71,15 +73,34 @@ void Rooms::rank(const AgentId& agent, AgentRoom& room, Scalar cpus_before) {
   }
 }
 
-void Rooms::on_grown(const AgentRoom& room) {
-  const auto fits = [&](const Resources& need) { return room.free.contains(need); };
-  std::erase_if(too_much_, fits);
-  std::erase_if(not_new_, fits);
+void Rooms::update_best_effort(const AgentId& agent, AgentRoom& room, const Allocator& allocator) {
+  if (room.best_effort) by_best_effort_cpus_.erase({Scalar() - room.best_effort->cpus(), agent});
+  room.best_effort.reset();
+  auto current = allocator.best_effort_room(agent);
+  if (!current) return;
+  by_best_effort_cpus_.emplace(std::pair(Scalar() - current->free.cpus(), agent), &room);
+  room.best_effort = std::move(current->free);
 }
 
-bool Rooms::is_full_for(const Resources& need) {
-  return !search_rooms(too_much_, need, rooms_, [&](const auto& item) {
-    return !item.second.is_closed && item.second.free.contains(need);
+const Rooms::ByCpus& Rooms::by_cpus(const StageSpec& stage) const {
+  if (!is_best_effort(stage) || by_best_effort_cpus_.empty()) return by_cpus_;
+  return by_cpus_.begin()->first < by_best_effort_cpus_.begin()->first ? by_cpus_
+                                                                       : by_best_effort_cpus_;
+}
+
+void Rooms::on_grown(const AgentRoom& room) {
+  for (const bool may_reclaim : {false, true}) {
+    const auto fits = [&](const Resources& need) {
+      return room.free_for(may_reclaim).contains(need);
+    };
+    std::erase_if(too_much_[may_reclaim ? 1 : 0], fits);
+    std::erase_if(not_new_[may_reclaim ? 1 : 0], fits);
+  }
+}
+
+bool Rooms::is_full_for(const Resources& need, bool may_reclaim) {
+  return !search_rooms(too_much_[may_reclaim ? 1 : 0], need, rooms_, [&](const auto& item) {
+    return !item.second.is_closed && item.second.free_for(may_reclaim).contains(need);
   });
 }
 
@@ -93,30 +114,33 @@ const AgentRoom* Rooms::find(const AgentId& agent) const {
   return room == rooms_.end() ? nullptr : &room->second;
 }
 
-bool Rooms::has_new(const Resources& need) {
-  if (changed_.size() >= rooms_.size() && is_full_for(need))
+bool Rooms::has_new(const Resources& need, bool may_reclaim) {
+  if (changed_.size() >= rooms_.size() && is_full_for(need, may_reclaim))
     return false;  // This search is faster.
-  return search_rooms(not_new_, need, changed_, [&](const AgentId& agent) {
+  return search_rooms(not_new_[may_reclaim ? 1 : 0], need, changed_, [&](const AgentId& agent) {
     const auto room = rooms_.find(agent);
-    return room != rooms_.end() && !room->second.is_closed && room->second.free.contains(need);
+    return room != rooms_.end() && !room->second.is_closed &&
+           room->second.free_for(may_reclaim).contains(need);
   });
 }
 
-void Rooms::take(Time now, const AgentId& agent, const Resources& resources) {
+void Rooms::take(Time now, const AgentId& agent, const Resources& resources, const Market& market) {
   AgentRoom& room = rooms_.at(agent);
   const Scalar before = room.free.cpus();
   room.free -= resources;
   rank(agent, room, before);
+  if (room.best_effort) refresh(agent, market);
   if (!room.has_problem) return;
   trials_[agent] = now + trial_interval_;
   close(agent);
 }
 
-void Rooms::give_back(const AgentId& agent, const Resources& resources) {
+void Rooms::give_back(const AgentId& agent, const Resources& resources, const Market& market) {
   AgentRoom& room = rooms_.at(agent);
   const Scalar before = room.free.cpus();
   room.free += resources;
   rank(agent, room, before);
+  if (room.best_effort) refresh(agent, market);
   room.is_closed = false;
   closed_.erase(agent);
   trials_.erase(agent);
@@ -128,6 +152,7 @@ void Rooms::refresh(const AgentId& agent, const Market& market) {
   const Scalar before = room->second.free.cpus();
   room->second.free = market.allocator.available(agent);
   rank(agent, room->second, before);
+  update_best_effort(agent, room->second, market.allocator);
   if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
 }
 

@@ -3,6 +3,7 @@
 // milliseconds.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <set>
@@ -52,15 +53,20 @@ class Rooms {
   std::map<AgentId, AgentRoom>& all() { return rooms_; }
   // The rooms in the order of their free cpus, the most first, and then of their agents.
   using ByCpus = std::map<std::pair<Scalar, AgentId>, AgentRoom*>;
-  const ByCpus& by_cpus() const { return by_cpus_; }
+  // For a best-effort stage it has only the rooms with reclaimed capacity, if one is the emptiest.
+  const ByCpus& by_cpus(const StageSpec&) const;
   const std::set<AgentId>& touched() const { return touched_; }  // Changed before this round.
   // True if this much is free on an agent where less may have been free in the last round.
-  bool has_new(const Resources& need);
+  bool has_new(const Resources& need, bool may_reclaim);
+  bool has_new(const StageSpec& stage) { return has_new(stage.resources, is_best_effort(stage)); }
   // True if no agent has this much free.
-  bool is_full_for(const Resources& need);
+  bool is_full_for(const Resources& need, bool may_reclaim);
+  bool is_full_for(const StageSpec& stage) {
+    return is_full_for(stage.resources, is_best_effort(stage));
+  }
 
-  void take(Time now, const AgentId&, const Resources&);
-  void give_back(const AgentId&, const Resources&);
+  void take(Time now, const AgentId&, const Resources&, const Market&);
+  void give_back(const AgentId&, const Resources&, const Market&);
   // Takes over what is free on the agent after a reservation was released or restored.
   void refresh(const AgentId&, const Market&);
   void close(const AgentId&);  // The agent gets no further task in this round.
@@ -75,18 +81,21 @@ class Rooms {
  private:
   void on_grown(const AgentRoom&);
   void rank(const AgentId&, AgentRoom&, Scalar cpus_before);
+  void update_best_effort(const AgentId&, AgentRoom&, const Allocator&);
 
   const Duration trial_interval_;
   std::map<AgentId, AgentRoom> rooms_;  // Only those with free resources.
   FeaturesOfAgents features_;
   ByCpus by_cpus_;
+  ByCpus by_best_effort_cpus_;
   std::map<AgentId, Resources> collected_;  // For the next round.
   std::set<AgentId> touched_;
-  std::set<AgentId> changed_;        // Since the last round.
-  std::set<AgentId> closed_;         // In this round.
-  std::map<AgentId, Time> trials_;   // When agents with a problem may get their next task.
-  std::vector<Resources> too_much_;  // No agent has one of these free. None contains another one.
-  std::vector<Resources> not_new_;   // The same for the agents in `changed_`.
+  std::set<AgentId> changed_;       // Since the last round.
+  std::set<AgentId> closed_;        // In this round.
+  std::map<AgentId, Time> trials_;  // When agents with a problem may get their next task.
+  using Misses = std::array<std::vector<Resources>, 2>;  // The second is for best-effort tasks.
+  Misses too_much_;  // No agent has one of these free. None contains another one.
+  Misses not_new_;   // The same for the agents in `changed_`.
 };
 
 }  // namespace cluster::jobs

@@ -43,7 +43,8 @@ Obstacle StageAgents::add(const AgentRecord& agent, const std::vector<AgentFeatu
                           AgentRoom* room) {
   if (agent.state != AgentRecord::State::registered) return Obstacle::away;
   if (agent.service != AgentRecord::Service::active) return Obstacle::out_of_service;
-  if (!has_room_for(stage_, agent.total) && (room == nullptr || !has_room_for(stage_, room->free)))
+  if (!has_room_for(stage_, agent.total) &&
+      (room == nullptr || !has_room_for(stage_, room->free_for(stage_))))
     return Obstacle::size;
   if (features != nullptr && !unmet_need(needs_, *features).empty()) return Obstacle::feature;
   if (avoids_spot(stage_.settings) && is_spot(agent)) return Obstacle::feature;
@@ -55,7 +56,7 @@ Obstacle StageAgents::add(const AgentRecord& agent, const std::vector<AgentFeatu
                     .its_class = rules_.class_of(agent),
                     .capacity = capacity_for(stage_, agent.total)});
   if (room != nullptr && !rules_.empty()) {
-    rules_.add_room(seats_.back().its_class, capacity_for(stage_, room->free));
+    rules_.add_room(seats_.back().its_class, capacity_for(stage_, room->free_for(stage_)));
   }
   return Obstacle::none;
 }
@@ -105,12 +106,13 @@ void StageAgents::rank_again(const Seat& seat) {
 // the most free cpus. GPUs are kept together for larger requests.
 std::optional<StageAgents::Rank> StageAgents::rank_now(std::uint32_t number) const {
   const Seat& seat = seats_[number];
-  if (seat.room->is_closed || !has_room_for(stage_, seat.room->free)) return std::nullopt;
+  if (seat.room->is_closed || !has_room_for(stage_, seat.room->free_for(stage_)))
+    return std::nullopt;
   return Rank{.spread = is_service_ ? seat.own : 0,
               .is_common = seat.is_common,
               .others = is_service_ ? seat.others : 0,
-              .gpus = gpu_cost(seat.agent->total, seat.room->free, stage_.resources),
-              .used = Scalar() - seat.room->free.cpus(),
+              .gpus = gpu_cost(seat.agent->total, seat.room->free_for(stage_), stage_.resources),
+              .used = Scalar() - seat.room->free_for(stage_).cpus(),
               .own = seat.own,
               .seat = number};
 }
@@ -231,8 +233,8 @@ Obstacle StageAgents::obstacle_of(const AgentId& agent, std::size_t* rule) {
     if (rule != nullptr) *rule = *broken;
     return Obstacle::rule;
   }
-  const bool has_room =
-      seat->room != nullptr && !seat->room->is_closed && has_room_for(stage_, seat->room->free);
+  const bool has_room = seat->room != nullptr && !seat->room->is_closed &&
+                        has_room_for(stage_, seat->room->free_for(stage_));
   return has_room ? Obstacle::none : Obstacle::room;
 }
 

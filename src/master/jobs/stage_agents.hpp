@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "api/model/importance.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/allocator.hpp"
@@ -36,8 +37,16 @@ enum class Obstacle : std::uint8_t {
 // The resources of an agent that can be used at present.
 struct AgentRoom {
   Resources free{};
-  bool has_problem = false;  // Other agents are preferable.
-  bool is_closed = false;    // It gets no further tasks for now.
+  bool has_problem = false;                // Other agents are preferable.
+  bool is_closed = false;                  // It gets no further tasks for now.
+  std::optional<Resources> best_effort{};  // Replaces `free` for such tasks: see `BestEffortRoom`.
+
+  const Resources& free_for(bool may_reclaim) const {
+    return may_reclaim && best_effort ? *best_effort : free;
+  }
+  const Resources& free_for(const StageSpec& stage) const {
+    return free_for(is_best_effort(stage));
+  }
 };
 
 // The agents where a stage's executors run, and the executors. None: the stage needs none.

@@ -30,7 +30,8 @@ std::uint32_t streak_length(const JobSpec& job, std::size_t stage, const StagePr
 }
 
 const AgentRecord* Streak::next(const StageSpec& stage) {
-  if (left_ == 0 || choice_.room->is_closed || !has_room_for(stage, choice_.room->free)) {
+  if (left_ == 0 || choice_.room->is_closed ||
+      !has_room_for(stage, choice_.room->free_for(stage))) {
     return nullptr;
   }
   --left_;

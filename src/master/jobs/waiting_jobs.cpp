@@ -15,6 +15,8 @@ std::string coarse_shape(const JobSpec& job, std::size_t stage) {
   const Account account = account_of(job, stage);
   std::string shape =
       account.role + (account.is_evictable ? " evictable " : " ") + spec.resources.to_string();
+  if (account.is_best_effort) shape += " best-effort";
+  if (preempts_by_default(job, stage)) shape += " service";
   if (has_ties(spec.settings)) shape += " tied in " + spec.settings.project;
   if (!spec.settings.colocate.empty()) shape += " by a group";
   return shape;
@@ -51,6 +53,7 @@ std::string demand_text(const JobSpec& job, const WaitingStage& stage) {
   std::string text = spec.resources.to_string();
   add_shape_part(text, 'p', std::to_string(spec.settings.network.ports.size()));
   if (spec.settings.gang) add_shape_part(text, 'm', std::to_string(stage.ready));
+  if (is_best_effort(spec)) add_shape_part(text, 'b', "");
   if (avoids_spot(spec.settings)) add_shape_part(text, 'o', "");
   for (const std::string& need : needs_of_stage(job, stage.number)) add_shape_part(text, 'n', need);
   for (const PlacementRule& rule : spec.settings.placement) {

@@ -27,6 +27,7 @@ struct LiveChange {
   AgentId agent;
   FrameworkId framework;
   TaskKey task;
+  bool is_load = false;  // Only the utilization of the agent has changed.
 
   friend bool operator==(const LiveChange&, const LiveChange&) = default;
 };
@@ -48,6 +49,7 @@ class Activity {
 
   // It has connected or disconnected, or has other problems than before.
   void on_agent(const AgentId& agent) { tell({.agent = agent}); }
+  void on_load(const AgentId& agent) { tell({.agent = agent, .is_load = true}); }
   void on_framework(const FrameworkId& framework) { tell({.framework = framework}); }
 
   // Returns the stages of the launch in the order of their begin; none if the launch was not recent

@@ -342,6 +342,7 @@ void Agents::on_changed(Timestamp at, const AgentId& id, Effects& effects) {
   if (!record || record->service != AgentRecord::Service::active) {
     parts_.offers.rescind_of(at, id, effects);
   }
+  pass_estimate(id);
   // An operator may have reserved a part of open offers.
   if (parts_.reserves.on_changed(id) && !parts_.offers.is_settling(id)) {
     parts_.offers.rescind_of(at, id, effects);
@@ -398,6 +399,7 @@ void Agents::add_to_allocator(const AgentRecord& record) {
   std::vector<Allocator::Usage> used = usage_of(parts_.tasks.held_on(record.id));
   parts_.offers.add_settling(record.id, used);
   parts_.allocator.add_agent(record.id, record.total, used);
+  pass_estimate(record.id);
   parts_.reserves.on_added(record.id);
   set_active(record.id, false);
 }
@@ -420,7 +422,8 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
                                  .ping_interval = parts_.options.ping_interval,
                                  .hears_condition = true,
                                  .hears_executors = true,
-                                 .hears_access = true}));
+                                 .hears_access = true,
+                                 .hears_load = true}));
   parts_.logger.info("agent registered", "agent", id, "tasks", known.size());
   parts_.disk_quotas.on_registered(id, effects);
   parts_.tasks.reconcile(at, id, std::move(known), effects);
@@ -432,6 +435,7 @@ void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {
   Agent& link = agents_.at(id);
   volumes_.remove(id);
   events_.on_absent(id, at.wall, "its connection was closed");
+  if (link.load) on(at, id, wire::LoadReport());
   link.session = SessionId();
   link.reconciled = false;
   link.registering.reset();
@@ -557,6 +561,7 @@ void Agents::add_to(LiveView& view, Time now) const {
   for (const auto& [id, agent] : agents_) {
     if (agent.reconciled) view.agents.push_back(id);
     view.processes.emplace_hint(view.processes.end(), id, agent.process);
+    if (agent.load) view.utilization.emplace_hint(view.utilization.end(), id, utilization_of(id));
     auto problems = problems_of(id, agent, now);
     if (!problems.empty()) view.problems.emplace(id, std::move(problems));
   }

@@ -27,6 +27,7 @@ class Agents {
   void on_heard(Timestamp, const AgentId&);
   void on(Timestamp, SessionId, const wire::RegisterAgentRequest&, Effects&);
   void on(Timestamp, const AgentId&, const wire::AgentCondition&, Effects&);
+  void on(Timestamp, const AgentId&, const wire::LoadReport&);
   void on_away(Timestamp, const AgentId&, Effects&);
   // The agent runs a task that has ended for the masters, or has ended it. Until then it gets no
   // others: they would share its resources, and write to the same volumes.
@@ -85,6 +86,8 @@ class Agents {
   // True while a `ResumeTasks` command is in progress.
   bool is_resuming_tasks() const { return resumptions_ > 0; }
   AgentProcess process_of(const AgentId&) const;
+  AgentUtilization utilization_of(const AgentId&) const;
+  Metrics utilization_metrics() const;
   std::size_t expiring_certificate_count() const;
   void add_to(LiveView&, Time now) const;
 
@@ -100,6 +103,7 @@ class Agents {
     bool losing = false;  // A LoseAgent command is in progress.
     AgentHealth health;
     AgentProcess process;
+    std::optional<Shared<wire::LoadReport>> load;   // None: it has never reported any.
     Shared<std::vector<AgentFeature>> features;     // As of its last registration.
     std::map<std::string, std::string> attributes;  // The same.
     std::vector<Reservation> reserved;              // The same.
@@ -145,6 +149,10 @@ class Agents {
   bool awaits_neighbours(const Agent&, Time now) const;
   void check_returned(Timestamp);
   std::vector<wire::AgentProblem> problems_of(const AgentId&, const Agent&, Time now) const;
+
+  // agents_load.cpp
+  bool may_reclaim(const AgentId&) const;
+  void pass_estimate(const AgentId&);
 
   // agents_restore.cpp
   void await_volume_reports(Time now);

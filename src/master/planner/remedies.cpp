@@ -93,6 +93,27 @@ void add_smaller_task(StageCheck& check, const std::vector<Finding>& findings,
   }
 }
 
+void add_other_class(const StageCheck& check, const std::vector<Finding>& findings,
+                     std::vector<std::string>& changes) {
+  const auto helps = [&](TaskClass other) {
+    return std::ranges::any_of(findings, [&](const Finding& finding) {
+      return finding.obstacle == Obstacle::room &&
+             jobs::has_room_for(check.stage(), check.room_with_class(finding.agent->id, other));
+    });
+  };
+  const TaskClass own = check.stage().settings.task_class;
+  if (own == TaskClass::best_effort) return;
+  const bool is_service = check.job().kind == JobKind::service;
+  if (is_service && own == TaskClass::standard && !helps(TaskClass::batch) &&
+      helps(TaskClass::production))
+    changes.emplace_back("let it preempt batch tasks: class = \"production\"");
+  if (is_service) return;
+  if (!may_evict(check.stage()) && helps(TaskClass::batch))
+    changes.emplace_back("let it preempt best-effort tasks: class = \"batch\"");
+  if (helps(TaskClass::best_effort))
+    changes.emplace_back("let it use reserved but idle capacity: class = \"best-effort\"");
+}
+
 void add_repairs(StageCheck& check, const std::vector<Finding>& findings,
                  std::vector<std::string>& changes) {
   std::size_t tries = 0;
@@ -160,7 +181,8 @@ std::vector<std::string> reasons_of(const StageCheck& check, const std::vector<F
       why = "too little is free";
       if (missing && !missing->empty()) {
         // The amounts differ from agent to agent, so only the names are part of the reason.
-        why = "too little is free of ";
+        why = is_best_effort(check.stage()) ? "too little is free or reclaimable of "
+                                            : "too little is free of ";
         for (const auto& [name, amount] : *missing) {
           why += (why.ends_with(' ') ? "" : " and ") + (name == "mem" ? "memory" : name);
         }
@@ -183,6 +205,7 @@ std::vector<std::string> reasons_of(const StageCheck& check, const std::vector<F
 std::vector<std::string> remedies_for(StageCheck& check, const std::vector<Finding>& findings) {
   std::vector<std::string> changes;
   add_smaller_task(check, findings, changes);
+  add_other_class(check, findings, changes);
   add_repairs(check, findings, changes);
   add_softer_rules(check, findings, changes);
   add_agent(check, findings, changes);

@@ -40,6 +40,10 @@ Simulation::Simulation(ClusterState state, const master::LiveView& live, WallTim
     allocator_.add_agent(
         id, agent.total,
         its == nullptr ? std::vector<Allocator::Usage>() : master::usage_of(its->held));
+    if (const auto load = live.utilization.find(id); load != live.utilization.end()) {
+      const wire::LoadReport& report = load->second.report;
+      allocator_.set_idle(id, IdleEstimate{report.reserved, report.idle});
+    }
     update_reserved(id);
     update_agent(agent);
   }

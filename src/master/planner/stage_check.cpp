@@ -23,6 +23,10 @@ std::string standing_of_agent(const AgentRecord& agent) {
   return {};
 }
 
+void add_if_compatible(Resources& sum, const Resources& more) {
+  if (sum.compatible(more)) sum += more;
+}
+
 }  // namespace
 
 StageCheck::StageCheck(const ClusterView& state, const master::LiveView& live, const JobRecord& job,
@@ -41,6 +45,11 @@ StageCheck::StageCheck(const ClusterView& state, const master::LiveView& live, c
     if (!is_terminal(other.state) && rules.counts(other.spec)) jobs_.push_back(&other);
   }
   for (const auto& [id, agent] : state.agents) free_[id] = agent.total;
+  for (const auto& [id, load] : live.utilization) {
+    const Resources& more =
+        is_best_effort(job.spec.stages[stage]) ? load.report->idle : load.reclaimed;
+    add_if_compatible(free_[id], more);
+  }
   count_tasks();
 }
 
@@ -48,6 +57,8 @@ StageCheck::StageCheck(const ClusterView& state, const master::LiveView& live, c
 void StageCheck::count_tasks() {
   std::map<JobId, const JobRecord*> jobs;
   for (const JobRecord* job : jobs_) jobs[job->spec.id] = job;
+  std::unordered_map<JobId, const JobSpec*> specs;
+  for (const auto& [id, job] : state_.jobs) specs[id] = &job.spec;
   std::map<std::tuple<const JobRecord*, std::size_t, AgentId>, std::int32_t> running;
   const auto hold = [&](const AgentId& agent, const Resources& resources) {
     const auto free = free_.find(agent);
@@ -57,6 +68,12 @@ void StageCheck::count_tasks() {
     if (is_terminal(task.status.state)) continue;
     hold(task.agent, task.resources);
     if (!task.job) continue;
+    if (const auto spec = specs.find(task.job->job);
+        spec != specs.end() && task.job->job != job_.spec.id) {
+      const TaskClass its = importance_of_running(*spec->second, task.job->stage).task_class;
+      if (its != TaskClass::production)
+        add_if_compatible(preemptible_[task.agent][its], task.resources);
+    }
     const auto job = jobs.find(task.job->job);
     if (job != jobs.end()) ++running[{job->second, task.job->stage, task.agent}];
   }
@@ -71,6 +88,19 @@ void StageCheck::count_tasks() {
       running_.push_back({job, stage, found->second, tasks});
     }
   }
+}
+
+Resources StageCheck::room_with_class(const AgentId& agent, TaskClass other) const {
+  Resources room = free_on(agent);
+  if (const auto held = preemptible_.find(agent); held != preemptible_.end()) {
+    for (const auto& [its, resources] : held->second) {
+      if (its < other) add_if_compatible(room, resources);
+    }
+  }
+  const auto load = live_.utilization.find(agent);
+  if (load == live_.utilization.end()) return room;
+  if (other == TaskClass::best_effort) add_if_compatible(room, load->second.report->idle);
+  return room.compatible(load->second.reclaimed) ? room - load->second.reclaimed : room;
 }
 
 jobs::Executors StageCheck::executors() const {

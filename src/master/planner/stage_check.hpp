@@ -47,6 +47,9 @@ class StageCheck {
   const JobSpec& job() const { return job_.spec; }
   // Returns what is free on an agent at present.
   const Resources& free_on(const AgentId& agent) const { return free_.at(agent); }
+  // Returns what a task of this class could get there, by reclaiming or by preempting lower
+  // classes. It disregards guarantees and `healthy_min`.
+  Resources room_with_class(const AgentId&, TaskClass) const;
 
  private:
   struct Running {  // Tasks of one stage on one agent.
@@ -69,6 +72,7 @@ class StageCheck {
   std::vector<const JobRecord*> jobs_;  // Those whose tasks or rules concern the stage.
   std::vector<Running> running_;
   std::unordered_map<AgentId, Resources> free_;
+  std::unordered_map<AgentId, std::map<TaskClass, Resources>> preemptible_;
 };
 
 }  // namespace cluster::planner

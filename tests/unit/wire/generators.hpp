@@ -35,7 +35,8 @@ class Generator : public AdminGenerator {
                                   .ping_interval = duration(),
                                   .hears_condition = coin(),
                                   .hears_executors = coin(),
-                                  .hears_access = coin()},
+                                  .hears_access = coin(),
+                                  .hears_load = coin()},
             wire::AgentRefused{.error = error()},
             wire::AgentRedirect{.leader = optional_endpoint()},
             wire::RunTask{.framework = id<FrameworkId>(),
@@ -72,7 +73,8 @@ class Generator : public AdminGenerator {
             wire::DiskWatchList{{"eng"}, {{"spark", "eng"}}, {{"sha256:00", "eng/web"}}},
             wire::DiskReport{number(), {{"eng", "db.1", number(), number(), number()}}},
             wire::DiskVerdict{number(), {{"eng", "it is over its limit"}}},
-            wire::TaskToken{.task = TaskId("task"), .token = text()}};
+            wire::TaskToken{.task = TaskId("task"), .token = text()},
+            wire::LoadReport{resources(), resources(), resources()}};
   }
 
   std::vector<wire::SchedulerMessage> scheduler_messages() {

@@ -267,7 +267,9 @@ std::uint32_t Forecast::missing_for_gang(const StageSpec& stage, std::uint32_t m
                        !workload_.is_reserved(id) &&
                        unmet_need(features, workload_.features_of(id)).empty();
     if (agent.service != AgentRecord::Service::active || !(suits || added_.contains(id))) continue;
-    const Resources free = free_on(id);
+    const auto lent =
+        is_best_effort(stage) ? simulation_.allocator().best_effort_room(id) : std::nullopt;
+    const Resources free = lent ? lent->free : free_on(id);
     if (jobs::has_room_for(stage, free)) room += jobs::capacity_for(stage, free);
   }
   return room < members ? members - static_cast<std::uint32_t>(room) : members;

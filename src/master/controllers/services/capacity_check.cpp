@@ -152,8 +152,7 @@ class CapacityCheck {
     const JobRecord* job = task.job ? state_.find(task.job->job) : nullptr;
     if (job == nullptr) return false;
     return job->spec.service == next_.service ||
-           (may_evict(stage_) &&
-            importance_of_running(job->spec, task.job->stage) < importance_of_waiting(stage_));
+           may_preempt(next_, 0, importance_of_running(job->spec, task.job->stage));
   }
 
   Resources& available_on(const AgentRecord& agent) {
@@ -182,6 +181,7 @@ class CapacityCheck {
         Scalar own;
         for (const ReplacedInstance& one : running_) {
           const StageSpec& before = one.job->stages.front();
+          if (is_best_effort(before) && preempts_by_default(next_, 0)) continue;  // See `usage_of`.
           if (rules::is_role_within(role_of(before), name))
             own = own + before.resources.scalar(resource);
         }
@@ -205,6 +205,7 @@ class CapacityCheck {
       if (tasks == nullptr) continue;
       for (const HeldResources& held : tasks->held) {
         if (!rules::is_role_within(held.account.role, role)) continue;
+        if (held.account.is_best_effort && preempts_by_default(next_, 0)) continue;
         thousandths += held.resources.get().scalar(resource).in_thousandths() * held.tasks;
       }
     }

@@ -78,12 +78,14 @@ class ChangeReader::Rows {
     if (const TasksOfAgent* its = state_.tasks_of(id)) {
       for (const HeldResources& one : its->held) held.add(one.resources, one.tasks);
     }
+    const ResourceUtilization utilization = core_.utilization_of(id);
     put(id, wire::AgentRow{.record = *agent,
                            .connected = core_.is_connected(id),
-                           .used = held.used(),
+                           .used = held.used() - utilization.reclaimed,
                            .tasks = held.tasks(),
                            .problems = core_.problems_of(id, at_.now),
-                           .version = core_.process_of(id).version});
+                           .version = core_.process_of(id).version,
+                           .utilization = utilization});
   }
 
   void add(const FrameworkId& id) {

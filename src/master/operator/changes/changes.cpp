@@ -84,7 +84,7 @@ void Changes::lead(bool leading) {
 void Changes::on_live(const master::LiveChange& change) {
   ++live_changes_;
   log_.add(change);
-  if (live_observer_) live_observer_(change);
+  if (live_observer_ && !change.is_load) live_observer_(change);
   if (!waits_.empty()) wake_by(next_round_);
 }
 

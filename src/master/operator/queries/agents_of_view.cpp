@@ -13,11 +13,12 @@ AgentsOfView::AgentsOfView(const View& view) : view_(view) {
   for (const auto& [id, record] : view.state.agents) {
     while (connected != view.live.agents.end() && *connected < id) ++connected;
     const auto problems = view.live.problems.find(id);
-    all_.push_back(
-        {.record = &record,
-         .held = &held_[id],
-         .is_connected = connected != view.live.agents.end() && *connected == id,
-         .problems = problems == view.live.problems.end() ? nullptr : &problems->second});
+    const auto load = view.live.utilization.find(id);
+    all_.push_back({.record = &record,
+                    .held = &held_[id],
+                    .is_connected = connected != view.live.agents.end() && *connected == id,
+                    .problems = problems == view.live.problems.end() ? nullptr : &problems->second,
+                    .load = load == view.live.utilization.end() ? nullptr : &load->second});
   }
 }
 
@@ -25,7 +26,9 @@ wire::AgentRow AgentsOfView::row(const AgentOfView& agent) const {
   wire::AgentRow row{.record = *agent.record,
                      .connected = agent.is_connected,
                      .used = agent.held->used(),
-                     .tasks = agent.held->tasks()};
+                     .tasks = agent.held->tasks(),
+                     .utilization = agent.utilization()};
+  row.used -= row.utilization.reclaimed;
   if (agent.problems != nullptr) row.problems = *agent.problems;
   const auto features = view_.live.features.find(agent.record->id);
   if (features != view_.live.features.end()) row.features = features->second;

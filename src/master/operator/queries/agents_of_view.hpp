@@ -53,6 +53,15 @@ struct AgentOfView {
   const Holdings* held = nullptr;
   bool is_connected = false;
   const std::vector<wire::AgentProblem>* problems = nullptr;  // Null: it has none.
+  const master::AgentUtilization* load = nullptr;             // Null: it has reported none.
+
+  ResourceUtilization utilization() const {
+    return load == nullptr ? ResourceUtilization() : load->shown();
+  }
+  // Returns what tasks hold of a resource, without reclaimed capacity.
+  Scalar reserved(std::string_view name) const {
+    return held->amount(name) - (load == nullptr ? Scalar() : load->reclaimed.scalar(name));
+  }
 };
 
 class AgentsOfView {

@@ -53,10 +53,16 @@ AgentList::Read AgentList::reader_of(std::string_view column) {
       {"state", [](One agent) { return text(state_of(agent)); }},
       {"service", [](One agent) { return text(service_of(agent)); }},
       {"tasks", [](One agent) { return FieldValue(static_cast<double>(agent.held->tasks())); }},
-      {"cpus_used", [](One agent) { return real(agent.held->amount("cpus")); }},
+      {"cpus_used", [](One agent) { return real(agent.reserved("cpus")); }},
       {"cpus", [](One agent) { return real(agent.record->total.cpus()); }},
-      {"mem_used", [](One agent) { return real(agent.held->amount("mem")); }},
+      {"mem_used", [](One agent) { return real(agent.reserved("mem")); }},
       {"mem", [](One agent) { return real(agent.record->total.mem()); }},
+      {"cpus_measured", [](One agent) { return real(agent.utilization().measured.cpus()); }},
+      {"cpus_reclaimable", [](One agent) { return real(agent.utilization().reclaimable.cpus()); }},
+      {"cpus_reclaimed", [](One agent) { return real(agent.utilization().reclaimed.cpus()); }},
+      {"mem_measured", [](One agent) { return real(agent.utilization().measured.mem()); }},
+      {"mem_reclaimable", [](One agent) { return real(agent.utilization().reclaimable.mem()); }},
+      {"mem_reclaimed", [](One agent) { return real(agent.utilization().reclaimed.mem()); }},
       {"isolation", [](One agent) { return text(agent.record->isolation); }}};
   const auto* found = std::ranges::find(all, column, &std::pair<std::string_view, Read>::first);
   return found == std::end(all) ? nullptr : found->second;

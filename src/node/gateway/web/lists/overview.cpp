@@ -30,6 +30,9 @@ struct OverviewResponse {
     std::string_view name;
     double total = 0;
     double used = 0;
+    double measured = 0;  // See `ResourceUtilization` for these three.
+    double reclaimable = 0;
+    double reclaimed = 0;
   };
   struct Master : wire::MasterRow {
     bool leads;
@@ -73,16 +76,21 @@ std::vector<OverviewResponse::Amount> total_resources(const Agents& agents) {
   std::map<std::string_view, Amount> amounts;
   for (const operators::AgentOfView& agent : agents) {
     if (!agent.is_connected) continue;
+    const ResourceUtilization use = agent.utilization();
     for (const auto& [name, value] : agent.record->total.values()) {
       const auto* scalar = std::get_if<Scalar>(&value);
       if (scalar == nullptr) continue;
       Amount& amount = amounts[name];
       amount.total += scalar->to_double();
-      amount.used += agent.held->amount(name).to_double();
+      amount.used += agent.reserved(name).to_double();
+      amount.name = name;
+      amount.measured += use.measured.scalar(name).to_double();
+      amount.reclaimable += use.reclaimable.scalar(name).to_double();
+      amount.reclaimed += use.reclaimed.scalar(name).to_double();
     }
   }
   std::vector<Amount> totals;
-  for (const auto& [name, amount] : amounts) totals.push_back({name, amount.total, amount.used});
+  for (const auto& [name, amount] : amounts) totals.push_back(amount);
   return totals;
 }
 
@@ -126,9 +134,14 @@ void add_certificate_problems(const operators::View& view, const wire::MasterSta
 
 const FieldTable<OverviewResponse::Amount>& resource_total_table() {
   using Row = OverviewResponse::Amount;
-  static const auto& table =
-      *new FieldTable<Row>("ResourceTotal", "One resource of the connected agents.",
-                           {{"name", &Row::name}, {"total", &Row::total}, {"used", &Row::used}});
+  static const auto& table = *new FieldTable<Row>(
+      "ResourceTotal", "One resource of the connected agents. `used` is what tasks have reserved.",
+      {{"name", &Row::name},
+       {"total", &Row::total},
+       {"used", &Row::used},
+       {"measured", &Row::measured},
+       {"reclaimable", &Row::reclaimable},
+       {"reclaimed", &Row::reclaimed}});
   return table;
 }
 
