@@ -54,6 +54,16 @@ type AgentFeature struct {
 	Missing string `json:"missing"`
 }
 
+// Has `cpus` and `mem`, as connected agents last reported them.
+type ResourceUtilization struct {
+	// All tasks together really use this.
+	Measured Resources `json:"measured"`
+	// Tasks reserve this but leave it idle, so best-effort tasks may use it.
+	Reclaimable Resources `json:"reclaimable"`
+	// Best-effort tasks hold this without reserving it.
+	Reclaimed Resources `json:"reclaimed"`
+}
+
 // Changes some labels of an agent, and leaves the others as they are.
 type AgentLabelChange struct {
 	// These are added or replaced.

@@ -41,7 +41,8 @@ type AgentInfo struct {
 	Mode        AgentMode          `json:"mode"`
 	Maintenance *MaintenanceWindow `json:"maintenance"`
 	Total       Resources          `json:"total"`
-	Used        Resources          `json:"used"`
+	// Tasks have reserved this.
+	Used Resources `json:"used"`
 	// Tasks that have not ended.
 	Tasks int `json:"tasks"`
 	// The mechanism that limits tasks, or why nothing does.
@@ -61,7 +62,8 @@ type AgentInfo struct {
 	// Operators set these. Placement rules treat them as attributes that override the agent's.
 	Labels map[string]string `json:"labels"`
 	// Its drain stops tasks of batches at this time.
-	DrainDeadline *time.Time `json:"drain_deadline"`
+	DrainDeadline *time.Time          `json:"drain_deadline"`
+	Utilization   ResourceUtilization `json:"utilization"`
 }
 
 // Says what still depends on an agent, as far as the caller may see it.

@@ -15,11 +15,13 @@ type ClusterStatus struct {
 	Agents map[string]uint64 `json:"agents"`
 	// Unreachable agents do not count.
 	Total Resources `json:"total"`
-	Used  Resources `json:"used"`
+	// Tasks have reserved this.
+	Used Resources `json:"used"`
 	// By state, or "waiting"; at most 100,000.
 	Tasks map[string]uint64 `json:"tasks"`
 	// By state.
-	Jobs map[string]uint64 `json:"jobs"`
+	Jobs        map[string]uint64   `json:"jobs"`
+	Utilization ResourceUtilization `json:"utilization"`
 }
 
 type ClusterStatusOptions struct {

@@ -271,7 +271,9 @@ std::unique_ptr<TaskMonitor> AgentInstance::make_monitor(const AgentOptions& opt
                      .external = external_volumes,
                      .inventory = inventory,
                      .offers_unused = options.offer_unused,
-                     .estimate_unused = options.estimate_unused},
+                     .estimate_unused = options.estimate_unused,
+                     .reclaims = options.reclaim,
+                     .reclaim_after = options.reclaim_after},
       TaskMonitor::Hooks{
           .open_tasks =
               [this] {
@@ -284,7 +286,8 @@ std::unique_ptr<TaskMonitor> AgentInstance::make_monitor(const AgentOptions& opt
           .evict = [this](const TaskKey& key, const std::string& why,
                           bool is_urgent) { driver->evict(key, why, is_urgent); },
           .set_total = [this](const Resources& total) { driver->set_total(total); },
-          .check_quota = [this](const std::string& volume) { return disks->check_quota(volume); }});
+          .check_quota = [this](const std::string& volume) { return disks->check_quota(volume); },
+          .set_load = [this](const wire::LoadReport& report) { driver->set_load(report); }});
 }
 
 std::unique_ptr<DiskAccounting> AgentInstance::make_disk_accounting() {

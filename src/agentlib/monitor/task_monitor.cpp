@@ -19,11 +19,10 @@ constexpr Duration eviction_interval = std::chrono::seconds(1);
 constexpr Duration volume_interval = std::chrono::milliseconds(100);
 
 UnusedEstimator estimator_of(const MonitorOptions& options) {
-  if (!options.offers_unused) return {};
+  if (!options.offers_unused && !options.reclaims) return {};
   if (options.estimate_unused) return options.estimate_unused;
-  return [unused = std::make_shared<UnusedResources>()](const std::vector<TaskUsage>& tasks) {
-    return unused->estimate(tasks);
-  };
+  return [unused = std::make_shared<UnusedResources>(options.reclaim_after)](
+             const std::vector<TaskUsage>& tasks) { return unused->estimate(tasks); };
 }
 
 // Returns the persistent volumes of a task.
@@ -107,7 +106,13 @@ TaskMonitor::Measurement TaskMonitor::take_measurement(Time now,
   measurement.has_best_effort = !best_effort.empty();
   measurement.verdict = eviction_.judge(now, read_machine_load(), ordinary, best_effort);
   throttle_.apply(best_effort, measurement.verdict);
-  if (estimate_) measurement.unused = estimate_(ordinary);
+  Resources idle = estimate_ ? estimate_(ordinary) : Resources();
+  if (measurement.verdict.is_under_pressure) idle = {};
+  measurement.report =
+      reporter_.update(now, measurement.usage, ordinary, options_.reclaims ? idle : Resources());
+  // Best-effort jobs and revocable resources must not get the same capacity.
+  const Resources borrowed = options_.reclaims ? requested_by(best_effort) : Resources();
+  if (idle.compatible(borrowed)) measurement.unused = idle - borrowed;
   return measurement;
 }
 
@@ -115,11 +120,13 @@ void TaskMonitor::on_done(const Measurement& measurement) {
   is_measuring_ = false;
   usage_ = measurement.usage;
   for (const OnMeasured& on_measured : std::exchange(waiting_, {})) on_measured(usage_);
+  // This comes first, so that the leader does not fill the room of a victim again.
+  if (hooks_.set_load) hooks_.set_load(measurement.report);
   for (const Eviction::Victim& victim : measurement.verdict.victims) {
     hooks_.evict(victim.key, victim.why, true);
     offer_at_ = {};  // The masters must not send the next one at once.
   }
-  if (estimate_) offer(measurement.verdict.is_under_pressure ? Resources() : measurement.unused);
+  if (options_.offers_unused) offer(measurement.unused);
   if (is_measuring_) return;  // A receiver has asked again.
   alarm_->set(host_.now() +
               (measurement.has_best_effort ? eviction_interval : options_.estimate_interval));

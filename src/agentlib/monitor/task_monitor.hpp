@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agentlib/monitor/eviction.hpp"
+#include "agentlib/monitor/load_reporter.hpp"
 #include "agentlib/monitor/task_throttle.hpp"
 #include "agentlib/monitor/usage_reader.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
@@ -34,6 +35,8 @@ struct MonitorOptions {
   std::shared_ptr<VolumeInventory> inventory{};  // Null: nobody is told about volumes.
   bool offers_unused = false;
   UnusedEstimator estimate_unused{};  // Empty: UnusedResources.
+  bool reclaims = false;
+  Duration reclaim_after{};
   Duration estimate_interval = std::chrono::seconds(5);
   // Changes are told to the masters at most this often: each takes an entry of their log.
   Duration offer_interval = std::chrono::seconds(30);
@@ -46,6 +49,7 @@ class TaskMonitor {
     std::function<void(const TaskKey&, const std::string& why, bool is_urgent)> evict;
     std::function<void(const Resources& total)> set_total;
     std::function<Result<void>(const std::string& volume)> check_quota{};
+    std::function<void(const wire::LoadReport&)> set_load{};
   };
   using OnMeasured = std::function<void(const std::vector<TaskUsage>&)>;
   using Answer = std::function<void(Result<wire::AdminBody>)>;
@@ -75,7 +79,8 @@ class TaskMonitor {
     std::vector<TaskUsage> usage;
     bool has_best_effort = false;
     Eviction::Verdict verdict;
-    Resources unused;  // Only if it is offered.
+    Resources unused;  // For revocable resources.
+    wire::LoadReport report;
   };
 
   // A volume that is held, but still used.
@@ -108,11 +113,12 @@ class TaskMonitor {
   std::unique_ptr<runtime::Alarm> alarm_;
   std::vector<AwaitedVolume> awaited_volumes_;
   std::unique_ptr<runtime::Alarm> volume_alarm_;
-  // `worker_` uses these four while `is_measuring_`.
+  // `worker_` uses these five while `is_measuring_`.
   UsageReader reader_;
   Eviction eviction_{options_.total};
   TaskThrottle throttle_{options_.directory};
   UnusedEstimator estimate_;
+  LoadReporter reporter_;
   runtime::Lifeline lifeline_;
   Workers plugin_callers_;
   std::jthread worker_;  // The last member, because it uses the others.

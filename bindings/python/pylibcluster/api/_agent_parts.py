@@ -62,6 +62,17 @@ class AgentFeature:
 
 
 @dataclass(slots=True, kw_only=True)
+class ResourceUtilization:
+    """Has `cpus` and `mem`, as connected agents last reported them."""
+    #: All tasks together really use this.
+    measured: Resources = field(default_factory=dict)
+    #: Tasks reserve this but leave it idle, so best-effort tasks may use it.
+    reclaimable: Resources = field(default_factory=dict)
+    #: Best-effort tasks hold this without reserving it.
+    reclaimed: Resources = field(default_factory=dict)
+
+
+@dataclass(slots=True, kw_only=True)
 class AgentLabelChange:
     """Changes some labels of an agent, and leaves the others as they are."""
     #: These are added or replaced.

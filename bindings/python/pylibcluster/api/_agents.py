@@ -10,6 +10,7 @@ from pylibcluster.api._agent_parts import (
     AgentProblem,
     MaintenanceWindow,
     Reservation,
+    ResourceUtilization,
 )
 from pylibcluster.api._certificate_expiry import CertificateExpiry
 
@@ -46,6 +47,7 @@ class AgentInfo:
     mode: AgentMode = AgentMode.ACTIVE
     maintenance: MaintenanceWindow | None = None
     total: Resources = field(default_factory=dict)
+    #: Tasks have reserved this.
     used: Resources = field(default_factory=dict)
     #: Tasks that have not ended.
     tasks: int = 0
@@ -67,6 +69,7 @@ class AgentInfo:
     labels: dict[str, str] = field(default_factory=dict)
     #: Its drain stops tasks of batches at this time.
     drain_deadline: datetime | None = None
+    utilization: ResourceUtilization = field(default_factory=ResourceUtilization)
 
 
 @dataclass(slots=True, kw_only=True)

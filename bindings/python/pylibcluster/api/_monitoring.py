@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pylibcluster._records import OpenEnum, Resources
+from pylibcluster.api._agent_parts import ResourceUtilization
 from pylibcluster.api._metrics import Metric
 from pylibcluster.api._masters import MasterInfo
 
@@ -18,11 +19,13 @@ class ClusterStatus:
     agents: dict[str, int] = field(default_factory=dict)
     #: Unreachable agents do not count.
     total: Resources = field(default_factory=dict)
+    #: Tasks have reserved this.
     used: Resources = field(default_factory=dict)
     #: By state, or "waiting"; at most 100,000.
     tasks: dict[str, int] = field(default_factory=dict)
     #: By state.
     jobs: dict[str, int] = field(default_factory=dict)
+    utilization: ResourceUtilization = field(default_factory=ResourceUtilization)
 
 
 @dataclass(slots=True, kw_only=True)

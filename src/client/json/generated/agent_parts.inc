@@ -48,6 +48,15 @@ static void describe(Type& type, const AgentFeature& plain) {
       "Why the agent lacks it: \"skopeo is not installed\". Empty: it has it.");
 }
 
+static void describe(Type& type, const ResourceUtilization& plain) {
+  set_record(type, "ResourceUtilization",
+      "Has `cpus` and `mem`, as connected agents last reported them.");
+  add(type, plain.measured, "measured", "All tasks together really use this.");
+  add(type, plain.reclaimable, "reclaimable",
+      "Tasks reserve this but leave it idle, so best-effort tasks may use it.");
+  add(type, plain.reclaimed, "reclaimed", "Best-effort tasks hold this without reserving it.");
+}
+
 static void describe(Type& type, const AgentLabelChange& plain) {
   set_record(type, "AgentLabelChange",
       "Changes some labels of an agent, and leaves the others as they are.");

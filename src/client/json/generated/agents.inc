@@ -26,7 +26,7 @@ static void describe(Type& type, const AgentInfo& plain) {
   add(type, plain.mode, "mode", "");
   add(type, plain.maintenance, "maintenance", "");
   add(type, plain.total, "total", "");
-  add(type, plain.used, "used", "");
+  add(type, plain.used, "used", "Tasks have reserved this.");
   add(type, plain.tasks, "tasks", "Tasks that have not ended.");
   add(type, plain.isolation, "isolation", "The mechanism that limits tasks, or why nothing does.");
   add(type, plain.attributes, "attributes", "");
@@ -43,6 +43,7 @@ static void describe(Type& type, const AgentInfo& plain) {
       "agent's.");
   add(type, plain.drain_deadline, "drain_deadline",
       "Its drain stops tasks of batches at this time.");
+  add(type, plain.utilization, "utilization", "");
 }
 
 static void describe(Type& type, const DrainStatus& plain) {

@@ -101,6 +101,7 @@ template const Shape& public_shape<Holder>();
 template const Shape& public_shape<Reservation>();
 template const Shape& public_shape<AgentProblem>();
 template const Shape& public_shape<AgentFeature>();
+template const Shape& public_shape<ResourceUtilization>();
 template const Shape& public_shape<AgentLabelChange>();
 template const Shape& public_shape<CertificateExpiry>();
 template const Shape& public_shape<AgentInfo>();
