@@ -72,6 +72,7 @@ nav:
           - Ansible and cloud-init: provisioning.md
           - Security: security.md
           - Workload identity: identity.md
+          - Batch work beside services: mixed-workloads.md
           - Quotas and priorities: sharing.md
           - Classes on a machine: classes.md
           - Default resources and disk limits: quotas.md

@@ -17,6 +17,7 @@ from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
+from reclaim_mutants import MUTANTS as RECLAIM_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
 from shard_mutants import MUTANTS as SHARD_MUTANTS
@@ -459,6 +460,7 @@ MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
 MUTANTS += MIGRATION_MUTANTS
 MUTANTS += BACKUP_MUTANTS
+MUTANTS += RECLAIM_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS

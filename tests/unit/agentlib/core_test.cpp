@@ -593,3 +593,21 @@ TEST_CASE("without reserved room, a new leader's term waits for free space or an
   }
   CHECK(world.hear(3, wire::AgentPing{}).changes.empty());
 }
+
+TEST_CASE("an agent reports its load once to each master that knows such reports",
+          "[agentlib][core][reclaim]") {
+  const wire::LoadReport report{.measured = Resources::parse("cpus:1").value()};
+  const bool hears = GENERATE(true, false);
+  CoreWorld world;
+  Effects effects;
+  world.core.on_load(report, effects);
+  world.wake(0);
+  world.open(0);
+  std::vector<Action> expected;
+  if (hears) expected.push_back(Send{.link = world.link, .message = report});
+  const wire::AgentRegistered registered{
+      .cluster = home, .term = 4, .ping_interval = 1s, .hears_load = hears};
+  CHECK(world.hear(0, registered).now == expected);
+  world.core.on_load(report, effects);
+  CHECK(effects.empty());
+}

@@ -4,6 +4,7 @@
 #include <future>
 
 #include "agentlib/limits/cgroup.hpp"
+#include "agentlib/monitor/load_reporter.hpp"
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/monitor/unused_resources.hpp"
 #include "agentlib/monitor/usage_metrics.hpp"
@@ -119,6 +120,34 @@ TEST_CASE("a task in its own network has its own traffic", "[agentlib][monitor]"
   }
   REQUIRE(eventually([&] { return world.usage().processes > 0; }));
   CHECK(world.usage().network == NetworkUsage{});
+}
+
+TEST_CASE("memory beyond one task's request reduces what others leave idle",
+          "[agentlib][monitor][reclaim]") {
+  UnusedResources unused(1s);
+  const auto estimate = [&](WallTime at) {
+    return unused.estimate(
+        {usage_of("idle", "mem:1024", 0s, 0, at), usage_of("large", "mem:64", 0s, 320, at)});
+  };
+  CHECK(estimate(WallTime(0s)).empty());
+  CHECK(estimate(WallTime(5s)).to_string() == "mem:768");
+}
+
+TEST_CASE("a load report omits small changes, but no loss of idle capacity",
+          "[agentlib][monitor][reclaim]") {
+  LoadReporter reporter;
+  const auto report = [&](Duration at, std::uint64_t megabytes, const char* idle) {
+    const TaskUsage lender = usage_of("web", "cpus:8", at / 2, megabytes);
+    const TaskUsage guest = usage_of("guest", "revocable_cpus:1", 0s, 0);
+    return reporter.update(Time(at), {lender, guest}, {lender}, Resources::parse(idle).value());
+  };
+  report(0s, 100, "");
+  const wire::LoadReport first = report(5s, 100, "cpus:6");
+  CHECK(first.measured.to_string() == "cpus:0.5;mem:100");
+  CHECK(first.reserved.to_string() == "cpus:8");
+  CHECK(first.idle.to_string() == "cpus:5");
+  CHECK(report(10s, 105, "cpus:6.1") == first);
+  CHECK(report(15s, 105, "cpus:5.9").idle.to_string() == "cpus:4.9");
 }
 
 TEST_CASE("what tasks have not used for some minutes counts as unused", "[agentlib][monitor]") {

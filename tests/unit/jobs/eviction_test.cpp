@@ -1,46 +1,12 @@
 // Tests which tasks end to make room for others, and that gangs start together.
 #include <set>
 
-#include "tests/unit/jobs/world.hpp"
+#include "tests/unit/jobs/eviction_world.hpp"
 
 namespace cluster::jobs {
 namespace {
 
 using std::chrono::seconds;
-
-JobSpec job_in(const std::string& id, std::uint32_t instances, TaskClass task_class,
-               const std::string& role = "", JobKind kind = JobKind::batch,
-               std::string_view need = "cpus:1") {
-  StageSpec stage = stage_of("main", instances, need);
-  stage.settings.task_class = task_class;
-  stage.settings.role = role;
-  return job_of(id, kind, {stage});
-}
-
-struct EvictionWorld : JobWorld {
-  EvictionWorld() { apply(RaiseFormat{8, "test"}); }
-
-  // Launches what has found a place, and ends what has to make room.
-  std::vector<std::string> go_on() {
-    std::vector<std::string> evicted;
-    for (int i = 0; i < 10; ++i) {
-      place();
-      for (const JobLaunch& launch : std::exchange(effects.launches, {})) {
-        REQUIRE(commit_launch(launch.task, launch.agent.value()));
-      }
-      for (const Eviction& one : std::exchange(effects.evictions, {})) {
-        evicted.push_back(one.task.value());
-        end(one.task.value(), TaskState::failed, TaskExit{0, 15}, "evicted");
-      }
-    }
-    return evicted;
-  }
-  std::size_t running(const std::string& job) const { return state.launched_tasks(JobId(job)); }
-  void add(const std::string& agent, std::string_view total) {
-    add_agent(agent, total);
-    set_free(agent, amount(total));
-  }
-};
 
 }  // namespace
 
@@ -96,9 +62,11 @@ TEST_CASE("an instance uses the room that was made for it, although another agen
 TEST_CASE("a job without a class or priority waits for room", "[jobs][eviction]") {
   EvictionWorld world;
   world.add("a", "cpus:4");
-  world.submit(job_in("night", 4, TaskClass::best_effort));
+  const bool is_service = GENERATE(true, false);
+  world.submit(job_in("night", 4, is_service ? TaskClass::batch : TaskClass::best_effort));
   world.go_on();
-  world.submit(job_in("web", 1, TaskClass::standard, "", JobKind::service));
+  world.submit(
+      job_in("web", 1, TaskClass::standard, "", is_service ? JobKind::service : JobKind::batch));
   CHECK(world.go_on().empty());
   CHECK(world.running("web") == 0);
 }

@@ -154,4 +154,28 @@ TEST_CASE("unknown names get the nearest known one", "[planner]") {
   CHECK_THAT(answer.error().context, Contains("did you mean website?"));
 }
 
+TEST_CASE("a waiting task hears which class would give it room", "[planner][reclaim]") {
+  PlannerWorld world;
+  world.add("a");
+  world.submit(service_job("web", 1, "cpus:3"));
+  world.live.utilization[AgentId("a")].report =
+      wire::LoadReport{.reserved = some("cpus:3"), .idle = some("cpus:2")};
+  const auto submit = [&](const std::string& name, std::string_view need, TaskClass its) {
+    JobSpec job = service_job(name, 1, need);
+    job.kind = JobKind::batch;
+    job.stages[0].settings.task_class = its;
+    world.submit(job);
+    return world.because(name);
+  };
+  CHECK_THAT(submit("plain", "cpus:3", TaskClass::standard).changes,
+             VectorContains(
+                 std::string(R"(let it use reserved but idle capacity: class = "best-effort")")));
+  CHECK_THAT(submit("large", "cpus:4", TaskClass::best_effort).changes,
+             VectorContains(std::string("let it ask for 1 cpus less")));
+  CHECK_THAT(submit("filler", "cpus:3", TaskClass::best_effort).summary, Contains("1 run"));
+  world.live.utilization[AgentId("a")].reclaimed = some("cpus:2");
+  CHECK_THAT(submit("small", "cpus:1", TaskClass::standard).changes,
+             VectorContains(std::string(R"(let it preempt best-effort tasks: class = "batch")")));
+}
+
 }  // namespace cluster::planner

@@ -166,4 +166,19 @@ TEST_CASE_METHOD(PoolFixture, "a cordoned machine returns before another is boug
   CHECK(created == 1);
 }
 
+TEST_CASE_METHOD(PoolFixture, "work that fits on reclaimed capacity buys no machine",
+                 "[pools][reclaim]") {
+  add_agent("own", "cpus:4;mem:4000");
+  deploy(service("web", 1, "cpus:4"));
+  run(minutes(1));
+  const Resources all = Resources::parse("cpus:4").value();
+  live.utilization[AgentId("own")].report = wire::LoadReport{.reserved = all, .idle = all};
+  const std::uint32_t tasks = GENERATE(4u, 6u);
+  JobSpec job = batch("work", tasks, "cpus:1");
+  job.stages[0].settings.task_class = TaskClass::best_effort;
+  submit(job);
+  run(minutes(1));
+  CHECK(types() == (tasks == 4 ? Types() : Types{"small"}));
+}
+
 }  // namespace cluster::pools
