@@ -53,6 +53,12 @@ class GangsTest(ClusterTest):
         self.assertEqual(self.end_of(job), "succeeded")
         self.assertEqual(self.cluster("logs", f"{job}.main.1.2").stdout, "met 2 127.0.0.1 127.0.0.1\n")
 
+    def test_a_gang_ends_with_rank_0(self) -> None:
+        job = self.submit("gang = true\nends_with_rank_0 = true\ninstances = 3\n"
+                          "shell = '[ $RANK = 0 ] || exec sleep 1000'\n")
+        self.assertEqual(self.end_of(job), "succeeded")
+        self.assertEqual(sorted(task["reason"] for task in self.cluster.tasks(job)), ["", "gang_complete", "gang_complete"])
+
     def test_why_says_that_a_gang_can_never_fit(self):
         self.expect_why(self.submit(SLEEP + "gang = true\ninstances = 3\ncpus = 1\n"), "it can never fit")
         self.cluster("quota", "set", "students", "--limit", "cpus:1", check=True)

@@ -215,4 +215,68 @@ TEST_CASE("a role gets its guarantee, and no more, where room is held", "[jobs][
   CHECK(world.start().size() == 1);
 }
 
+TEST_CASE("the success of rank 0 ends a gang, however the others end", "[jobs][gangs]") {
+  GangWorld world(11);
+  StageSpec stage = gang_stage();
+  stage.settings.ends_with_rank_0 = true;
+  if (GENERATE(false, true)) stage.settings.array = "1-3";
+  StageSpec report = stage_of("report", 1);
+  report.after = {"m"};
+  world.submit(job_of("g", JobKind::batch, {stage, report}));
+  REQUIRE(world.start().size() == 3);
+  const int failover = GENERATE(0, 1, 2);
+  const int order = GENERATE(0, 1, 2, 3);
+  CAPTURE(failover, order);
+
+  if (failover == 1) world.lead();
+  if (order == 0) world.finish("g.m.1.1");
+  if (order == 1) world.fail("g.m.1.1");
+  world.take<KillCall>();
+  world.finish("g.m.0.1");
+  if (order == 2) world.fail("g.m.1.1");
+  if (order == 3) world.end("g.m.1.1", TaskState::failed, TaskExit{0, 9}, "evicted");
+  if (failover == 2) world.lead();
+
+  CHECK(world.start().empty());
+  REQUIRE(world.obey_kills() == Ids{"g.m.2.1"});
+  if (failover > 0) world.free_all();
+  REQUIRE(world.start() == Ids{"g.report.0.1"});
+  world.finish("g.report.0.1");
+  CHECK(world.state_of("g") == JobState::succeeded);
+  for (const JobTask& task : world.state.find(JobId("g"))->tasks.front()) CHECK(task.failures == 0);
+}
+
+TEST_CASE("a gang that ends with rank 0 restarts after an earlier failure", "[jobs][gangs]") {
+  GangWorld world(11);
+  StageSpec stage = gang_stage();
+  stage.settings.ends_with_rank_0 = true;
+  stage.attempts_max = 2;
+  world.run("g", stage);
+
+  world.fail(GENERATE("g.m.0.1", "g.m.1.1"));
+
+  CHECK(world.obey_kills().size() == 2);
+  REQUIRE(world.start() == world.second_run);
+  CHECK(world.obey_kills().empty());
+}
+
+TEST_CASE("ends_with_rank_0 needs the gang of a batch, and format 11", "[jobs][gangs]") {
+  StageSpec stage = gang_stage();
+  stage.settings.ends_with_rank_0 = true;
+  CHECK(format_for(job_of("g", JobKind::batch, {stage})) == 11);
+  CHECK_THAT(problem_of(job_of("g", JobKind::service, {stage})), Contains("only for kind"));
+
+  GangWorld world(10);
+  world.run("g", stage);
+  world.finish("g.m.0.1");
+  CHECK(world.obey_kills().empty());
+  world.apply(RaiseFormat{11, "test"});
+  world.start();
+  CHECK(world.obey_kills().size() == 2);
+  CHECK(world.state_of("g") == JobState::succeeded);
+
+  stage.settings.gang = false;
+  CHECK_THAT(problem_of(job_of("g", JobKind::batch, {stage})), Contains("needs gang = true"));
+}
+
 }  // namespace cluster::jobs

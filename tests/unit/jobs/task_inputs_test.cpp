@@ -121,6 +121,25 @@ TEST_CASE("a removed sandbox repeats its task, or its whole gang", "[jobs][input
   CHECK(world.run() == Ids{"j.c.0.2"});
 }
 
+TEST_CASE("a member that was stopped after rank 0 has lost no outputs", "[jobs][inputs]") {
+  InputWorld world(11);
+  std::vector<StageSpec> stages{stage_of("a", 2), stage_of("b", 1), stage_of("c", 1)};
+  stages[0].settings.gang = stages[0].settings.ends_with_rank_0 = true;
+  stages[0].settings.outputs = {"file"};
+  stages[1].settings.outputs = {"file"};
+  stages[2].after = {"a", "b"};
+  world.submit(job_of("j", JobKind::batch, stages));
+  REQUIRE(world.launch().size() == 3);
+  world.finish("j.a.0.1");
+  world.end("j.a.1.1", TaskState::killed);
+  world.finish("j.b.0.1");
+  REQUIRE(world.launch() == Ids{"j.c.0.1"});
+
+  world.miss("j.c.0.1", "j.b.0.1");
+
+  CHECK(world.run() == Ids{"j.b.0.2"});
+}
+
 TEST_CASE("outputs that are always lost fail the job until it is retried", "[jobs][inputs]") {
   InputWorld world;
   StageSpec make = stage_of("a", 1);
