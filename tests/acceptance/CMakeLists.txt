@@ -1,9 +1,9 @@
-# Real clients of Apache Mesos that take under a minute. They are skipped if tools/setup has not installed them
+# Real clients that take under a minute. They are skipped if tools/setup has not installed them
 # before: tests download nothing.
 if(NOT TARGET cluster_program OR NOT CLUSTER_ADAPTERS OR CLUSTER_SANITIZE)
   return()
 endif()
-foreach(client mesos-go marathon)
+foreach(client mesos-go marathon dask)
   set(name "acceptance: ${client} works with the cluster")
   add_test(NAME ${name} COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/acceptance ${client} --offline
                                 --build ${PROJECT_BINARY_DIR})

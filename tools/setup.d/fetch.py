@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "acceptance.d"))
 
+import dask_cluster  # noqa: E402
 import installation  # noqa: E402
 import mesos_go  # noqa: E402
 
@@ -14,6 +15,7 @@ SECONDS_MAX = 600  # For each command, so that a network that drops packets does
 DOWNLOADS: dict[str, Callable[[installation.Cache], pathlib.Path]] = {
     "mesos-jar": lambda cache: cache.jar("org.apache.mesos:mesos:1.11.0:jar:shaded-protobuf"),
     "mesos-go": mesos_go.install,
+    "dask": dask_cluster.install,
     "kernel": installation.Cache.kernel,
     "clang-format": lambda cache: cache.python("clang-format-14", "clang-format==14.0.6"),
 }

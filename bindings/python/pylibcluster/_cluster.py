@@ -70,6 +70,17 @@ def _room(need: Resources, agents: Sequence[Resources]) -> int:
                for agent in agents)
 
 
+def job_with_settings(file: dict[str, Any], settings: Mapping[str, Any]) -> JobSpec:
+    """Parses a job file after adding the settings, whose keys may have dots."""
+    for key, value in settings.items():
+        *tables, last = key.split(".")
+        table = file
+        for name in tables:
+            table = table.setdefault(name, {})
+        table[last] = json.loads(json.dumps(value, default=setting_text))
+    return JobSpec.parse(json.dumps(file), file_name="settings")
+
+
 def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentInfo], command: list[str]) -> JobSpec:
     totals = [Resources(";".join(f"{name}:{amount}" for name, amount in agent.total.items() if not isinstance(amount, str)))
               for agent in agents if agent.state == "registered" and agent.mode == "active"]
@@ -79,13 +90,7 @@ def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentIn
         "instances": given.get("workers") or max(1, min(_room(need, totals), WORKERS_MAX)),
         **({"image": given["image"], "image_entrypoint": False} if "image" in given else {}),
         **({"role": given["role"]} if "role" in given else {})}
-    for key, value in given.get("settings", {}).items():
-        *tables, last = key.split(".")
-        table = file
-        for name in tables:
-            table = table.setdefault(name, {})
-        table[last] = json.loads(json.dumps(value, default=setting_text))
-    job = JobSpec.parse(json.dumps(file), file_name="settings")
+    job = job_with_settings(file, given.get("settings", {}))
     job.name = given.get("name") or Path(sys.argv[0]).name.removeprefix("-c") or "python"
     job.stages[0].command.argv = command
     return job

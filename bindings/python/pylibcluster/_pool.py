@@ -210,9 +210,7 @@ class Pool:
             if not self._over.is_set():
                 await self._run_job(self._plan.make_job(agents, self._python(WAIT)))
         finally:
-            # `close` needs another thread, which a program that exits cannot start.
-            self._loop.remove_reader(runtime._descriptor)
-            runtime._abandon()
+            runtime._close_without_thread()
 
     async def _agents(self) -> list[AgentInfo]:
         """Waits a little for the first agent of a new cluster, because its size decides that of the workers."""

@@ -343,6 +343,11 @@ class Runtime:
             self._copy.runtimes.remove(self)
         ffi.release(self._queue)
 
+    def _close_without_thread(self) -> None:
+        """`close` needs another thread, which a program that exits cannot start."""
+        self._loop.remove_reader(self._descriptor)
+        self._abandon()
+
     def _abandon(self) -> None:
         self._close_handles()
         ffi.release(self._queue)

@@ -1,0 +1,45 @@
+"""The program of a worker of `DaskCluster`. It is sent as text, so workers need only Dask."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import os
+import signal
+import socket
+import sys
+import urllib.parse
+from typing import Any
+
+import distributed
+
+KEYS_VARIABLE = "CLUSTER_DASK_KEYS"
+
+
+def address_towards(url: str) -> str:
+    """Returns the local address of the route to a host. It sends nothing."""
+    family, kind, _, _, peer = socket.getaddrinfo(urllib.parse.urlsplit(url).hostname, 1, type=socket.SOCK_DGRAM)[0]
+    with socket.socket(family, kind) as probe:
+        probe.connect(peer)
+        return str(probe.getsockname()[0])
+
+
+async def work(scheduler: str, options: dict[str, Any]) -> None:
+    if keys := os.environ.pop(KEYS_VARIABLE, ""):
+        options["security"] = distributed.Security(require_encryption=True, **json.loads(keys))
+    if "interface" not in options:
+        options.setdefault("host", address_towards(scheduler))
+    worker = await distributed.Worker(scheduler, **{"local_directory": os.environ["CLUSTER_SANDBOX"], **options})
+    stop = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
+    ends = [asyncio.create_task(stop.wait()), asyncio.create_task(worker.finished())]
+    await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+    if stop.is_set():
+        # Hands its results to other workers, for as long as the task's grace period allows.
+        with contextlib.suppress(OSError):
+            await worker.scheduler.retire_workers(workers=[worker.address], close_workers=False, remove=True)
+    os._exit(0)  # Python would wait for the threads that still compute.
+
+
+if __name__ == "__main__":
+    asyncio.run(work(sys.argv[1], json.loads(sys.argv[2])))

@@ -1,0 +1,87 @@
+"""Uses DaskCluster as a user does: `dask_session.py PROGRAM`, with the path of `cluster`."""
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import unittest
+from typing import Any
+
+from pylibcluster import InvalidArgument
+from pylibcluster.dask import DaskCluster
+
+from local_mesos import until
+
+PATIENCE = 120
+check = unittest.TestCase()
+# This driver has only its task's identity, and dies without closing anything.
+DRIVER = """
+import asyncio, os, distributed
+from pylibcluster.dask import DaskCluster
+async def main():
+    cluster = await DaskCluster(n_workers=1, mem=256, tls=False, asynchronous=True)
+    client = await distributed.Client(cluster, asynchronous=True)
+    print(await client.submit(sum, range(10)), flush=True)
+    os._exit(0)
+asyncio.run(main())
+"""
+
+
+def command(*arguments: str) -> str:
+    return subprocess.run([sys.argv[1], *arguments], stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def open_jobs() -> list[str]:
+    return [job["id"] for job in json.loads(command("jobs", "--json")) if job["state"] in ("active", "stopping")]
+
+
+def scale(cluster: DaskCluster, client: Any) -> None:
+    cluster.scale(2)
+    client.wait_for_workers(2, timeout=PATIENCE)
+    workers = client.scheduler_info()["workers"]
+    check.assertEqual([(one["nthreads"], one["memory_limit"]) for one in workers.values()], [(1, 256 << 20)] * 2)
+    check.assertTrue(all(address.startswith("tls://127.0.0.1:") for address in workers), workers)
+    # Dask cannot compute scattered values again.
+    values = [client.scatter(address, workers=[address]) for address in workers]
+    cluster.scale(1)
+    until(lambda: len(open_jobs()) == 1, PATIENCE, "one job is left")
+    check.assertEqual(client.gather(values), list(workers))
+
+
+def replace(client: Any) -> None:
+    def task() -> str:
+        return str(client.submit(os.getenv, "CLUSTER_TASK", pure=False).result(PATIENCE))
+
+    [job] = open_jobs()
+    command("run", "--class", "production", "--cpus", "2", "--", "true")
+    check.assertEqual(task(), f"{job}.main.0.2")
+    command("kill", "--wait", job)
+    check.assertNotIn(job, task())
+
+
+def adapt(cluster: DaskCluster, client: Any) -> None:
+    cluster.adapt(maximum=1, interval="200ms")
+    until(lambda: not open_jobs(), PATIENCE, "the idle worker ends")
+    check.assertEqual(client.submit(sum, client.map(abs, range(-100, 0))).result(PATIENCE), 5050)
+
+
+def main() -> None:
+    for settings, text in ({"clas": "batch"}, "clas"), ({"instances": 2}, "n_workers"):
+        with check.assertRaisesRegex(InvalidArgument, text):
+            DaskCluster(settings=settings)
+    with DaskCluster(mem=256, settings={"class": "best-effort"}) as cluster, cluster.get_client() as client:
+        scale(cluster, client)
+        replace(client)
+        adapt(cluster, client)
+    until(lambda: not open_jobs(), PATIENCE, "the workers end with the cluster")
+    variables = [f"--env={name}={os.environ[name]}" for name in ("PYTHONPATH", "CLUSTER_LIBRARY")]
+    check.assertEqual(command("run", *variables, "--identity", "--cpus", "1", "--mem", "512", "--", sys.executable, "-c",
+                              DRIVER), "45\n")
+    until(lambda: not open_jobs(), PATIENCE, "the worker of a dead driver ends")
+    check.assertNotIn("dask", command("secrets"))
+    print("all is removed")
+
+
+if __name__ == "__main__":
+    main()
