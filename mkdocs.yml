@@ -58,6 +58,7 @@ nav:
           - Batch jobs: batch.md
           - Uploads and outputs: files.md
           - Gangs: gangs.md
+          - Spark and Dask: spark-and-dask.md
           - Stateful services: state.md
           - Snapshots and backups: backups.md
           - CSI volumes: storage.md
