@@ -130,6 +130,8 @@ class Workers:
         # Others were submitted for an earlier master.
         self.stop([job for job in self.active_jobs() if job not in self.submitted])
         state = json.loads(self.read("/json/"))
+        if state["status"] == "ALIVE":
+            pathlib.Path("ready").touch()
         missing = sum(self.demand_of(one) for one in state["activeapps"])
         missing += sum(one["state"] == "SUBMITTED" for one in state["activedrivers"])
         executors = executors_by_job(state)

@@ -67,9 +67,9 @@ def adapt(cluster: DaskCluster, client: Any) -> None:
 
 
 def main() -> None:
-    for settings, text in ({"clas": "batch"}, "clas"), ({"instances": 2}, "n_workers"):
+    for key, text in ("cpu_count", "cpu_count"), ("instances", "n_workers"):
         with check.assertRaisesRegex(InvalidArgument, text):
-            DaskCluster(settings=settings)
+            DaskCluster(settings={key: 2})
     with DaskCluster(mem=256, settings={"class": "best-effort"}) as cluster, cluster.get_client() as client:
         scale(cluster, client)
         replace(client)

@@ -39,14 +39,14 @@ def compute_part(folder: pathlib.Path, name: str, part: int) -> list[tuple[int, 
                 for digit in range(10)]
 
     if part >= 2 and not (folder / "finish").exists():
-        data = b"x" * (PART_MEM << 20)
+        data = bytearray(b"x") * (PART_MEM << 20)
         (folder / f"{name}-{os.getpid()}").touch()
         while not (folder / "finish").exists():
             if (folder / "compute").exists():
                 sums()
             else:
                 time.sleep(0.2)
-        del data
+        data.clear()
     return sums()
 
 

@@ -100,6 +100,10 @@ def workers(user: Operator) -> list[dict[str, typing.Any]]:
     return [task for task in user.rows("tasks") if task["name"] in ("spark-worker", "dask")]
 
 
+def evicted(user: Operator) -> list[str]:
+    return [task["id"] for task in workers(user) if task["reason"] == "evicted"]
+
+
 def states(user: Operator, drivers: list[str]) -> set[str]:
     jobs = [job for job in user.rows("jobs") if job["id"] in drivers]
     if failed := [job["id"] for job in jobs if job["state"] == "failed"]:
@@ -112,18 +116,18 @@ def triple(user: Operator, load: Load) -> None:
     print(f"four workers run, on {agent['mem_reclaimed']} MiB and {agent['cpus_reclaimed']} CPUs that are reclaimed")
     if not agent["mem_reclaimed"] or sum(task["state"] == "running" for task in workers(user)) != 4:
         raise Failure(f"expected four best-effort workers, and reclaimed memory:\n{user.run('tasks')}")
-    earlier = sum(task["reason"] == "evicted" for task in workers(user))
+    earlier = len(evicted(user))
     load.rate *= 3
     before = load.get()[1]
     while (after := load.get("/grow")[1]) < 3 * before:
         pass
     print(f"the service has grown from {RATE} to {load.rate} requests/s, and from {before} to {after} MiB", flush=True)
     time.sleep(PEAK_SECONDS)
-    until(lambda: sum(task["reason"] == "evicted" for task in workers(user)) > earlier, 60, "a worker is evicted")
+    until(lambda: len(evicted(user)) > earlier, 60, "a worker is evicted")
 
 
 def check(user: Operator, load: Load, drivers: list[str]) -> None:
-    print("evicted:", *(task["id"] for task in workers(user) if task["reason"] == "evicted"))
+    print("evicted:", *evicted(user))
     end = mixed_programs.PARTS * mixed_programs.PART_SIZE
     for job in drivers:
         if json.loads(user.run("result", job)) != [sum(n * n for n in range(digit, end, 10)) for digit in range(10)]:

@@ -79,6 +79,7 @@ class DaskCluster(SpecCluster):
         scheduler = {"host": host, "port": 0, "protocol": "tls" if tls else "tcp", "security": security,
                      "dashboard_address": "127.0.0.1:0", "allowed_failures": 10, **(scheduler_options or {})}
         # `death_timeout` ends a worker that starts after this process has died.
+        worker: dict[str, Any]
         worker = {"nthreads": max(1, math.ceil(float(stage.resources.get("cpus", 1)))),
                   "memory_limit": int(float(stage.resources.get("mem", 0)) * 2**20), "death_timeout": 60,
                   "dashboard_address": "127.0.0.1:0", **(worker_options or {})}
