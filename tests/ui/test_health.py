@@ -101,7 +101,7 @@ class Health(unittest.TestCase):
         rows = "return document.querySelector('.xterm-accessibility-tree').children.length"
         before = page.run(rows)
         page.resize(1280, 1100)
-        page.until(lambda: page.run(rows) > before, "larger terminal")
+        page.until(lambda: bool(page.run(rows) > before), "larger terminal")
         page.press(*"echo rows=$(stty size); exit 3", "Enter")
         page.see(f"rows={page.run(rows)} ")
         page.see("exited with code 3")
