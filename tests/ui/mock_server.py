@@ -460,6 +460,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         else:
             job = self.find(data.jobs, parts[1])
             job.update(state="active" if verb == "retry" else "stopping", message="")
+            if verb == "retry":
+                job.update(launched=job["launched"] + max(job["failed"], 1), failed=0)
         data.version += 1
         return {}
 

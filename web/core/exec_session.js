@@ -25,6 +25,7 @@ export class ExecSession {
     const { signal } = this.#abort;
     const decoder = new TextDecoder();
     try {
+      if (signal.aborted) return "Disconnected.";
       this.#id = (await post(path`exec/${task}/start`, JSON.stringify(options))).id;
       void this.#send();
       for await (const event of stream(path`exec-sessions/${this.#id}/output`, signal, "POST")) {

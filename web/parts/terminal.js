@@ -24,6 +24,14 @@ async function withinLimit(run) {
   return navigator.locks.request("terminal", { mode: "shared" }, run);
 }
 
+/** @param {KeyboardEvent} event */
+function leaveOnShiftTab(event) {
+  if (!event.shiftKey || event.key !== "Tab") return;
+  event.preventDefault();
+  const card = /** @type {Element} */ (event.target).closest("section");
+  (card?.querySelector("button") ?? document.getElementById("main"))?.focus();
+}
+
 export class Terminal {
   #page;
   /** @type {HTMLElement | null} */
@@ -58,7 +66,7 @@ export class Terminal {
       h("div", { role: "status", class: "quiet" }, this.#status),
       h(
         "div",
-        { class: "screen" },
+        { class: "screen", onkeydown: leaveOnShiftTab },
         h("div", {
           opaque: true,
           created: (/** @type {HTMLElement} */ element) => {
@@ -76,8 +84,9 @@ export class Terminal {
     const onsubmit = (/** @type {Event} */ event) => {
       event.preventDefault();
       if (this.#command) return this.#command.close();
-      const fields = new FormData(/** @type {HTMLFormElement} */ (event.target));
-      const target = targets.find(({ label }) => label === fields.get("target")) ?? targets[0];
+      const form = /** @type {HTMLFormElement} */ (event.target);
+      const fields = new FormData(form);
+      const target = targets[form.querySelector("select")?.selectedIndex ?? 0];
       void this.#connect(target, String(fields.get("program")).trim(), fields.has("reader"));
     };
     return h(
@@ -85,7 +94,7 @@ export class Terminal {
       { class: "tools", onsubmit },
       h(
         "select",
-        { name: "target", "aria-label": "Task or container", disabled },
+        { "aria-label": "Task or container", disabled },
         targets.map(({ label }) => h("option", { key: label }, label)),
       ),
       h("input", { name: "program", "aria-label": "Program", placeholder: "Program: bash or sh", disabled }),

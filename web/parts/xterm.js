@@ -83,8 +83,9 @@ export async function openScreen(parent, screenReaderMode, typed) {
   await download();
   const { fontFamily } = getComputedStyle(parent);
   const make = load("xterm/lib/xterm").Terminal ? version5 : version3;
-  const screen = make({ fontFamily, fontSize: 13, scrollback: 5000, screenReaderMode }, typed);
+  const screen = make({ fontFamily, fontSize: 14, scrollback: 5000, screenReaderMode }, typed);
   screen.terminal.open(parent);
+  // Shift+Tab is left to the page, so that the keyboard is not trapped.
   screen.terminal.attachCustomKeyEventHandler(
     (/** @type {KeyboardEvent} */ event) => !(event.shiftKey && event.key === "Tab"),
   );

@@ -50,7 +50,7 @@ export function agentsView(page) {
         cell: (agent) => [
           h("a", { href: to`agents/${agent.id}` }, agent.hostname || agent.id),
           h("small", null, agent.id),
-          agent.problem ? h("small", { class: "narrow" }, agent.problem) : null,
+          agent.problem ? h("small", null, agent.problem) : null,
         ],
       },
       { label: "State", sort: "state", cell: agentBadge },
@@ -66,11 +66,6 @@ export function agentsView(page) {
         sort: "mem_used",
         isWide: true,
         cell: (agent) => utilizationCell(amountOf(agent, "mem")),
-      },
-      {
-        label: "Problem",
-        isWide: true,
-        cell: (agent) => h("span", { class: "clipped", title: agent.problem }, agent.problem),
       },
       {
         label: "Since",
