@@ -11,8 +11,10 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include <algorithm>
 #include "container/container_path.hpp"
 #include "container/file_systems.hpp"
+#include "container/machine_cgroups.hpp"
 #include "container/oci_hooks.hpp"
 #include "container/unshifted_mounts.hpp"
 #include "container/volume_contents.hpp"
@@ -35,6 +37,8 @@ bool restrict_tree(int tree, std::uint64_t attributes) {
 
 // Such a file system becomes read-only after it has got the places of the mounts within it.
 bool is_sealed_later(const MountPlan& mount) { return mount.type == "tmpfs" && mount.read_only; }
+
+bool is_own_cgroup(const MountPlan& mount) { return mount.type.starts_with("cgroup"); }
 
 // Programs check these to find out that they run in a container, and what is mounted. An image
 // with something else at their place still starts.
@@ -167,6 +171,8 @@ void ContainerRoot::attach_mounts() const {
     if (trees_[i] < 0) continue;
     if (is_sealed_later(plan_.mounts[i])) to_seal.push_back(::dup(trees_[i]));
     attach(trees_[i], plan_.mounts[i].target);
+    if (plan_.mounts[i].target == "/sys" && std::ranges::any_of(plan_.mounts, is_own_cgroup))
+      remove_machine_cgroups(report_);
   }
   for (std::size_t i = 0; i < secrets_.size(); ++i) {
     if (secrets_[i] >= 0) attach(secrets_[i], order_.secrets[i].file);

@@ -12,6 +12,10 @@ TEST_CASE("a container sees its limits and cannot change them", "[container][cgr
   TaskSpec spec = shell_task("t", R"(cd /sys/fs/cgroup
       echo $(cat memory.max cpu.max ||
              cat memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us cpu/cpu.cfs_period_us)
+      while read -r id parent device root rest; do
+        case $root in /..*) echo "the JVM would take $rest";; esac
+      done </proc/self/mountinfo
+      [ -e /sys/class/net/lo/mtu ] || echo incomplete; (: >/sys/x) && echo created
       cd memory; (: >>cgroup.procs) && echo writable
       (: </dev/x) && echo read; (: >/dev/x) && echo written)");
   spec.resources = Resources::parse("cpus:0.1;mem:64").value();
