@@ -89,6 +89,7 @@ def launches(setup: Setup) -> list[Record]:
 
 
 def mixed(setup: Setup) -> list[Record]:
+    setup.directory.mkdir(parents=True, exist_ok=True)  # For `describe_machine`.
     seconds, rounds = (1, 1) if setup.quick else (5, 5)
     return mixed_load.measure(programs.path_of(setup.build, "cluster_program"), programs.nginx(), seconds, rounds)
 
@@ -149,6 +150,7 @@ class Part:
     target: str
     run: Callable[[Setup], list[Record]]
     libraries: tuple[str, ...] = ()
+    needs_release: bool = True  # False if none of our code is on the measured path.
 
 
 PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
@@ -157,7 +159,8 @@ PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),
          "kubernetes": Part("shape_bench", kubernetes), "backups": Part("cluster_program", backups),
-         "migration": Part("cluster_program", migration), "mixed": Part("cluster_program", mixed)}
+         "migration": Part("cluster_program", migration),
+         "mixed": Part("cluster_program", mixed, needs_release=False)}
 
 
 def describe_machine(directory: Path) -> str:

@@ -20,13 +20,13 @@ def path_of(build: Path, target: str) -> Path:
     return build / places.get(target, f"bench/{target}")
 
 
-def provide(given: Path | None, targets: list[str], quick: bool, make: Callable[[list[str]], Path]) -> Path:
+def provide(given: Path | None, targets: list[str], any_build: bool, make: Callable[[list[str]], Path]) -> Path:
     """Returns a build directory that has the targets: the given one, or else that of `make`."""
     if given is None:
         return make(targets)
     if missing := [target for target in targets if not path_of(given, target).exists()]:
         raise Failure(f"programs are missing; run: ninja -C {given} {' '.join(missing)}")
-    if not quick and "CMAKE_BUILD_TYPE:STRING=Release\n" not in (given / "CMakeCache.txt").read_text(encoding="utf-8"):
+    if not any_build and "CMAKE_BUILD_TYPE:STRING=Release\n" not in (given / "CMakeCache.txt").read_text(encoding="utf-8"):
         raise Failure(f"{given} is not a release build, so it can only be used with --quick")
     return given.resolve()
 
