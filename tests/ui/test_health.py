@@ -82,7 +82,7 @@ class Health(unittest.TestCase):
     def test_the_overview_tells_reserved_from_used_memory(self) -> None:
         self.log_in("victor", "")
         row = "//table[@class='utilization']//tr[contains(th, 'emory')]"
-        self.page.find(row + "[td[1]/text()='128 MiB'][td[2]/text()!='128 MiB'][contains(td[2], 'iB')][td[3]/div]")
+        self.page.find(row + "[td[1]/text()='128 MB'][td[2]/text()!='128 MB'][td[2]/div][td[3]/div]")
 
     def connect(self) -> None:
         self.page.click("input[name=reader]")  # Otherwise, the text is only on a canvas.
