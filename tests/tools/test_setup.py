@@ -83,8 +83,8 @@ class Setup(unittest.TestCase):
         self.assertEqual(set(), self.installed())
         self.assertRegex(self.setup("--demo"), r"(?s)installing g\+\+.*7 MB")
         self.assertEqual(listed, self.installed())
-        self.assertLessEqual({"zlib1g-dev", "skopeo"}, listed)
-        self.assertNotRegex(" ".join(listed), "protobuf|yaml|catch|jdk|haproxy|prometheus|chromium")
+        self.assertLessEqual({"zlib1g-dev", "libyaml-dev", "skopeo"}, listed)
+        self.assertNotRegex(" ".join(listed), "protobuf|catch|jdk|haproxy|prometheus|chromium")
         self.assertEqual([], self.names("fetched"))
 
     def test_a_package_build_gets_adapters_but_no_test_tools(self):
