@@ -1,4 +1,4 @@
-"""A Conan 2 recipe for the log, the registry and the allocator, with the system's libraries (docs/packages.md)."""
+"""A Conan 2 recipe for the log, the registry and the allocator, with the system's libraries (docs/start/installation.md)."""
 import re
 from pathlib import Path
 from typing import Any

@@ -18,100 +18,100 @@ markdown_extensions:
 nav:
   - Overview: index.md
   - Getting started:
-      - Installation: packages.md
-      - Run an application: tutorial-laptop.md
-      - Three machines: tutorial-machines.md
-      - Embed a cluster: tutorial-embedding.md
-      - Embedding: embedding.md
-      - Coming from Compose: from-compose.md
-      - Coming from Kubernetes: from-kubernetes.md
-      - Coming from Nomad: from-nomad.md
-      - Coming from Mesos: from-mesos.md
-      - Known limitations: limitations.md
+      - Installation: start/installation.md
+      - Run an application: start/tutorial-laptop.md
+      - Three machines: start/tutorial-machines.md
+      - Embed a cluster: start/tutorial-embedding.md
+      - Embedding: start/embedding.md
+      - Coming from Compose: start/from-compose.md
+      - Coming from Kubernetes: start/from-kubernetes.md
+      - Coming from Nomad: start/from-nomad.md
+      - Coming from Mesos: start/from-mesos.md
+      - Known limitations: start/limitations.md
   - Concepts:
-      - Core concepts: concepts.md
-      - Jobs and scheduling: jobs.md
-      - Agents and containers: agent.md
-      - GPUs: gpus.md
-      - Inside a container: containers.md
-      - Confined tasks: isolation.md
-      - Replicated log: log.md
-      - State machines: state-machines.md
-      - Proposals: proposals.md
-      - Shards: shards.md
-      - Key-value store: registry.md
-      - Sharding work: work.md
-      - Allocator: allocator.md
-      - Membership: members.md
-      - Recovery: recovery.md
+      - Core concepts: concepts/concepts.md
+      - Jobs and scheduling: concepts/jobs.md
+      - Agents and containers: concepts/agent.md
+      - GPUs: concepts/gpus.md
+      - Inside a container: concepts/containers.md
+      - Confined tasks: concepts/confined-tasks.md
+      - Replicated log: concepts/replicated-log.md
+      - State machines: concepts/state-machines.md
+      - Proposals: concepts/proposals.md
+      - Shards: concepts/shards.md
+      - Key-value store: concepts/key-value-store.md
+      - Sharding work: concepts/sharding-work.md
+      - Allocator: concepts/allocator.md
+      - Membership: concepts/membership.md
+      - Recovery: concepts/recovery.md
   - Guides:
       - Applications:
-          - Deploying applications: applications.md
-          - Mounts of applications: mounts.md
-          - Building images: builds.md
-          - Importing files: import.md
-          - Projects: projects.md
-          - Teams: teams.md
-          - Services: services.md
-          - Service discovery: discovery.md
-          - Ingress: ingress.md
-          - Batch jobs: batch.md
-          - Uploads and outputs: files.md
-          - Gangs: gangs.md
-          - Spark and Dask: spark-and-dask.md
-          - Stateful services: state.md
-          - Snapshots and backups: backups.md
-          - CSI volumes: storage.md
-          - Databases and data systems: systems.md
-          - Troubleshooting: troubleshooting.md
-          - Events and diffs: events.md
-          - Usage history and log search: usage-and-logs.md
-          - Web UI: ui.md
+          - Deploying applications: applications/applications.md
+          - Mounts of applications: applications/mounts.md
+          - Building images: applications/image-builds.md
+          - Importing files: applications/import.md
+          - Projects: applications/projects.md
+          - Teams: applications/teams.md
+          - Services: applications/services.md
+          - Service discovery: applications/discovery.md
+          - Ingress: applications/ingress.md
+          - Batch jobs: applications/batch.md
+          - Uploads and outputs: applications/uploads-and-outputs.md
+          - Gangs: applications/gangs.md
+          - Spark and Dask: applications/spark-and-dask.md
+          - Stateful services: applications/stateful-services.md
+          - Snapshots and backups: applications/backups.md
+          - CSI volumes: applications/csi-volumes.md
+          - Databases and data systems: applications/databases.md
+          - Troubleshooting: applications/troubleshooting.md
+          - Events and diffs: applications/events.md
+          - Usage history and log search: applications/usage-and-logs.md
+          - Web UI: applications/ui.md
       - Operations:
-          - Operating a cluster: operating.md
-          - Running under systemd: systemd.md
-          - Ansible and cloud-init: provisioning.md
-          - Security: security.md
-          - Workload identity: identity.md
-          - Batch work beside services: mixed-workloads.md
-          - Quotas and priorities: sharing.md
-          - Classes on a machine: classes.md
-          - Default resources and disk limits: quotas.md
-          - Task network: network.md
-          - Firewalls and NAT: connectivity.md
-          - Cluster size: scale.md
-          - Network partitions: partitions.md
-          - Node pools: pools.md
-          - Several clusters: migration.md
+          - Operating a cluster: operations/operating.md
+          - Running under systemd: operations/systemd.md
+          - Ansible and cloud-init: operations/provisioning.md
+          - Security: operations/security.md
+          - Workload identity: operations/workload-identity.md
+          - Batch work beside services: operations/mixed-workloads.md
+          - Quotas and priorities: operations/quotas-and-priorities.md
+          - Classes on a machine: operations/classes.md
+          - Default resources and disk limits: operations/resource-defaults.md
+          - Task network: operations/task-network.md
+          - Firewalls and NAT: operations/firewalls.md
+          - Cluster size: operations/cluster-size.md
+          - Network partitions: operations/partitions.md
+          - Node pools: operations/pools.md
+          - Several clusters: operations/migration.md
       - Library:
-          - Client API: client.md
-          - Pure Python and Go clients: http-clients.md
-          - State machines in Python, Go and C: state-bindings.md
-          - Simulation testing: testing.md
-          - Custom executors: executors.md
-          - Example programs: examples.md
+          - Client API: library/client.md
+          - Pure Python and Go clients: library/http-clients.md
+          - State machines in Python, Go and C: library/state-machine-bindings.md
+          - Simulation testing: library/simulation.md
+          - Custom executors: library/executors.md
+          - Example programs: library/examples.md
   - Reference:
-      - Command line: cli.md
-      - Job files: jobfile.md
-      - HTTP API: http-api.md
-      - HTTP reference: http-reference.md
+      - Command line: reference/cli.md
+      - Job files: reference/jobfile.md
+      - HTTP API: reference/http-api.md
+      - HTTP reference: reference/http-reference.md
       - C++ API: api/cpp.md
       - C API: api/c.md
       - Python API: api/python.md
       - Go API: api/go.md
-      - Metrics: metrics.md
-      - Benchmarks: benchmarks.md
-      - Mesos API: mesos.md
-      - Marathon API: marathon.md
-      - Chronos API: chronos.md
-      - Docker, Swarm, ECS and DC/OS: platforms.md
-      - Compatibility: compatibility.md
+      - Metrics: reference/metrics.md
+      - Benchmarks: reference/benchmarks.md
+      - Mesos API: reference/mesos.md
+      - Marathon API: reference/marathon.md
+      - Chronos API: reference/chronos.md
+      - Docker, Swarm, ECS and DC/OS: reference/docker-ecs-dcos.md
+      - Compatibility: reference/compatibility.md
       - Dependencies: dependencies.md
-      - Glossary: glossary.md
+      - Glossary: reference/glossary.md
   - Internals:
       - Architecture: architecture.md
-      - Extending the source: extending.md
-      - Making a release: releasing.md
+      - Extending the source: internals/extending.md
+      - Making a release: internals/releasing.md
       - Protocols and formats: PROTOCOL.md
-      - Journal format: journal.md
+      - Journal format: internals/journal.md
       - Design decisions: adr/README.md

@@ -4,7 +4,8 @@
 //   pool_bench DIRECTORY FIRST DAYS    replays these days of a trace with three policies
 //
 // The directory has alibaba2023_nodes.csv and alibaba2023_pods.csv (github.com/alibaba/clusterdata,
-// cluster-trace-gpu-v2023); nearly all pods arrive on days 115 to 149. See docs/benchmarks.md.
+// cluster-trace-gpu-v2023); nearly all pods arrive on days 115 to 149. See
+// docs/reference/benchmarks.md.
 #include <algorithm>
 #include <array>
 #include <chrono>

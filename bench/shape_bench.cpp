@@ -1,5 +1,5 @@
-// Measures the leader of a cluster with many small objects; docs/benchmarks.md has the method.
-// Prints JSON lines.
+// Measures the leader of a cluster with many small objects; docs/reference/benchmarks.md has the
+// method. Prints JSON lines.
 #include <algorithm>
 #include <charconv>
 #include <cstdio>

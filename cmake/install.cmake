@@ -34,7 +34,7 @@ set(supervisor ${CMAKE_INSTALL_LIBEXECDIR}/cluster/cluster-supervisor)
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/clusterConfig.cmake.in
   ${PROJECT_BINARY_DIR}/clusterConfig.cmake INSTALL_DESTINATION ${package_dir} PATH_VARS supervisor)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/clusterConfigVersion.cmake
-  COMPATIBILITY AnyNewerVersion)  # Programs for earlier versions keep working: docs/compatibility.md.
+  COMPATIBILITY AnyNewerVersion)  # Programs for earlier versions keep working: docs/reference/compatibility.md.
 install(FILES ${PROJECT_BINARY_DIR}/clusterConfig.cmake
   ${PROJECT_BINARY_DIR}/clusterConfigVersion.cmake
   DESTINATION ${package_dir} COMPONENT development)

@@ -1,4 +1,4 @@
-# Debian packages of what is installed: `cmake --build DIR --target package`, or `cpack` in DIR. docs/packages.md
+# Debian packages of what is installed: `cmake --build DIR --target package`, or `cpack` in DIR. docs/start/installation.md
 # lists them for their users, and docs/adr/0015-one-name.md says why they are called so.
 #
 # What only a package has (its copyright, its changelog, Python's and Go's modules) is excluded from all, so that

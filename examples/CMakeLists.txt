@@ -45,7 +45,7 @@ target_link_libraries(existing_server PRIVATE cluster::replog)
 target_link_options(existing_server PRIVATE -Wl,--exclude-libs,ALL)
 cluster_precompiled(existing_server cluster_precompiled_library)
 
-# Larger examples, each in its own folder. docs/examples.md describes them.
+# Larger examples, each in its own folder. docs/library/examples.md describes them.
 add_executable(peercache peercache/main.cpp peercache/cache.cpp peercache/cache_moves.cpp
   peercache/items.cpp peercache/message.cpp peercache/protocols.cpp peercache/socket.cpp)
 target_link_libraries(peercache PRIVATE cluster::node)

@@ -1,5 +1,5 @@
 // Runs tasks in a way of its own: each task is a function of this program, on a thread.
-// docs/agent.md explains what a launcher has to do.
+// docs/concepts/agent.md explains what a launcher has to do.
 // Run:  agent_launcher DIRECTORY
 #include <cluster/agent.hpp>
 #include <fstream>

@@ -1,5 +1,5 @@
 // A sharded, replicated SQLite in a program that has its own Asio loop. Each shard is a log of a
-// `LogHost` and a database file. docs/examples.md describes the commands on standard input.
+// `LogHost` and a database file. docs/library/examples.md describes the commands on standard input.
 //
 //   sqlite_shards SELF PORT...     host number SELF of those ports; 0: a client
 #include <fcntl.h>
@@ -196,7 +196,7 @@ class Server {
     if (verb == "replace" && named.size() == 2) {
       return log.replace_member(named[0].id, named[1].id, patient_).get().value(), "";
     }
-    if (verb != "drop") throw std::runtime_error("unknown command; see docs/examples.md");
+    if (verb != "drop") throw std::runtime_error("unknown command; see docs/library/examples.md");
     shards_.erase(shard);
     host_->remove_log(shard).value();
     std::filesystem::remove(path(shard));

@@ -1,4 +1,4 @@
-// The types of the pages: what the API returns (docs/ui.md), and what modules give each other.
+// The types of the pages: what the API returns (docs/applications/ui.md), and what modules give each other.
 // Only the type checker reads this file.
 
 // `h` makes descriptions. The types after it may stand inside of an element too.

@@ -24,7 +24,7 @@ type RecordedEvent struct {
 	At     time.Time `json:"at"`
 	LastAt time.Time `json:"last_at"`
 	Count  uint64    `json:"count"`
-	// "task_failed"; docs/events.md lists them. Later versions may add kinds.
+	// "task_failed"; docs/applications/events.md lists them. Later versions may add kinds.
 	Kind     string        `json:"kind"`
 	Severity EventSeverity `json:"severity"`
 	// The cause in one word, as in `TaskInfo`: "memory_limit".

@@ -41,7 +41,8 @@ type StageSpec struct {
 	AssumedResources Resources `json:"assumed_resources"`
 }
 
-// The settings of a whole batch. Their names are also the keys in job files (docs/batch.md).
+// The settings of a whole batch. Their names are also the keys in job files
+// (docs/applications/batch.md).
 type JobSettings struct {
 	// The job begins after these, by their ids or names: "load", "load:failed" or "load:ended".
 	AfterJobs []string `json:"after_jobs"`
@@ -81,7 +82,7 @@ const (
 	RunOverlapAllow RunOverlap = "allow"
 )
 
-// The names of the fields are also the keys in job files (docs/batch.md).
+// The names of the fields are also the keys in job files (docs/applications/batch.md).
 type ScheduleSettings struct {
 	// "0 2 * * *", "R/2026-01-01T02:00:00Z/P1D", "every 15m" or "after extract, load".
 	Times string `json:"times"`

@@ -26,7 +26,8 @@ type NodeStatusAgentPart struct {
 	Problem string `json:"problem"`
 	// Names the mechanism that limits its tasks.
 	Isolation string `json:"isolation"`
-	// These describe its probes of the task network (docs/network.md). A result is still missing.
+	// These describe its probes of the task network (docs/operations/task-network.md). A result is
+	// still missing.
 	IsProbing       bool     `json:"is_probing"`
 	ProbedPeers     int      `json:"probed_peers"`
 	NetworkWarnings []string `json:"network_warnings"`

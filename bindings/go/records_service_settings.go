@@ -120,7 +120,7 @@ const (
 	IngressProtocolGrpcs IngressProtocol = "grpcs"
 )
 
-// A route by which the ingress sends external traffic to a service: docs/ingress.md.
+// A route by which the ingress sends external traffic to a service: docs/applications/ingress.md.
 type ExposeSettings struct {
 	// "shop.example.org", "*.example.org"; empty: every name.
 	Hosts []string `json:"hosts"`
@@ -157,7 +157,7 @@ type ExposeSettings struct {
 }
 
 // How a service is run beyond what its tasks do. The names of the fields are also the keys in job
-// files (docs/services.md).
+// files (docs/applications/services.md).
 type ServiceSettings struct {
 	Deployment DeploymentSettings `json:"deployment"`
 	Scaling    ScalingSettings    `json:"scaling"`

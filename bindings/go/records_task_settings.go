@@ -134,7 +134,8 @@ const (
 	VolumeKindTmpfs VolumeKind = "tmpfs"
 )
 
-// A volume in a storage system, which a CSI plug-in of the agent provides (docs/storage.md).
+// A volume in a storage system, which a CSI plug-in of the agent provides
+// (docs/applications/csi-volumes.md).
 type ExternalVolume struct {
 	// The plug-in's name. Empty: the volume is a directory of the machine.
 	Driver string `json:"driver"`
@@ -282,7 +283,7 @@ type SecretUse struct {
 }
 
 // A configuration file that the agent makes from a template, and makes again when the instances of
-// services change (docs/jobfile.md#templates).
+// services change (docs/reference/jobfile.md#templates).
 type ConfigTemplate struct {
 	// Where the task finds the file.
 	Path string `json:"path"`
@@ -378,7 +379,7 @@ type PlacementRule struct {
 }
 
 // How important a task of a job is. A more important one may take the place of others
-// (docs/sharing.md).
+// (docs/operations/quotas-and-priorities.md).
 type TaskClass string
 
 const (
@@ -568,7 +569,7 @@ type TaskSettings struct {
 	// The tasks of the stage start together or not at all.
 	Gang bool `json:"gang"`
 	// For services: the instances have fixed numbers, start, stop and are replaced one by one in this
-	// order, and each has persistent volumes of its own (docs/state.md).
+	// order, and each has persistent volumes of its own (docs/applications/stateful-services.md).
 	Ordered bool `json:"ordered"`
 	// Files and directories below the sandbox that tasks of later stages get. The agent keeps them
 	// after the task's end. They may be patterns: "*.csv".
@@ -576,8 +577,8 @@ type TaskSettings struct {
 	FilesFrom []StageFiles `json:"files_from"`
 	// Empty: "none".
 	StandardInput StandardInput `json:"standard_input"`
-	// The rest is for stages of batches (docs/batch.md). Only the job scheduler uses it. Empty:
-	// "succeeded".
+	// The rest is for stages of batches (docs/applications/batch.md). Only the job scheduler uses it.
+	// Empty: "succeeded".
 	When StageCondition `json:"when"`
 	// The stage is skipped unless these stages, which it comes after, have these results.
 	RunIf map[string]string `json:"run_if"`
@@ -654,10 +655,10 @@ type TaskSettings struct {
 	// The task's `mem` is reserved, but is no limit.
 	MemBurst bool `json:"mem_burst"`
 	// The agent isolates the task from its machine and from other projects, also without an image. The
-	// leader sets it for submitters who lack the permission `host` (docs/security.md).
+	// leader sets it for submitters who lack the permission `host` (docs/operations/security.md).
 	Confined bool `json:"confined"`
 	// For jobs: the task gets a token with its submitter's permissions in its project
-	// (docs/identity.md).
+	// (docs/operations/workload-identity.md).
 	Identity bool `json:"identity"`
 	// The token has only these of "view", "output", "run", "kill", "exec" and "secrets". Empty: all.
 	IdentityRights []string `json:"identity_rights"`

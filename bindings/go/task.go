@@ -50,7 +50,7 @@ type Task struct {
 	Labels      map[string]string
 	KillGrace   time.Duration // From SIGTERM to SIGKILL; 0: five seconds.
 	// Settings are an image, user, volumes, health checks and more, with the keys of
-	// docs/jobfile.md: {"image": "alpine:3", "time_max": 10 * time.Minute}.
+	// docs/reference/jobfile.md: {"image": "alpine:3", "time_max": 10 * time.Minute}.
 	Settings map[string]any
 	Data     []byte // For the executor that runs the task.
 }

@@ -70,7 +70,7 @@ struct AgentOptions {
 
   // Describe the machine to frameworks and jobs: "rack" -> "a7".
   std::map<std::string, std::string> attributes{};
-  // Sources of the files of tasks; see docs/agent.md.
+  // Sources of the files of tasks; see docs/concepts/agent.md.
   std::string registry = "docker.io";  // Has the images whose names have no registry.
   std::string registry_auth_file{};    // Credentials, as `docker login` writes them.
   // "host:port" of registries without TLS or with certificates that cannot be verified. Registries
@@ -92,7 +92,8 @@ struct AgentOptions {
   GpuFinder find_gpus{};
   OutputSink output_sink{};                  // Also gets what tasks write.
   std::shared_ptr<TaskLauncher> launcher{};  // Null: tasks are processes of this machine.
-  // The Unix sockets of CSI plug-ins, which provide external volumes (docs/storage.md).
+  // The Unix sockets of CSI plug-ins, which provide external volumes
+  // (docs/applications/csi-volumes.md).
   std::vector<std::string> csi_plugins{};
   // If a registry rejects the credentials, tasks get the cached image of that name instead of
   // failing.
@@ -109,9 +110,11 @@ struct AgentOptions {
   // most space loses its oldest logs first.
   std::uint64_t log_bytes_max = 1 << 30;
   Duration log_age_max = std::chrono::hours(7 * 24);  // It counts from the end of the task.
-  // They hold the CDI specifications of GPUs (docs/gpus.md). Later directories take precedence.
+  // They hold the CDI specifications of GPUs (docs/concepts/gpus.md). Later directories take
+  // precedence.
   std::vector<std::string> cdi_directories = {"/etc/cdi", "/var/run/cdi"};
-  // Best-effort jobs may use what other tasks reserve but leave idle (docs/mixed-workloads.md).
+  // Best-effort jobs may use what other tasks reserve but leave idle
+  // (docs/operations/mixed-workloads.md).
   bool reclaim = true;
   // The default `estimate_unused` observes a task for so long before it counts any of it as idle.
   Duration reclaim_after = std::chrono::minutes(1);
@@ -182,8 +185,8 @@ class Agent {
 
   // Measures what all running tasks use now.
   Op<std::vector<TaskUsage>> usage() const;
-  // Includes the usage of tasks: docs/metrics.md lists the names. Called on one of the runtime's
-  // threads, it returns the latest known usage.
+  // Includes the usage of tasks: docs/reference/metrics.md lists the names. Called on one of the
+  // runtime's threads, it returns the latest known usage.
   Metrics metrics() const;
 
  private:

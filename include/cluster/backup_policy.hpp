@@ -1,4 +1,5 @@
-// The setting with which the cluster backs up persistent volumes by itself (docs/backups.md).
+// The setting with which the cluster backs up persistent volumes by itself
+// (docs/applications/backups.md).
 #pragma once
 
 #include <cstdint>

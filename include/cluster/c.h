@@ -868,7 +868,7 @@ typedef struct cluster_agent_options {
 #define CLUSTER_AGENT_OPTIONS_INIT \
   { sizeof(cluster_agent_options), NULL, NULL, NULL, NULL, NULL, NULL, 0, 0 }
 
-/* The web UI, its HTTP API and the metrics for Prometheus: see docs/ui.md. */
+/* The web UI, its HTTP API and the metrics for Prometheus: see docs/applications/ui.md. */
 typedef struct cluster_web_options {
   size_t size;
   const char* listen;    /* NULL: 127.0.0.1:5050. Port 0 selects a free port. */
@@ -1273,7 +1273,8 @@ typedef struct cluster_task {
   const cluster_pair* labels;
   size_t label_count;
   int64_t kill_grace_ms; /* Time from SIGTERM to SIGKILL; 0: 5,000. */
-  /* Image, user, volumes, health checks and more as JSON, with the keys of docs/jobfile.md:
+  /* Image, user, volumes, health checks and more as JSON, with the keys of
+   * docs/reference/jobfile.md:
    * "{\"image\": \"alpine:3\", \"user\": \"1000\"}". NULL: none. */
   const char* settings;
   cluster_slice data; /* For the executor that runs the task. */

@@ -1,5 +1,5 @@
 // `Client` manages a cluster: it deploys services, runs jobs, reads their logs, and does whatever
-// else the command line does. docs/client.md is its guide.
+// else the command line does. docs/library/client.md is its guide.
 //
 //   auto client = node.client();  // Or `Client::connect`, in a program that is no member.
 //   auto deployment = client.deploy(JobSpec::parse(text).value()).get().value();

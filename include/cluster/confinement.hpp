@@ -1,4 +1,5 @@
-// Says what an agent lets tasks with `TaskSettings::confined` see and reach (docs/isolation.md).
+// Says what an agent lets tasks with `TaskSettings::confined` see and reach
+// (docs/concepts/confined-tasks.md).
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Answers DNS queries about a cluster's services over UDP and TCP, as `cluster dns` does;
-// docs/discovery.md lists the names. Link `cluster::node`.
+// docs/applications/discovery.md lists the names. Link `cluster::node`.
 //
 //   auto dns = DnsServer::start(node.client(), {.listen = {"127.0.0.1", 8600}}).value();
 //

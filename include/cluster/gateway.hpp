@@ -4,9 +4,10 @@
 //   auto node = Node::open(runtime, {.directory = "data", .listen = {"10.0.0.1", 7400},
 //                                    .gateway = mesos_gateway({.listen = {"127.0.0.1", 5050}})});
 //
-// Programs that use this header link `cluster::gateway`, and with it libprotobuf. docs/ui.md and
-// docs/mesos.md describe what is supported. Where libcluster was built with CLUSTER_ADAPTERS=OFF,
-// the web UI and the metrics are all that is served, and libprotobuf is not needed.
+// Programs that use this header link `cluster::gateway`, and with it libprotobuf.
+// docs/applications/ui.md and docs/reference/mesos.md describe what is supported. Where libcluster
+// was built with CLUSTER_ADAPTERS=OFF, the web UI and the metrics are all that is served, and
+// libprotobuf is not needed.
 #pragma once
 
 #include <chrono>

@@ -1,6 +1,7 @@
 // Converts files of other systems to jobs: apps, pods and groups of Marathon, jobs of Nomad,
 // manifests of Kubernetes, services of Docker Compose, crontabs, scripts of Slurm, jobs of
-// Chronos and Aurora, and task definitions of Amazon ECS. docs/import.md describes them.
+// Chronos and Aurora, and task definitions of Amazon ECS. docs/applications/import.md describes
+// them.
 //
 // A field of such a file is converted, or a remark names it with its line. Every job that is
 // returned can be submitted.

@@ -1,5 +1,5 @@
 // Routes external traffic to the services that have an `[expose]` table, as `cluster ingress` does
-// (docs/ingress.md). It runs the program `haproxy`. Link `cluster::node`.
+// (docs/applications/ingress.md). It runs the program `haproxy`. Link `cluster::node`.
 //
 //   auto ingress = Ingress::start(node.client(), {.directory = "ingress"}).value();
 //

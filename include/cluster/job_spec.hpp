@@ -1,5 +1,5 @@
 // Describes a batch, a service or a schedule for `Client` (cluster/client.hpp). A spec comes from a
-// job file (docs/jobfile.md), or is built in code:
+// job file (docs/reference/jobfile.md), or is built in code:
 //
 //   JobSpec web{.name = "web",
 //               .kind = JobKind::service,
@@ -57,7 +57,8 @@ struct StageSpec {
   }
 };
 
-// The settings of a whole batch. Their names are also the keys in job files (docs/batch.md).
+// The settings of a whole batch. Their names are also the keys in job files
+// (docs/applications/batch.md).
 struct JobSettings {
   // The job begins after these, by their ids or names: "load", "load:failed" or "load:ended".
   std::vector<std::string> after_jobs{};
@@ -89,7 +90,7 @@ enum class RunOverlap : std::uint8_t {
   allow = 3,    // The run begins at once.
 };
 
-// The names of the fields are also the keys in job files (docs/batch.md).
+// The names of the fields are also the keys in job files (docs/applications/batch.md).
 struct ScheduleSettings {
   // "0 2 * * *", "R/2026-01-01T02:00:00Z/P1D", "every 15m" or "after extract, load".
   std::string times{};

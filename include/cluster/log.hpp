@@ -56,7 +56,7 @@ struct Peer {
 
 // When a log with a state machine takes a snapshot automatically, and how many of the covered
 // entries it keeps for members that are slightly behind. 0 disables a limit. Bytes count data or
-// disk space: see docs/log.md, "Snapshots".
+// disk space: see docs/concepts/replicated-log.md, "Snapshots".
 struct SnapshotPolicy {
   std::size_t after_bytes = 64 << 20;
   std::uint64_t after_entries = 1'000'000;
@@ -117,8 +117,8 @@ struct LogOptions {
   // Entries of at least this many bytes are sent and stored compressed; 0: none.
   std::size_t compress_min = 0;
   // The journal allocates this much disk space in advance and reuses it, and snapshots get space of
-  // their own, so the log continues on a full disk (docs/journal.md). It is 0 or at least 64 MiB,
-  // and needs a journal that this log does not share.
+  // their own, so the log continues on a full disk (docs/internals/journal.md). It is 0 or at least
+  // 64 MiB, and needs a journal that this log does not share.
   std::uint64_t reserved_bytes = 0;
 
   // A state in memory or a `DurableState`, in place of `state_machine`; `propose` requires it. Must
@@ -185,7 +185,7 @@ class Log {
   // Has every member apply `command` exactly once, and yields what `ReplicatedState::apply`
   // returned. It works from any member, and retries across changes of leader until its timeout.
   // After an error with `Outcome::maybe` the command is applied once or never. Concurrent proposals
-  // are not ordered. See docs/state-machines.md for the limits.
+  // are not ordered. See docs/concepts/state-machines.md for the limits.
   Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
 
   // Reads entries in [from, to), up to `bytes_max` but at least one entry if there is one. Other

@@ -4,7 +4,7 @@
 //
 // Open one host per process and open logs on it. Each log has an id, which is the same at all its
 // members, and may have its own `StateMachine`. An idle log is quiescent: it sends no heartbeats,
-// and its members rely on the hosts watching each other instead. See docs/shards.md.
+// and its members rely on the hosts watching each other instead. See docs/concepts/shards.md.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,6 @@
-// A `MachineProvider` creates and deletes the machines of node pools (docs/pools.md). Give the same
-// ones to all members in `NodeOptions::machine_providers`; only the leader calls them.
+// A `MachineProvider` creates and deletes the machines of node pools (docs/operations/pools.md).
+// Give the same ones to all members in `NodeOptions::machine_providers`; only the leader calls
+// them.
 //
 // Threads: each call has its own thread and may block, and several run at once. A call must return
 // soon after its stop token is requested, which happens after a minute and when the node closes.

@@ -1,4 +1,4 @@
-// Migrates a project between the clusters of two clients (docs/migration.md).
+// Migrates a project between the clusters of two clients (docs/operations/migration.md).
 //
 //   auto events = migrate_project(source, target, "shop");
 //   while (auto event = events.next().get().value()) std::puts(event->text.c_str());

@@ -110,9 +110,9 @@ struct NodeOptions {
   // Returns the provider that a node pool names (cluster/machine_provider.hpp), or null if there is
   // none. It is called from any thread.
   std::function<std::shared_ptr<MachineProvider>(const std::string& name)> machine_providers{};
-  // Runs an ingress (docs/ingress.md), by default in the subdirectory "ingress". A node that is no
-  // member needs the permission `ingress`. If that, a port or a program is missing, the node works
-  // nevertheless, logs the reason, and tries again every ten seconds.
+  // Runs an ingress (docs/applications/ingress.md), by default in the subdirectory "ingress". A
+  // node that is no member needs the permission `ingress`. If that, a port or a program is missing,
+  // the node works nevertheless, logs the reason, and tries again every ten seconds.
   std::optional<IngressOptions> ingress{};
   ClusterSizeLimits size_limits{};  // The leader's values become those of the cluster.
 };

@@ -51,7 +51,7 @@ struct NodeStatus {
     bool is_registered = false;
     std::string problem;    // Why it is not registered.
     std::string isolation;  // Names the mechanism that limits its tasks.
-    // These describe its probes of the task network (docs/network.md).
+    // These describe its probes of the task network (docs/operations/task-network.md).
     bool is_probing = false;  // A result is still missing.
     std::uint32_t probed_peers = 0;
     std::vector<std::string> network_warnings{};

@@ -1,6 +1,6 @@
 // Qualified names. The service "web" of the project "shop" is "shop~web" everywhere in the cluster,
 // and so are jobs, tasks, schedules, volumes and secrets. Names in the default project have no
-// prefix (docs/projects.md).
+// prefix (docs/applications/projects.md).
 #pragma once
 
 #include <string>

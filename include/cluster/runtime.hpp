@@ -37,7 +37,8 @@ struct RuntimeOptions {
   LogLevel log_level = LogLevel::info;
   // Runs continuations; if empty, a thread of the runtime does. The runtime's destructor waits
   // until the executor has run all callbacks that it was given, and then releases it. It runs them
-  // itself if the executor called the destructor or has stopped (docs/embedding.md, "Shutdown").
+  // itself if the executor called the destructor or has stopped (docs/start/embedding.md,
+  // "Shutdown").
   std::shared_ptr<Executor> deliver_on{};
   // For continuations that never block: avoids a thread switch.
   bool deliver_on_node_thread = false;

@@ -109,7 +109,7 @@ enum class IngressProtocol : std::uint8_t {
   grpcs = 3,  // HTTP/2 over TLS.
 };
 
-// A route by which the ingress sends external traffic to a service: docs/ingress.md.
+// A route by which the ingress sends external traffic to a service: docs/applications/ingress.md.
 struct ExposeSettings {
   std::vector<std::string> hosts{};  // "shop.example.org", "*.example.org"; empty: every name.
   std::string path = "/";            // With everything below it.
@@ -136,7 +136,7 @@ struct ExposeSettings {
 };
 
 // How a service is run beyond what its tasks do. The names of the fields are also the keys in job
-// files (docs/services.md).
+// files (docs/applications/services.md).
 struct ServiceSettings {
   DeploymentSettings deployment{};
   ScalingSettings scaling{};

@@ -1,4 +1,5 @@
-// Reads single settings of job files (docs/jobfile.md), for programs that take them as options.
+// Reads single settings of job files (docs/reference/jobfile.md), for programs that take them as
+// options.
 #pragma once
 
 #include <string>

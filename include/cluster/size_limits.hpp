@@ -1,4 +1,4 @@
-// The limits for the size of a cluster (docs/scale.md).
+// The limits for the size of a cluster (docs/operations/cluster-size.md).
 #pragma once
 
 #include <cstdint>

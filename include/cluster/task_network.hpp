@@ -1,4 +1,4 @@
-// How an agent connects tasks that have a private network (docs/network.md).
+// How an agent connects tasks that have a private network (docs/operations/task-network.md).
 #pragma once
 
 #include <cstdint>

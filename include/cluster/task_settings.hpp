@@ -2,8 +2,9 @@
 // checks and restarts.
 //
 // Everything is optional: default settings run the command as a plain process on the agent's
-// machine. The names of the fields are also the keys in job files and in JSON (docs/jobfile.md). An
-// agent that does not know a setting, or whose machine does not support it, never gets the task.
+// machine. The names of the fields are also the keys in job files and in JSON
+// (docs/reference/jobfile.md). An agent that does not know a setting, or whose machine does not
+// support it, never gets the task.
 #pragma once
 
 #include <cstdint>
@@ -103,7 +104,8 @@ enum class VolumeKind : std::uint8_t {
   tmpfs = 3,       // Memory, which counts towards the task's limit.
 };
 
-// A volume in a storage system, which a CSI plug-in of the agent provides (docs/storage.md).
+// A volume in a storage system, which a CSI plug-in of the agent provides
+// (docs/applications/csi-volumes.md).
 struct ExternalVolume {
   std::string driver{};  // The plug-in's name. Empty: the volume is a directory of the machine.
   std::map<std::string, std::string> parameters{};  // For the plug-in, when it creates the volume.
@@ -233,7 +235,7 @@ struct SecretUse {
 };
 
 // A configuration file that the agent makes from a template, and makes again when the instances of
-// services change (docs/jobfile.md#templates).
+// services change (docs/reference/jobfile.md#templates).
 struct ConfigTemplate {
   std::string path{};    // Where the task finds the file.
   std::string text{};    // The template, or ...
@@ -302,7 +304,7 @@ struct PlacementRule {
 };
 
 // How important a task of a job is. A more important one may take the place of others
-// (docs/sharing.md).
+// (docs/operations/quotas-and-priorities.md).
 enum class TaskClass : std::uint8_t {
   standard = 0,  // `production` for services and `batch` for batches; never takes others' places.
   best_effort = 1,
@@ -440,14 +442,14 @@ struct TaskSettings {
   std::uint32_t priority = 0;  // Within the class. The highest is the most important.
   bool gang = false;           // The tasks of the stage start together or not at all.
   // For services: the instances have fixed numbers, start, stop and are replaced one by one in this
-  // order, and each has persistent volumes of its own (docs/state.md).
+  // order, and each has persistent volumes of its own (docs/applications/stateful-services.md).
   bool ordered = false;
   // Files and directories below the sandbox that tasks of later stages get. The agent keeps them
   // after the task's end. They may be patterns: "*.csv".
   std::vector<std::string> outputs{};
   std::vector<StageFiles> files_from{};
   StandardInput standard_input = StandardInput::none;
-  // The rest is for stages of batches (docs/batch.md). Only the job scheduler uses it.
+  // The rest is for stages of batches (docs/applications/batch.md). Only the job scheduler uses it.
   StageCondition when = StageCondition::succeeded;
   // The stage is skipped unless these stages, which it comes after, have these results.
   std::map<std::string, std::string> run_if{};
@@ -512,10 +514,10 @@ struct TaskSettings {
   bool await_reader = false;
   bool mem_burst = false;  // The task's `mem` is reserved, but is no limit.
   // The agent isolates the task from its machine and from other projects, also without an image.
-  // The leader sets it for submitters who lack the permission `host` (docs/security.md).
+  // The leader sets it for submitters who lack the permission `host` (docs/operations/security.md).
   bool confined = false;
   // For jobs: the task gets a token with its submitter's permissions in its project
-  // (docs/identity.md).
+  // (docs/operations/workload-identity.md).
   bool identity = false;
   // The token has only these of "view", "output", "run", "kill", "exec" and "secrets". Empty: all.
   std::vector<std::string> identity_rights{};

@@ -215,7 +215,7 @@ struct WorkOptions {
   // How long others wait if this copy disappears without notice. The lease is renewed three times
   // in this period; if no renewal succeeds for this long, this copy loses its pieces. To keep
   // pieces through a change of the log's leader, it must be longer than such a change takes: see
-  // docs/work.md.
+  // docs/concepts/sharding-work.md.
   Duration ttl = std::chrono::milliseconds(800);
 };
 

@@ -1,4 +1,5 @@
-// Finds the identity that a task has with the setting `identity` (docs/identity.md).
+// Finds the identity that a task has with the setting `identity`
+// (docs/operations/workload-identity.md).
 //
 // Most programs need only `Client::connect(runtime, {})`, which calls this.
 #pragma once

@@ -1,4 +1,4 @@
-# Alert rules for clusters of libcluster. docs/metrics.md explains the metrics.
+# Alert rules for clusters of libcluster. docs/reference/metrics.md explains the metrics.
 #
 # Only the leading master lists the metrics of the cluster's state, so the rules take the maximum of
 # all masters.

@@ -3,7 +3,8 @@
 //
 //   checkpoint -> image -> downloads -> sandbox -> start (network) -> health
 //
-// A stage that does not apply to the task is missing. docs/operating.md explains the names.
+// A stage that does not apply to the task is missing. docs/operations/operating.md explains the
+// names.
 #pragma once
 
 #include <map>

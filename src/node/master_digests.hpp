@@ -1,6 +1,7 @@
 // Compares the masters' states with each other (registry/digests/digest_watch.hpp) and upgrades
 // their format. Each master sends the formats that it can read with its digest. Once all members
-// that keep the state can read a newer format, the leader raises it: docs/registry.md, "Formats".
+// that keep the state can read a newer format, the leader raises it:
+// docs/concepts/key-value-store.md, "Formats".
 #pragma once
 
 #include <string>

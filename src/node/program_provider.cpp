@@ -1,4 +1,4 @@
-// Runs a program as the provider of node pools. docs/pools.md describes the protocol.
+// Runs a program as the provider of node pools. docs/operations/pools.md describes the protocol.
 #include <poll.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 """Tests the statements about Mesos' operator API v1, its older endpoints and its executor API.
 
-Each test names the statements that it covers. docs/mesos.md lists what the cluster does not have.
+Each test names the statements that it covers. docs/reference/mesos.md lists what the cluster does not have.
 """
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Tests the statements about Mesos' scheduler API v1 that clients rely on, in JSON and in protobuf.
 
-Each test names the statements that it covers. docs/mesos.md lists what the cluster does not have.
+Each test names the statements that it covers. docs/reference/mesos.md lists what the cluster does not have.
 """
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tests the example of the allocator: its decisions are those that docs/allocator.md shows.
+"""Tests the example of the allocator: its decisions are those that docs/concepts/allocator.md shows.
 
 Usage: test_quotas.py QUOTAS
 """
@@ -8,7 +8,7 @@ import sys
 import unittest
 
 QUOTAS = os.path.abspath(sys.argv[1])
-PAGE = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "allocator.md")
+PAGE = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "concepts/allocator.md")
 
 
 class Quotas(unittest.TestCase):

@@ -19,7 +19,7 @@ class GoldenTest(unittest.TestCase):
     def compare(self, released: Any, current: Any) -> None:
         accepted = (RECORDED.parent / "accepted.txt").read_text().splitlines()
         if found := [line for line in differences(released, current) if line not in accepted]:
-            self.fail("\n".join(["differences from the last release (see docs/extending.md):", *found]))
+            self.fail("\n".join(["differences from the last release (see docs/internals/extending.md):", *found]))
 
 
 class Samples(GoldenTest):

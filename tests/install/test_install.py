@@ -56,7 +56,7 @@ class Installed(unittest.TestCase):
             shutil.copytree(os.path.join(SOURCE, "tests", "install", folder), scratch(folder))
         shutil.copy(os.path.join(SOURCE, "examples", "deploy.cpp"), scratch("outside"))
         shutil.copytree(os.path.join(SOURCE, "bindings", "go", "examples", "deploy"), scratch("outside_go", "deploy"))
-        shutil.copy(os.path.join(SOURCE, "docs", "tutorial-embedding.md"), scratch())
+        shutil.copy(os.path.join(SOURCE, "docs", "start/tutorial-embedding.md"), scratch())
         hide(BUILD, SOURCE)
 
     def check_deploys(self, program, *variables):

@@ -167,7 +167,7 @@ class UsageTest(unittest.TestCase):
     def test_the_examples_of_the_documentation_are_right(self):
         path = f"/tmp/cluster-example-{os.getpid()}.toml"
         self.addCleanup(lambda: os.path.exists(path) and os.remove(path))
-        page = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/jobfile.md")
+        page = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/reference/jobfile.md")
         with open(page, encoding="utf-8") as file:
             examples = [part.split("```")[0] for part in file.read().split("```toml\n")[1:]]
         self.assertGreaterEqual(len(examples), 2)

@@ -15,7 +15,7 @@ SMALL = "cpus = 0.01\nmem = 1\n"
 
 def manual(section: str) -> str:
     """Returns the job file in this section of the manual."""
-    with open(f"{ROOT}/docs/batch.md", encoding="utf-8") as file:
+    with open(f"{ROOT}/docs/applications/batch.md", encoding="utf-8") as file:
         [text] = re.findall(rf"\n## {section}\n.*?```toml\n(.*?)```", file.read(), re.DOTALL)
     return text
 

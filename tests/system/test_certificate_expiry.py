@@ -1,4 +1,4 @@
-"""A secure cluster warns before certificates expire, and Prometheus reads it as docs/metrics.md says."""
+"""A secure cluster warns before certificates expire, and Prometheus reads it as docs/reference/metrics.md says."""
 import json
 import pathlib
 import re
@@ -83,7 +83,7 @@ class CertificateExpiryTest(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("prometheus"), "prometheus is missing (Debian's package)")
     def test_prometheus_reads_ready_instances_with_the_configuration_of_the_manual(self):
-        config = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/metrics.md").read_text(), re.DOTALL)[1]
+        config = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/reference/metrics.md").read_text(), re.DOTALL)[1]
         config = re.sub(r"targets: .*", f'targets: ["{self.http}"]', config)
         config = config.replace("/usr/share/libcluster", str(ROOT / "share"))
         (self.folder / "prometheus.yml").write_text("global: {scrape_interval: 1s}\n" + config)

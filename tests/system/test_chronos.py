@@ -12,7 +12,7 @@ import urllib.parse
 from harness import ClusterTest, program, until
 from test_web import address_of
 
-MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/chronos.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/reference/chronos.md")
 
 
 class ChronosTest(ClusterTest):

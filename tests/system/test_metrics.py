@@ -1,4 +1,4 @@
-"""The metrics of real processes are those that docs/metrics.md lists; a real Prometheus reads them, and
+"""The metrics of real processes are those that docs/reference/metrics.md lists; a real Prometheus reads them, and
 the alert rules and dashboards use no others."""
 import http.server
 import json
@@ -24,7 +24,7 @@ SERIES = re.compile(r"_(bucket|sum|count)$")
 def documented():
     """Returns the types of all metrics by name, and the names of those that appear only sometimes."""
     types, sometimes, is_conditional = {}, set(), False
-    for line in (ROOT / "docs/metrics.md").read_text(encoding="utf-8").splitlines():
+    for line in (ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
             is_conditional = line == "## Conditional metrics"
         row = re.match(r"\| `(cluster_\w+)` \| (counter|gauge|histogram) \|", line)
@@ -44,7 +44,7 @@ class MetricsTest(ClusterTest):
         types, sometimes = documented()
         found = dict(re.findall(r"^# TYPE (\S+) (\S+)$", self.listed(), re.MULTILINE))
         self.assertEqual({name: kind for name, kind in found.items() if types.get(name) != kind}, {},
-                         "docs/metrics.md lacks these, or has another type")
+                         "docs/reference/metrics.md lacks these, or has another type")
         self.assertEqual(set(types) - sometimes - set(found), set(), "no process lists these")
 
     def test_rules_and_dashboards_use_only_known_metrics(self):

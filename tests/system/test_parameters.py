@@ -10,7 +10,7 @@ import urllib.request
 from harness import ClusterTest
 from test_web import address_of
 
-MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/jobfile.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/reference/jobfile.md")
 
 
 def example() -> tuple[str, list[str]]:

@@ -1,4 +1,4 @@
-"""The settings of docs/containers.md, as far as podman has nothing to compare them with."""
+"""The settings of docs/concepts/containers.md, as far as podman has nothing to compare them with."""
 import json
 import os
 import shutil

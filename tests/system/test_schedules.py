@@ -7,7 +7,7 @@ import unittest
 
 from harness import ClusterTest, program, until
 
-MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/batch.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/applications/batch.md")
 
 
 class SchedulesTest(ClusterTest):

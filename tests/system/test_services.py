@@ -9,7 +9,7 @@ import unittest
 
 from harness import ClusterTest, until
 
-MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/services.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/applications/services.md")
 
 
 def examples() -> dict[str, str]:

@@ -1,4 +1,4 @@
-"""Teams that share a cluster: the commands of docs/sharing.md, quotas, and who may change them."""
+"""Teams that share a cluster: the commands of docs/operations/quotas-and-priorities.md, quotas, and who may change them."""
 import os
 import re
 import subprocess
@@ -6,7 +6,7 @@ import unittest
 
 from harness import PROGRAM, SLOWNESS, Cluster, ClusterTest, until
 
-MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/sharing.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/operations/quotas-and-priorities.md")
 
 
 class Team:

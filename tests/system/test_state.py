@@ -7,7 +7,7 @@ import unittest
 
 from harness import ClusterTest, kill_all, processes_of, program, until
 
-MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/state.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "../../docs/applications/stateful-services.md")
 
 # Writes its number and version to its volume, and notes if another task holds the lock there.
 INSTANCE = """

@@ -182,7 +182,7 @@ class ExternalVolumesTest(AgentsTest):
     def test_the_life_of_the_manuals_volume(self) -> None:
         self.start_agent("without")
         agent = self.start_machine("a")
-        with open(HERE + "/../../docs/storage.md", encoding="utf-8") as file:
+        with open(HERE + "/../../docs/applications/csi-volumes.md", encoding="utf-8") as file:
             [example] = re.findall(r"```toml\n(.*?)```", file.read(), re.DOTALL)
         example = 'deployment = { healthy_for = "300ms" }\n' + example
 

@@ -35,7 +35,7 @@ class TutorialTest(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("curl"), "needs the package curl")
     def test_an_application_runs_on_a_laptop_and_leaves_only_its_job_files(self):
-        follow(self, (DOCS / "tutorial-laptop.md").read_text(encoding="utf-8"), ["timeout", str(180 * SLOWNESS)],
+        follow(self, (DOCS / "start/tutorial-laptop.md").read_text(encoding="utf-8"), ["timeout", str(180 * SLOWNESS)],
                cwd=self.base, env=os.environ | {"PATH": f"{self.base}:{os.environ['PATH']}"})
 
         self.assertCountEqual(["broken.toml", "web.toml"], os.listdir(f"{self.base}/cluster-tutorial"))
@@ -46,7 +46,7 @@ class TutorialTest(unittest.TestCase):
         """The first line of each block names the machines on which it runs."""
         reader = Reader()
         with Network(Path(self.base), Path(PROGRAM).resolve()) as network:
-            for block, shown in steps_of(self, (DOCS / "tutorial-machines.md").read_text(encoding="utf-8")):
+            for block, shown in steps_of(self, (DOCS / "start/tutorial-machines.md").read_text(encoding="utf-8")):
                 where, commands = block.split("\n", 1)
                 names = re.findall(r"first|second|third|laptop", where)
                 self.assertTrue(names, block)

@@ -55,16 +55,16 @@ class Rendering(unittest.TestCase):
 
     def test_a_repeated_part_replaces_only_its_own_figures(self):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in (page.RESULTS, "docs/images"):
+        for folder in (page.RESULTS, "docs/images", "docs/reference"):
             (root / folder).mkdir(parents=True)
-        for name in ("README.md", "docs/benchmarks.md"):
+        for name in ("README.md", "docs/reference/benchmarks.md"):
             shutil.copy(ROOT / name, root / name)
         for rate in (777_000_000, 12_345):
             result = {"date": "2026-01-02", "machine": "an abacus", "seconds": 5, "records": array_records(rate)}
             (root / page.RESULTS / "arrays.json").write_text(json.dumps(result))
             for path, text in page.render(root).items():
                 path.write_text(text)
-        before, after = ((folder / "docs/benchmarks.md").read_text() for folder in (ROOT, root))
+        before, after = ((folder / "docs/reference/benchmarks.md").read_text() for folder in (ROOT, root))
         self.assertIn("| 12,300 | 4,000 | 3.1 |", after)
         self.assertIn("2026-01-02: an abacus", after)
         self.assertNotIn("777,000,000", after)

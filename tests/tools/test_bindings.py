@@ -57,7 +57,7 @@ class Bindings(unittest.TestCase):
 
     def test_each_method_is_offered_over_http_or_listed_in_the_manual(self):
         table = (ROOT / "src/client/json/generated/http_methods.inc").read_text()
-        manual = (ROOT / "docs/http-clients.md").read_text()
+        manual = (ROOT / "docs/library/http-clients.md").read_text()
         missing = [name for name in re.findall(r'"(\w+)", \.refusal', table) if f"`{name}`" not in manual]
         self.assertEqual([], missing, "see tools/bindings.d/http_methods.py")
 

@@ -59,13 +59,13 @@ class Docs(unittest.TestCase):
             self.assertTrue(any(re.fullmatch(pattern, text[1]) for pattern in patterns), line)
 
     def test_the_coroutine_that_the_log_page_shows_is_the_example_that_the_tests_run(self):
-        shown = [code for code in re.findall(r"```cpp\n(.*?)```", read("docs/log.md"), re.DOTALL)
+        shown = [code for code in re.findall(r"```cpp\n(.*?)```", read("docs/concepts/replicated-log.md"), re.DOTALL)
                  if "co_return" in code]
         self.assertEqual(1, len(shown))
         self.assertIn(shown[0], read("examples/calls.cpp"))
 
     def test_the_simulations_that_the_testing_page_shows_are_examples_that_the_tests_run(self):
-        shown = [code for code in re.findall(r"```cpp\n(.*?)```", read("docs/testing.md"), re.DOTALL)
+        shown = [code for code in re.findall(r"```cpp\n(.*?)```", read("docs/library/simulation.md"), re.DOTALL)
                  if "LocalCluster" not in code]
         self.assertEqual(5, len(shown))
         examples = read("examples/simulated_bank.cpp") + read("examples/simulated_scheduler.cpp")
@@ -90,21 +90,21 @@ class Docs(unittest.TestCase):
                         self.assertIn(anchor, anchors(path))
 
     def test_every_page_is_in_the_navigation_and_on_the_first_page(self):
-        there = {name for name in os.listdir(os.path.join(ROOT, "docs")) if name.endswith(".md")}
+        there = {page.removeprefix("docs/") for page in pages() if re.match("docs/(?!adr/)", page)}
         for listing in ("mkdocs.yml", "docs/index.md"):
-            self.assertEqual(set(), there - {"index.md", *re.findall(r"[\w-]+\.md", read(listing))}, listing)
+            self.assertEqual(set(), there - {"index.md", *re.findall(r"[\w/-]+\.md", read(listing))}, listing)
 
     def test_standard_terms_are_in_a_heading_or_the_first_sentence_of_a_section(self):
         for page, terms in {
-            "agent": ["rootless", "sidecar", "oversubscription"],
-            "batch": ["cron", "DAG", "webhook"],
-            "discovery": ["service discovery", "network policy"],
-            "jobfile": ["anti-affinity"],
-            "jobs": ["dry run", "backoff"],
-            "registry": ["key-value", "leader election"],
-            "security": ["RBAC", "mTLS", "network policy", "single sign-on"],
-            "services": ["autoscaling", "rolling update", "canary", "blue-green", "webhook"],
-            "sharing": ["preemption", "backfill", "gang scheduling"],
+            "concepts/agent": ["rootless", "sidecar", "oversubscription"],
+            "applications/batch": ["cron", "DAG", "webhook"],
+            "applications/discovery": ["service discovery", "network policy"],
+            "reference/jobfile": ["anti-affinity"],
+            "concepts/jobs": ["dry run", "backoff"],
+            "concepts/key-value-store": ["key-value", "leader election"],
+            "operations/security": ["RBAC", "mTLS", "network policy", "single sign-on"],
+            "applications/services": ["autoscaling", "rolling update", "canary", "blue-green", "webhook"],
+            "operations/quotas-and-priorities": ["preemption", "backfill", "gang scheduling"],
         }.items():
             openings = re.findall(r"^#.*\n\n(?s:.*?)(?:\.\s|\n\n)", prose(f"docs/{page}.md"), re.MULTILINE)
             text = " ".join(" ".join(openings).lower().split())
@@ -117,7 +117,8 @@ class Docs(unittest.TestCase):
         lists = re.findall(r"CLUSTER_FIELDS(?:\(|_OF\((?!Stage)\w+,)([^)]*)", declarations)
         keys = set(re.findall(r"\w+", " ".join(lists)))
         self.assertGreater(len(keys), 100)
-        manual = "".join(read(f"docs/{page}.md") for page in ("jobfile", "services", "ingress", "storage"))
+        manual = "".join(read(f"docs/{page}.md")
+                         for page in ("reference/jobfile", "applications/services", "applications/ingress", "applications/csi-volumes"))
         rows = re.findall(r"^\| `(?:\w+\.)?(\w+)` \| [^|]+ \| [^|]+ \| `[^|]+ \| .+ \|$", manual, re.MULTILINE)
         generated = {"digest", "files_from", "results_from", "more_routes", "submitter", "is_master", "rights"}
         in_parent_row = {"soft", "hard", "from", "change"}

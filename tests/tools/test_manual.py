@@ -25,16 +25,16 @@ class CliReference(unittest.TestCase):
     def test_the_page_is_current(self):
         done = run(ROOT / "tools/docs", "--print", "--page", "cli", PROGRAM)
         self.assertEqual(0, done.returncode, done.stderr)
-        stored = sections((ROOT / "docs/cli.md").read_text(encoding="utf-8"))
+        stored = sections((ROOT / "docs/reference/cli.md").read_text(encoding="utf-8"))
         generated = sections(done.stdout)
         self.assertEqual(list(stored), list(generated), "run tools/docs")
         differences = [line for title, text in generated.items() if ": not in this build" not in text
                        for line in difflib.unified_diff(stored[title].split("\n"), text.split("\n"), title, n=0)]
         if differences:
-            self.fail("\n".join(["docs/cli.md is outdated; run tools/docs", *differences]))
+            self.fail("\n".join(["docs/reference/cli.md is outdated; run tools/docs", *differences]))
 
     def test_the_page_has_commands_of_every_kind_with_their_options_and_examples(self):
-        page = sections((ROOT / "docs/cli.md").read_text(encoding="utf-8"))
+        page = sections((ROOT / "docs/reference/cli.md").read_text(encoding="utf-8"))
         self.assertIn("- `--agent-timeout DURATION=15s`: ", page["## cluster up"])
         self.assertIn("- `--wait`: ", page["## cluster scale"])
         self.assertIn("\ncluster kv put config/limit 8\n", page["### cluster kv put"])
@@ -50,7 +50,7 @@ class HttpReference(unittest.TestCase):
     def test_the_page_is_current(self):
         done = run(ROOT / "tools/docs", "--print", "--page", "http-reference", PROGRAM)
         self.assertEqual(0, done.returncode, done.stderr)
-        stored = (ROOT / "docs/http-reference.md").read_text(encoding="utf-8")
+        stored = (ROOT / "docs/reference/http-reference.md").read_text(encoding="utf-8")
         differences = difflib.unified_diff(stored.split("\n"), done.stdout.split("\n"), n=0)
         self.assertEqual([], list(differences), "run tools/docs")
 
@@ -77,7 +77,8 @@ class Site(unittest.TestCase):
     def test_the_search_index_has_every_page(self):
         index = json.loads((self.site / "search/search_index.json").read_text(encoding="utf-8"))
         indexed = {entry["location"] for entry in index["docs"] if entry["text"]}
-        self.assertEqual(set(), {page.stem + ".html" for page in ROOT.glob("docs/*.md")} - indexed)
+        pages = {str(page.relative_to(ROOT / "docs").with_suffix(".html")) for page in ROOT.glob("docs/**/*.md")}
+        self.assertEqual(set(), pages - {"adr/README.html"} - indexed)
 
     def test_the_api_reference_has_every_call_and_no_private_member(self) -> None:
         cpp, c, python, go = (self.pages[self.site / f"api/{name}.html"] for name in ("cpp", "c", "python", "go"))
@@ -90,7 +91,7 @@ class Site(unittest.TestCase):
             self.assertTrue(") Deploy(" in go)
 
     def test_a_link_to_a_source_file_shows_its_path(self):
-        self.assertIn("(<code>include/cluster/scheduler.hpp</code>)", self.pages[self.site / "testing.html"])
+        self.assertIn("(<code>include/cluster/scheduler.hpp</code>)", self.pages[self.site / "library/simulation.html"])
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Stages a bad version, out-of-memory kills, a killed agent and a failover. Afterwards the CLI and
 the web UI must each say what changed, what failed first, what it printed and what it used.
 
-With CLUSTER_PICTURES=DIRECTORY, it uses plain texts and writes screenshots for docs/troubleshooting.md.
+With CLUSTER_PICTURES=DIRECTORY, it uses plain texts and writes screenshots for docs/applications/troubleshooting.md.
 """
 
 import base64

@@ -1,4 +1,4 @@
-"""Sets up five machines and a laptop as docs/operating.md says, and takes them through the years of a cluster."""
+"""Sets up five machines and a laptop as docs/operations/operating.md says, and takes them through the years of a cluster."""
 from __future__ import annotations
 
 import http.client
@@ -32,7 +32,7 @@ placement = [{ attribute = "hostname", rule = "unique" }, { attribute = "hostnam
 
 def commands_of_manual() -> list[tuple[str, str]]:
     """Returns each machine's name and command."""
-    blocks = (steps.ROOT / "docs/operating.md").read_text().split("```")[1::2]
+    blocks = (steps.ROOT / "docs/operations/operating.md").read_text().split("```")[1::2]
     block = next(block for block in blocks if "cluster create" in block)
     return re.findall(r"^([\w-]+)\$ +(.*?) *(?:#.*)?$", block, re.MULTILINE)
 

@@ -19,7 +19,7 @@ PROGRAM_FOLDERS = ("/usr/bin", "/usr/sbin")
 
 def manual_ports(protocol: str) -> list[int]:
     """Returns the "TCP" or "UDP" ports that the tutorial asks for."""
-    text = (steps.ROOT / "docs/tutorial-machines.md").read_text()
+    text = (steps.ROOT / "docs/start/tutorial-machines.md").read_text()
     lists = re.findall(rf"{protocol}\s+ports?((?:[\s,]|and|\d)+)", text)
     return [int(port) for port in re.findall(r"\d+", " ".join(lists))]
 

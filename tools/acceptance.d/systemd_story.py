@@ -1,4 +1,4 @@
-"""Installs the tarball under systemd as docs/systemd.md says, and takes its tasks through the life of a machine."""
+"""Installs the tarball under systemd as docs/operations/systemd.md says, and takes its tasks through the life of a machine."""
 from __future__ import annotations
 
 import importlib

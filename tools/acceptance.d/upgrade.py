@@ -1,4 +1,4 @@
-"""A rolling upgrade from the last release to this build, as docs/operating.md describes it."""
+"""A rolling upgrade from the last release to this build, as docs/operations/operating.md describes it."""
 from __future__ import annotations
 
 import contextlib

@@ -1,4 +1,4 @@
-"""Renders results into the marked regions of docs/benchmarks.md and the README."""
+"""Renders results into the marked regions of docs/reference/benchmarks.md and the README."""
 import dataclasses
 import json
 import statistics
@@ -227,7 +227,7 @@ def replace_region(text: str, name: str, content: str) -> str:
 
 def render(root: Path) -> dict[Path, str]:
     """Returns the text of each file that shows results. A part without results stays as it is."""
-    page, readme = root / "docs/benchmarks.md", root / "README.md"
+    page, readme = root / "docs/reference/benchmarks.md", root / "README.md"
     files = {path: path.read_text(encoding="utf-8") for path in (page, readme)}
     headlines = []
     for name, section_of in SECTIONS.items():
@@ -236,7 +236,7 @@ def render(root: Path) -> dict[Path, str]:
             continue
         result = json.loads(path.read_text(encoding="utf-8"))
         section = section_of(result["records"])
-        plots = {f"images/bench-{name}.svg": chart(section.peer, section.plotted)} if section.plotted else {}
+        plots = {f"../images/bench-{name}.svg": chart(section.peer, section.plotted)} if section.plotted else {}
         files |= {page.parent / image: text for image, text in plots.items()}
         files[page] = replace_region(files[page], name, "\n\n".join([
             *(f"![The first rows of the table as bars]({image})" for image in plots), section.text,

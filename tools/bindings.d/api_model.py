@@ -156,7 +156,7 @@ class Api:
         name = next((one for one in (f"{scope}::{text}", f"{scope.rpartition('::')[0]}::{text}", text)
                      if one in self._declared), None)
         if name is None or not re.match(r"struct \w+ \{|enum |using ", self._declared[name][1].code):
-            raise Unsupported(f"{scope} uses {text}, which has no JSON form; see docs/extending.md")
+            raise Unsupported(f"{scope} uses {text}, which has no JSON form; see docs/internals/extending.md")
         subject, declaration = self._declared[name]
         if declaration.code.startswith("using "):
             meant = self._type(declaration.code.split(" = ")[1], scope)

@@ -51,7 +51,8 @@ void add_dns(CliCommand program) {
       "  cluster dns --listen 127.0.0.1:8600\n"
       "  dig @127.0.0.1 -p 8600 web.cluster\n"
       "  dig @127.0.0.1 -p 8600 _http._tcp.web.cluster SRV\n\n"
-      "Queries for other names are refused, never forwarded. docs/discovery.md lists the "
+      "Queries for other names are refused, never forwarded. docs/applications/discovery.md lists "
+      "the "
       "names.");
 }
 

@@ -64,7 +64,7 @@ void add_ingress(CliCommand program) {
       "  cluster ingress --http :80 --https :443 --certs /etc/cluster/sites\n\n"
       "A service says in its job file where it is published: [expose] host = "
       "[\"shop.example.org\"].\n"
-      "docs/ingress.md describes it. Needs the program haproxy.");
+      "docs/applications/ingress.md describes it. Needs the program haproxy.");
 }
 
 }  // namespace cluster::app

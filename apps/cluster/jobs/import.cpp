@@ -207,7 +207,8 @@ void add_import(CliCommand program) {
       "  cluster import --dir jobs deployment.yaml config.yaml\n"
       "  cluster import --var tag=1.25 web.nomad\n"
       "  cluster import simulation.sh > simulation.toml\n\n"
-      "What could not be converted appears on standard error, with its line. docs/import.md "
+      "What could not be converted appears on standard error, with its line. "
+      "docs/applications/import.md "
       "says\n"
       "what is converted.");
 }

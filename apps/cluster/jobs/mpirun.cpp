@@ -1,4 +1,4 @@
-// `cluster mpirun`: makes the members of a gang one world of Open MPI (docs/gangs.md).
+// `cluster mpirun`: makes the members of a gang one world of Open MPI (docs/applications/gangs.md).
 //
 // Every member runs it. Rank 0 becomes `mpirun`, with a script in place of SSH. That script puts
 // the command line of Open MPI's daemon into a file of another member, which waits for the file and

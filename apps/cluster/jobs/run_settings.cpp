@@ -42,10 +42,12 @@ constexpr SettingFlag setting_flags[] = {
     {"--mem-max", "mem_max", false,
      "Memory limit, if it is higher than the reservation --mem: 2GiB"},
     {"--role", "role", false, "The role whose quota applies, as in eng/search"},
-    {"--class", "class", false, "production, batch or best-effort: see docs/sharing.md"},
+    {"--class", "class", false,
+     "production, batch or best-effort: see docs/operations/quotas-and-priorities.md"},
     {"--identity-right", "identity_rights", true,
      "Limits --identity to these: view, output, run, kill, exec or secrets"},
-    {"--set", "", false, "KEY=VALUE: any setting of docs/jobfile.md, as in limits.nofile=4096"},
+    {"--set", "", false,
+     "KEY=VALUE: any setting of docs/reference/jobfile.md, as in limits.nofile=4096"},
 };
 
 Json port_value(const std::string& text) {

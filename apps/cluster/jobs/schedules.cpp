@@ -212,7 +212,7 @@ void add_schedules(CliCommand program) {
   schedules.footer(
       "`cluster submit` creates a schedule from a job file with a line such as\n"
       "  schedule = \"0 2 * * *\"\n"
-      "docs/batch.md describes all forms.\n\n"
+      "docs/applications/batch.md describes all forms.\n\n"
       "Examples:\n"
       "  cluster schedules\n"
       "  cluster schedules pause report\n"

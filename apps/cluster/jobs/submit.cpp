@@ -105,7 +105,7 @@ void add_submit(CliCommand program) {
                   [options] { return cmd_submit(*options); });
   command
       .option("file", options->file,
-              "The job file in TOML (format: docs/jobfile.md); -: standard input")
+              "The job file in TOML (format: docs/reference/jobfile.md); -: standard input")
       .required();
   add_parameters(command, options->parameters);
   command.each(

@@ -194,7 +194,8 @@ void add_migrate(CliCommand program) {
       "  cluster migrate shop --to us\n"
       "  cluster migrate shop --to us --abort\n"
       "  cluster migrate shop --context us --take-over\n\n"
-      "Repeat an interrupted command on any machine. docs/migration.md describes the steps.");
+      "Repeat an interrupted command on any machine. docs/operations/migration.md describes the "
+      "steps.");
 }
 
 void add_migrations(CliCommand program) {

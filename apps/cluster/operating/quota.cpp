@@ -148,7 +148,7 @@ void add_quota(CliCommand program) {
       "  cluster quota show eng\n"
       "  cluster quota remove eng\n\n"
       "A job names its role: role = \"eng/search\" in its file, or `cluster run --role`.\n"
-      "docs/sharing.md explains fair sharing and preemption.");
+      "docs/operations/quotas-and-priorities.md explains fair sharing and preemption.");
 }
 
 }  // namespace cluster::app

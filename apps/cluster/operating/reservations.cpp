@@ -133,7 +133,7 @@ void add_reserve(CliCommand program) {
       "fewest\n"
       "tasks have to end. Until it begins, only tasks start there that end in time or can be "
       "evicted;\n"
-      "then only tasks of the role. docs/sharing.md says more.");
+      "then only tasks of the role. docs/operations/quotas-and-priorities.md says more.");
 }
 
 void add_reservations(CliCommand program) {

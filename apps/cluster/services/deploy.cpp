@@ -157,8 +157,10 @@ void add_deploy(CliCommand program) {
       "  cluster deploy compose.yaml\n"
       "  cluster deploy --context eu,us web.toml\n"
       "  cluster deploy --project shop k8s/\n\n"
-      "A service whose deployment fails is rolled back, and the exit code is 1. docs/services.md\n"
-      "describes job files, and docs/applications.md those of Compose, Kubernetes and Nomad.");
+      "A service whose deployment fails is rolled back, and the exit code is 1. "
+      "docs/applications/services.md\n"
+      "describes job files, and docs/applications/applications.md those of Compose, Kubernetes and "
+      "Nomad.");
 }
 
 }  // namespace cluster::app

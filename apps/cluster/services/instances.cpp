@@ -58,7 +58,8 @@ void add_instances(CliCommand program) {
       "Examples:\n"
       "  cluster instances\n"
       "  cluster instances web --json --follow\n\n"
-      "Clients should use instances that are ready. docs/discovery.md says when an instance is "
+      "Clients should use instances that are ready. docs/applications/discovery.md says when an "
+      "instance is "
       "listed.");
 }
 

@@ -136,7 +136,7 @@ void add_scaling(CliCommand program) {
       "  cluster scaling web\n"
       "  cluster scaling test web.toml --history metrics.csv\n\n"
       "The tables show the rules with their latest values, and the latest decisions with their\n"
-      "reasons. docs/services.md describes the rules.");
+      "reasons. docs/applications/services.md describes the rules.");
 
   const auto test = std::make_shared<TestScalingOptions>();
   const CliCommand tester =

@@ -42,7 +42,7 @@ class ClusterOptions(TypedDict, total=False):
     #: own modules need not be named.
     modules: Sequence[str]
     python: str  # The interpreter. Default: the path of this one, or python3 where that is missing.
-    settings: Mapping[str, Any]  # Volumes, placement and more, with the keys of docs/jobfile.md.
+    settings: Mapping[str, Any]  # Volumes, placement and more, with the keys of docs/reference/jobfile.md.
     attempts: int  # How often a function is begun if its workers die. Default: 3.
     output: bool  # Whether to print here what functions print. Default: True.
     progress: bool  # Whether to show on a terminal how many calls have ended. Default: False.

@@ -50,7 +50,7 @@ class Task:
     labels: Mapping[str, str] = field(default_factory=dict)
     name: str = ""
     kill_grace: float = 5  # Seconds from SIGTERM to SIGKILL.
-    #: Image, user, volumes, health checks and more, with the keys of docs/jobfile.md:
+    #: Image, user, volumes, health checks and more, with the keys of docs/reference/jobfile.md:
     #: {"image": "alpine:3", "volumes": ["/srv/data:/data:ro"], "time_max": "10m"}. A duration is
     #: a text or a `datetime.timedelta`.
     settings: Mapping[str, Any] = field(default_factory=dict)

@@ -69,7 +69,7 @@ def test_the_counter_survives_the_loss_of_a_copy(tmp_path):
         assert after == sorted(set(after))
 
 
-# In seconds. docs/examples.md promises 5 while two of three copies are running; busy machines take longer.
+# In seconds. docs/library/examples.md promises 5 while two of three copies are running; busy machines take longer.
 TICK_LATE_MAX = 20
 
 

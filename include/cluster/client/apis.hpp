@@ -1,5 +1,5 @@
 // The optional APIs through which the clients of Docker, Amazon ECS and DC/OS use the cluster
-// (docs/platforms.md).
+// (docs/reference/docker-ecs-dcos.md).
 #pragma once
 
 #include <cstdint>

@@ -30,7 +30,8 @@ struct RecordedEvent {
   WallTime at{};
   WallTime last_at{};
   std::uint64_t count = 1;
-  std::string kind{};  // "task_failed"; docs/events.md lists them. Later versions may add kinds.
+  std::string kind{};  // "task_failed"; docs/applications/events.md lists them. Later versions may
+                       // add kinds.
   EventSeverity severity = EventSeverity::info;
   std::string reason{};  // The cause in one word, as in `TaskInfo`: "memory_limit".
   std::string message{};

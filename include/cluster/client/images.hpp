@@ -1,5 +1,5 @@
-// Images that `Client` (cluster/client.hpp) builds and the agents store. docs/builds.md is the
-// guide.
+// Images that `Client` (cluster/client.hpp) builds and the agents store.
+// docs/applications/image-builds.md is the guide.
 #pragma once
 
 #include <cstdint>

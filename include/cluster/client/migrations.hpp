@@ -1,4 +1,4 @@
-// The records of `Client`'s calls that migrate and export projects (docs/migration.md).
+// The records of `Client`'s calls that migrate and export projects (docs/operations/migration.md).
 #pragma once
 
 #include <array>

@@ -1,4 +1,5 @@
-// Node pools, which add and remove machines as tasks need them. docs/pools.md is their guide.
+// Node pools, which add and remove machines as tasks need them. docs/operations/pools.md is their
+// guide.
 #pragma once
 
 #include <array>

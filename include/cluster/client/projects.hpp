@@ -1,4 +1,4 @@
-// The records of `Client`'s calls about projects (docs/projects.md).
+// The records of `Client`'s calls about projects (docs/applications/projects.md).
 #pragma once
 
 #include <array>

@@ -1,4 +1,5 @@
-// Roles with their weights, quotas and reserved agents (docs/sharing.md), for `Client`.
+// Roles with their weights, quotas and reserved agents (docs/operations/quotas-and-priorities.md),
+// for `Client`.
 #pragma once
 
 #include <array>

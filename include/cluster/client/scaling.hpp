@@ -52,7 +52,7 @@ struct ScalingReplay {
 };
 
 // Says what the scaling rules of a service would have done with recorded metrics, which are CSV or
-// JSON lines (docs/services.md). Needs no cluster.
+// JSON lines (docs/applications/services.md). Needs no cluster.
 Result<ScalingReplay> replay_scaling(const JobSpec&, std::string_view history);
 
 // Equal tasks of jobs that no agent has room for at present.

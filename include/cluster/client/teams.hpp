@@ -1,5 +1,5 @@
-// The records of `Client::create_team` (docs/teams.md). A team is no stored object: it consists of
-// a project, the quota of its role, and the grants of its members.
+// The records of `Client::create_team` (docs/applications/teams.md). A team is no stored object: it
+// consists of a project, the quota of its role, and the grants of its members.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Chronos' REST API: "/v1/scheduler/...". docs/chronos.md lists its requests.
+// Chronos' REST API: "/v1/scheduler/...". docs/reference/chronos.md lists its requests.
 //
 // Jobs are schedules of this cluster. A change becomes requests of operators (src/master/operator)
 // with the caller that HTTP showed, so they have the same permissions and audit trail as those of

@@ -1,7 +1,7 @@
 // Turns Chronos' definitions of jobs into batches with a schedule. Pure.
 //
-// docs/chronos.md lists the fields. What this cluster cannot do is a finding and never ignored
-// silently.
+// docs/reference/chronos.md lists the fields. What this cluster cannot do is a finding and never
+// ignored silently.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,6 @@
 // Serves the API of Amazon ECS: clusters are projects, container instances are agents, and a
-// standalone task is a batch. docs/platforms.md describes it, and docs/PROTOCOL.md its records.
+// standalone task is a batch. docs/reference/docker-ecs-dcos.md describes it, and docs/PROTOCOL.md
+// its records.
 #pragma once
 
 #include <memory>

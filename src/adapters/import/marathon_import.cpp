@@ -55,19 +55,20 @@ class MarathonImport {
     }
     StageSpec& stage = service.job.stages.front();
     if (definition.contains("labels") && !definition["labels"].empty()) {
-      findings_.push_back({pointer(place, "labels"),
-                           std::string("became variables of the tasks, MARATHON_APP_LABEL_...; ") +
-                               (service.settings.expose
-                                    ? "`cluster ingress` publishes the service (docs/ingress.md)"
-                                    : "load balancers find services otherwise "
-                                      "(docs/discovery.md)")});
+      findings_.push_back(
+          {pointer(place, "labels"),
+           std::string("became variables of the tasks, MARATHON_APP_LABEL_...; ") +
+               (service.settings.expose
+                    ? "`cluster ingress` publishes the service (docs/applications/ingress.md)"
+                    : "load balancers find services otherwise "
+                      "(docs/applications/discovery.md)")});
     }
     for (const char* field : {"env", "environment"}) {
       if (!definition.contains(field)) continue;
       if (marathon::printed(definition[field]).find(hosts_of_dcos) == std::string::npos) continue;
       findings_.push_back({pointer(place, field),
                            "names virtual addresses of DC/OS; write the names of services, as in "
-                           "db:5432 (docs/discovery.md)"});
+                           "db:5432 (docs/applications/discovery.md)"});
     }
     std::set<std::string> secrets;
     for (const SecretUse& secret : stage.settings.secrets) secrets.insert(secret.name);

@@ -1,4 +1,4 @@
-// Marathon's REST API: "/v2/..." and "/ping". docs/marathon.md lists its requests.
+// Marathon's REST API: "/v2/..." and "/ping". docs/reference/marathon.md lists its requests.
 //
 // Apps, pods and groups are services of this cluster. A request is answered from one view of the
 // cluster, on the thread that answers queries. What it changes becomes requests of operators

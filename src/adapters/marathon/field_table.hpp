@@ -2,7 +2,7 @@
 //
 // Conversions read objects with `FieldReader` (field_reader.hpp), which compiles only for fields
 // that a table calls converted, and reports all others that an object has. So no field is lost
-// silently. A test compares the lists in docs/import.md with these tables.
+// silently. A test compares the lists in docs/applications/import.md with these tables.
 #pragma once
 
 #include <algorithm>

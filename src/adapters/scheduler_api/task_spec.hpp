@@ -1,7 +1,7 @@
 // Reads Mesos' description of a task as a task of this cluster.
 //
 // The description itself travels along as `TaskSpec::data`, for the tools and executors that know
-// Mesos. docs/mesos.md lists the fields that have no effect.
+// Mesos. docs/reference/mesos.md lists the fields that have no effect.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Decides how a program runs in its container: from the configuration of its image, the settings of
-// its job, and the sandbox. docs/containers.md shows these rules beside Docker's.
+// its job, and the sandbox. docs/concepts/containers.md shows these rules beside Docker's.
 //
 // It only computes. The caller brings the accounts and the machine's files, and makes the plan.
 #pragma once

@@ -32,7 +32,7 @@ std::string why_not(const ExitRecord& record) {
   if (!is_restricted) return record.message;
   return record.message +
          "; AppArmor restricts user namespaces: load the profile cluster-supervisor "
-         "(docs/systemd.md)";
+         "(docs/operations/systemd.md)";
 }
 
 // Returns why a container with these settings does not start; empty: it does.

@@ -1,4 +1,4 @@
-// The usage of tasks in the agent's metrics. docs/metrics.md lists the names, which stay.
+// The usage of tasks in the agent's metrics. docs/reference/metrics.md lists the names, which stay.
 #pragma once
 
 #include <vector>

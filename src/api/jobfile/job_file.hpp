@@ -1,5 +1,5 @@
-// Reads job files: TOML that describes a service or a batch, or the same as JSON. docs/jobfile.md
-// defines the format.
+// Reads job files: TOML that describes a service or a batch, or the same as JSON.
+// docs/reference/jobfile.md defines the format.
 #pragma once
 
 #include <cstdint>

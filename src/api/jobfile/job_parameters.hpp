@@ -1,5 +1,5 @@
 // Parameters of job files: [parameters] declares them, and {{NAME}} in a text stands for a value
-// (docs/jobfile.md).
+// (docs/reference/jobfile.md).
 //
 // Texts are replaced after the file was parsed, so no value can add keys to it.
 #pragma once

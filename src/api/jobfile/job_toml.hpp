@@ -1,4 +1,4 @@
-// Writes job files (docs/jobfile.md).
+// Writes job files (docs/reference/jobfile.md).
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

@@ -1,4 +1,4 @@
-// Job files that are written as JSON, with the same keys as in TOML (docs/jobfile.md).
+// Job files that are written as JSON, with the same keys as in TOML (docs/reference/jobfile.md).
 #pragma once
 
 #include <string>

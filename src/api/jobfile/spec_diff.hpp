@@ -1,7 +1,8 @@
 // Lists the differences between two specs by the keys of their job files.
 //
 // Specs only name the cluster's secrets, so their values cannot appear. Diffs end up in the logs of
-// CI systems, so values that look like credentials are hidden too (docs/events.md#diffs).
+// CI systems, so values that look like credentials are hidden too
+// (docs/applications/events.md#diffs).
 #pragma once
 
 #include <vector>

@@ -1,4 +1,5 @@
-// An agent's part of the task network (docs/network.md). Addresses are IPv4, in host byte order.
+// An agent's part of the task network (docs/operations/task-network.md). Addresses are IPv4, in
+// host byte order.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-// A role can have whole agents for itself for a time: `cluster reserve` (docs/sharing.md). In the
-// source this is a booking, because a `Reservation` is a part of one agent's resources.
+// A role can have whole agents for itself for a time: `cluster reserve`
+// (docs/operations/quotas-and-priorities.md). In the source this is a booking, because a
+// `Reservation` is a part of one agent's resources.
 //
 // The state stores a booking as a document (`DocumentRecord`) that the job scheduler carries out.
 #pragma once

@@ -1,4 +1,5 @@
-// The rows of the event history (docs/events.md). They exist since format 10 of the state.
+// The rows of the event history (docs/applications/events.md). They exist since format 10 of the
+// state.
 #pragma once
 
 #include <cstdint>

@@ -37,7 +37,7 @@
 //      receipts have a table; documents tell progress from changes of their settings
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
-// raises the format: docs/registry.md, "Formats".
+// raises the format: docs/concepts/key-value-store.md, "Formats".
 #pragma once
 
 #include <cstdint>

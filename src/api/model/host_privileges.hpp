@@ -1,5 +1,5 @@
 // Decides which settings give a task privileges on its machine, and confines the other tasks
-// (docs/security.md). Pure.
+// (docs/operations/security.md). Pure.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// How important the tasks of jobs are, and on whose account they run (docs/sharing.md). Pure.
+// How important the tasks of jobs are, and on whose account they run
+// (docs/operations/quotas-and-priorities.md). Pure.
 #pragma once
 
 #include <compare>

@@ -1,4 +1,4 @@
-// The class with which a task runs on its machine (docs/classes.md).
+// The class with which a task runs on its machine (docs/operations/classes.md).
 #pragma once
 
 #include "cluster/task.hpp"

@@ -1,4 +1,5 @@
-// The kinds of events about tasks that run badly or not at all (docs/events.md#trouble).
+// The kinds of events about tasks that run badly or not at all
+// (docs/applications/events.md#trouble).
 #pragma once
 
 #include <chrono>

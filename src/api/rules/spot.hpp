@@ -1,4 +1,4 @@
-// Keeps volumes off machines that their provider may reclaim (docs/pools.md). Pure.
+// Keeps volumes off machines that their provider may reclaim (docs/operations/pools.md). Pure.
 #pragma once
 
 #include "api/model/records.hpp"

@@ -9,7 +9,7 @@
 namespace cluster::wire {
 
 struct TaskSpan {
-  std::string name;  // docs/operating.md explains the names.
+  std::string name;  // docs/operations/operating.md explains the names.
   WallTime begins{};
   WallTime ends{};
 

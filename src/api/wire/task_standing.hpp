@@ -1,4 +1,5 @@
-// On whose account the tasks of a job run, and how important they are: docs/sharing.md.
+// On whose account the tasks of a job run, and how important they are:
+// docs/operations/quotas-and-priorities.md.
 #pragma once
 
 #include <cstdint>

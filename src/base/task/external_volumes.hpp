@@ -1,5 +1,5 @@
-// The rules for volumes that CSI plug-ins provide (docs/storage.md). Those that return a text say
-// what is wrong and what would be right, or return an empty one.
+// The rules for volumes that CSI plug-ins provide (docs/applications/csi-volumes.md). Those that
+// return a text say what is wrong and what would be right, or return an empty one.
 #pragma once
 
 #include <cstdint>

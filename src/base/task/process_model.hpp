@@ -1,4 +1,4 @@
-// Rules for the settings that give a task Docker's process model (docs/containers.md).
+// Rules for the settings that give a task Docker's process model (docs/concepts/containers.md).
 #pragma once
 
 #include <string>

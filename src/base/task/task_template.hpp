@@ -1,5 +1,5 @@
-// The templates of tasks' configuration files, and what they may name (docs/jobfile.md#templates).
-// Submitting programs, masters and agents all use this.
+// The templates of tasks' configuration files, and what they may name
+// (docs/reference/jobfile.md#templates). Submitting programs, masters and agents all use this.
 #pragma once
 
 #include <cstddef>

@@ -17,7 +17,7 @@ std::string renewal_advice(const CertificateExpiry& expiry) {
   if (expiry.is_managed) return "Automatic renewal is overdue. The log of the process says why.";
   if (expiry.is_ca) {
     return "Rotate the CA: add a new one to every ca.pem, then replace all certificates "
-           "(docs/security.md).";
+           "(docs/operations/security.md).";
   }
   return "Issue a new certificate (`cluster certs --help`) and replace the files. No restart is "
          "needed.";

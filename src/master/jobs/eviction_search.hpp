@@ -1,4 +1,5 @@
-// Chooses which running tasks end to make room for a more important one (docs/sharing.md). Pure.
+// Chooses which running tasks end to make room for a more important one
+// (docs/operations/quotas-and-priorities.md). Pure.
 //
 // A task of a job may take the place of a less important one, and a role that has less than it is
 // guaranteed may take back what batch and best-effort tasks of other roles use. Where a limit is in

@@ -1,5 +1,5 @@
 // What the job scheduler computes for a gang as a whole: whether it can fit, and how its members
-// find each other (docs/gangs.md). Pure.
+// find each other (docs/applications/gangs.md). Pure.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// Decides who holds an agent's id if several directories have it (docs/partitions.md). Pure.
+// Decides who holds an agent's id if several directories have it (docs/operations/partitions.md).
+// Pure.
 #pragma once
 
 #include <map>

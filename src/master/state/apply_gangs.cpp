@@ -1,4 +1,4 @@
-// Gangs of batches, which run and restart as a whole since format 10 (docs/gangs.md).
+// Gangs of batches, which run and restart as a whole since format 10 (docs/applications/gangs.md).
 //
 // The first member that ends without success aborts the run, and the job scheduler kills the
 // others. Members fail when they lose a peer, and often report that before the peer's own end is

@@ -1,4 +1,4 @@
-// Computes lost outputs again, since format 10 (docs/files.md).
+// Computes lost outputs again, since format 10 (docs/applications/uploads-and-outputs.md).
 //
 // Nothing happens until a task fails to get its inputs. Then the tasks that made them wait again,
 // and their stages are open again. If those lack inputs too, the same happens one stage earlier.

@@ -1,5 +1,5 @@
 // Corrects jobs when the masters turn out to be wrong: lost tasks return, or the state was restored
-// from a backup. Both exist since format 10 (docs/partitions.md).
+// from a backup. Both exist since format 10 (docs/operations/partitions.md).
 #include <algorithm>
 #include <utility>
 

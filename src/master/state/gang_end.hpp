@@ -1,4 +1,4 @@
-// Gangs that end with their rank 0 (docs/gangs.md).
+// Gangs that end with their rank 0 (docs/applications/gangs.md).
 #pragma once
 
 #include <cstddef>

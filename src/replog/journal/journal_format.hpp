@@ -1,4 +1,4 @@
-// The byte layout of a journal's segments. The tables are in docs/journal.md.
+// The byte layout of a journal's segments. The tables are in docs/internals/journal.md.
 //
 // A segment is a file of blocks. Block 0 identifies the segment; groups follow. A group is what one
 // commit made durable: a header, a row for each record, the payloads, and a copy of the header at

@@ -1,4 +1,5 @@
-// The store in a journal: preallocated segments, one sync for each group. See docs/journal.md.
+// The store in a journal: preallocated segments, one sync for each group. See
+// docs/internals/journal.md.
 #pragma once
 
 #include <functional>

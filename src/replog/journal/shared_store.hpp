@@ -3,7 +3,7 @@
 //
 // The journal can only drop its beginning, so one idle log would keep everything after its last
 // entry. If most of the journal is garbage, the live part of its oldest section is therefore
-// written again with the next commits. See docs/journal.md, "Many logs in one journal".
+// written again with the next commits. See docs/internals/journal.md, "Many logs in one journal".
 //
 // Threads: any. Commits wait for each other.
 #pragma once

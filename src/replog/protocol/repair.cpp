@@ -54,9 +54,10 @@ bool Repair::can_vouch(Position from, std::string_view requester) {
   counters_.unvouched += 1;
   // Candidates ask often, so only the first, second, fourth, eighth... time is logged.
   if ((counters_.unvouched & (counters_.unvouched - 1)) != 0) return false;
-  log_.error(
-      "cannot vouch", "asked", requester, "damaged", damage_.first_in(from, no_end), "remedy",
-      "bring up all other members; if none can lead without this one, see docs/operating.md");
+  log_.error("cannot vouch", "asked", requester, "damaged", damage_.first_in(from, no_end),
+             "remedy",
+             "bring up all other members; if none can lead without this one, see "
+             "docs/operations/operating.md");
   return false;
 }
 

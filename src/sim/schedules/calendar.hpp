@@ -1,5 +1,5 @@
-// The times of some schedules, computed in the plainest way from docs/batch.md. The engine has a
-// faster way (api/calendar/times.hpp), which this checks.
+// The times of some schedules, computed in the plainest way from docs/applications/batch.md. The
+// engine has a faster way (api/calendar/times.hpp), which this checks.
 #pragma once
 
 #include <string>

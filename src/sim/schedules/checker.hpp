@@ -1,5 +1,5 @@
-// Checks what docs/batch.md promises about schedules, whatever fails. It computes itself when a
-// schedule is due, and sees only what the state shows:
+// Checks what docs/applications/batch.md promises about schedules, whatever fails. It computes
+// itself when a schedule is due, and sees only what the state shows:
 //
 //   1. Each time has a run, or the schedule says why there is none, and its settings allow that.
 //   2. No time has two runs, and a run begins beside another one only with overlap = "allow".

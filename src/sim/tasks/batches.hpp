@@ -1,5 +1,5 @@
 // Batches whose stages have conditions, arrays and retries, and the rules that their tasks must
-// follow (docs/batch.md), whatever fails:
+// follow (docs/applications/batch.md), whatever fails:
 //
 //   1. No task starts before its stage's condition holds, or after another one has ended the job.
 //   2. What has succeeded does not run again, unless an operator asked for that.

@@ -1,5 +1,5 @@
 // Behaviours from the tests of Mesos' allocator that the other files here do not examine.
-// docs/allocator.md lists those that differ.
+// docs/concepts/allocator.md lists those that differ.
 #include "tests/unit/allocator/fixture.hpp"
 
 namespace cluster {

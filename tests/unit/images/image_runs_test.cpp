@@ -196,7 +196,7 @@ TEST_CASE("an image that buildah makes from a program runs", "[images][docker]")
     MARK_SKIPPED("this needs root and buildah");
     return;
   }
-  // As docs/agent.md shows, but without the machine's own store.
+  // As docs/concepts/agent.md shows, but without the machine's own store.
   const std::string buildah = "buildah --root " + world.path() + "/store --runroot " +
                               world.path() + "/store/run --storage-driver vfs ";
   if (std::system((buildah + "from scratch 2>&1 | grep -q 'not find .netavark'").c_str()) == 0) {

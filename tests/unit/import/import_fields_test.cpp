@@ -45,7 +45,7 @@ std::string section(const std::string& title, std::span<const FieldTable* const>
 }  // namespace
 
 TEST_CASE("the documentation lists the fields that are not converted", "[import]") {
-  std::ifstream file(CLUSTER_DOCS + std::string("/import.md"));
+  std::ifstream file(CLUSTER_DOCS + std::string("/applications/import.md"));
   const std::string docs{std::istreambuf_iterator<char>(file), {}};
   const std::string expected =
       section("Kubernetes", kubernetes::all) + "\n" +

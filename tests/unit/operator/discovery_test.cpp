@@ -190,7 +190,8 @@ TEST_CASE("malformed digests are refused with their place", "[operator][discover
   CHECK_FALSE(dns::DiscoveryCursor().on({.digest = 1}));
 }
 
-// True if a task of the agent may connect to this one, by the rules of docs/network.md.
+// True if a task of the agent may connect to this one, by the rules of
+// docs/operations/task-network.md.
 bool may_be_reached(const ClusterState& state, const AgentId& from,
                     const wire::NetworkTask& server) {
   const auto project = registry::find_project(state.tables(), server.project);

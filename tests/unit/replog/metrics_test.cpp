@@ -1,4 +1,4 @@
-// Tests the metrics of a log, and that docs/metrics.md lists them.
+// Tests the metrics of a log, and that docs/reference/metrics.md lists them.
 #include <fstream>
 #include <regex>
 #include <set>
@@ -24,7 +24,7 @@ double metric_of(const Metrics& metrics, const std::string& name) {
 // Returns the names of the log's metrics that begin a row of a table.
 std::set<std::string> documented() {
   std::set<std::string> names;
-  std::ifstream page(CLUSTER_DOCS + std::string("/metrics.md"));
+  std::ifstream page(CLUSTER_DOCS + std::string("/reference/metrics.md"));
   const std::regex name("`(cluster_(log|peer)_[a-z_]+)`");
   for (std::string line; std::getline(page, line);) {
     if (!line.starts_with("| `cluster_")) continue;

@@ -25,7 +25,7 @@ class RecordedEvent:
     at: datetime | None = None
     last_at: datetime | None = None
     count: int = 1
-    #: "task_failed"; docs/events.md lists them. Later versions may add kinds.
+    #: "task_failed"; docs/applications/events.md lists them. Later versions may add kinds.
     kind: str = ""
     severity: EventSeverity = EventSeverity.INFO
     #: The cause in one word, as in `TaskInfo`: "memory_limit".

@@ -46,7 +46,9 @@ class StageSpec:
 
 @dataclass(slots=True, kw_only=True)
 class JobSettings:
-    """The settings of a whole batch. Their names are also the keys in job files (docs/batch.md)."""
+    """The settings of a whole batch. Their names are also the keys in job files
+    (docs/applications/batch.md).
+    """
     #: The job begins after these, by their ids or names: "load", "load:failed" or "load:ended".
     after_jobs: list[str] = field(default_factory=list)
     #: The job fails this long after it was submitted or retried.
@@ -84,7 +86,7 @@ class RunOverlap(OpenEnum):
 
 @dataclass(slots=True, kw_only=True)
 class ScheduleSettings:
-    """The names of the fields are also the keys in job files (docs/batch.md)."""
+    """The names of the fields are also the keys in job files (docs/applications/batch.md)."""
     #: "0 2 * * *", "R/2026-01-01T02:00:00Z/P1D", "every 15m" or "after extract, load".
     times: str = ""
     #: "Europe/Berlin". Empty: UTC.

@@ -48,7 +48,8 @@ class NodeStatusAgentPart:
     problem: str = ""
     #: Names the mechanism that limits its tasks.
     isolation: str = ""
-    #: These describe its probes of the task network (docs/network.md). A result is still missing.
+    #: These describe its probes of the task network (docs/operations/task-network.md). A result is
+    #: still missing.
     is_probing: bool = False
     probed_peers: int = 0
     network_warnings: list[str] = field(default_factory=list)

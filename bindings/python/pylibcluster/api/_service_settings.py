@@ -116,7 +116,9 @@ class IngressProtocol(OpenEnum):
 
 @dataclass(slots=True, kw_only=True)
 class ExposeSettings:
-    """A route by which the ingress sends external traffic to a service: docs/ingress.md."""
+    """A route by which the ingress sends external traffic to a service:
+    docs/applications/ingress.md.
+    """
     #: "shop.example.org", "*.example.org"; empty: every name.
     hosts: list[str] = field(default_factory=list)
     #: With everything below it.
@@ -153,7 +155,7 @@ class ExposeSettings:
 @dataclass(slots=True, kw_only=True)
 class ServiceSettings:
     """How a service is run beyond what its tasks do. The names of the fields are also the keys in
-    job files (docs/services.md).
+    job files (docs/applications/services.md).
     """
     deployment: DeploymentSettings = field(default_factory=DeploymentSettings)
     scaling: ScalingSettings = field(default_factory=ScalingSettings)

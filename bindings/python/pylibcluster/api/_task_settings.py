@@ -136,7 +136,9 @@ class VolumeKind(OpenEnum):
 
 @dataclass(slots=True, kw_only=True)
 class ExternalVolume:
-    """A volume in a storage system, which a CSI plug-in of the agent provides (docs/storage.md)."""
+    """A volume in a storage system, which a CSI plug-in of the agent provides
+    (docs/applications/csi-volumes.md).
+    """
     #: The plug-in's name. Empty: the volume is a directory of the machine.
     driver: str = ""
     #: For the plug-in, when it creates the volume.
@@ -282,7 +284,7 @@ class SecretUse:
 @dataclass(slots=True, kw_only=True)
 class ConfigTemplate:
     """A configuration file that the agent makes from a template, and makes again when the instances
-    of services change (docs/jobfile.md#templates).
+    of services change (docs/reference/jobfile.md#templates).
     """
     #: Where the task finds the file.
     path: str = ""
@@ -375,7 +377,7 @@ class PlacementRule:
 
 class TaskClass(OpenEnum):
     """How important a task of a job is. A more important one may take the place of others
-    (docs/sharing.md).
+    (docs/operations/quotas-and-priorities.md).
     """
     #: `production` for services and `batch` for batches; never takes others' places.
     STANDARD = "standard"
@@ -559,14 +561,16 @@ class TaskSettings:
     #: The tasks of the stage start together or not at all.
     gang: bool = False
     #: For services: the instances have fixed numbers, start, stop and are replaced one by one in
-    #: this order, and each has persistent volumes of its own (docs/state.md).
+    #: this order, and each has persistent volumes of its own
+    #: (docs/applications/stateful-services.md).
     ordered: bool = False
     #: Files and directories below the sandbox that tasks of later stages get. The agent keeps them
     #: after the task's end. They may be patterns: "*.csv".
     outputs: list[str] = field(default_factory=list)
     files_from: list[StageFiles] = field(default_factory=list)
     standard_input: StandardInput = StandardInput.NONE
-    #: The rest is for stages of batches (docs/batch.md). Only the job scheduler uses it.
+    #: The rest is for stages of batches (docs/applications/batch.md). Only the job scheduler uses
+    #: it.
     when: StageCondition = StageCondition.SUCCEEDED
     #: The stage is skipped unless these stages, which it comes after, have these results.
     run_if: dict[str, str] = field(default_factory=dict)
@@ -647,10 +651,11 @@ class TaskSettings:
     #: The task's `mem` is reserved, but is no limit.
     mem_burst: bool = False
     #: The agent isolates the task from its machine and from other projects, also without an image.
-    #: The leader sets it for submitters who lack the permission `host` (docs/security.md).
+    #: The leader sets it for submitters who lack the permission `host`
+    #: (docs/operations/security.md).
     confined: bool = False
     #: For jobs: the task gets a token with its submitter's permissions in its project
-    #: (docs/identity.md).
+    #: (docs/operations/workload-identity.md).
     identity: bool = False
     #: The token has only these of "view", "output", "run", "kill", "exec" and "secrets". Empty:
     #: all.

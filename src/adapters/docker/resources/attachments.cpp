@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t dns_label_size_max = 63;
 constexpr std::size_t exposed_ports_max = 32;  // Each reserves a port of the agent.
 
-// The underscore gives the segment its own names (docs/discovery.md, "Aliases").
+// The underscore gives the segment its own names (docs/applications/discovery.md, "Aliases").
 std::string segment_of(const NetworkAttachment& network) {
   const std::string& name = network.name;
   const bool is_label = name.size() < dns_label_size_max && name.find_first_of(". ") == name.npos &&

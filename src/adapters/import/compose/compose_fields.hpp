@@ -7,7 +7,8 @@ namespace cluster::importing::compose {
 
 using enum Support;
 
-inline constexpr std::string_view in_discovery = "services find each other by docs/discovery.md";
+inline constexpr std::string_view in_discovery =
+    "services find each other by docs/applications/discovery.md";
 inline constexpr std::string_view own_limits = "write cpus and mem";
 
 inline constexpr FieldTable file_fields{

@@ -121,7 +121,7 @@ inline constexpr FieldTable claim_template_fields{
     "volumeClaimTemplates",
     {{{converted, "accessModes resources storageClassName volumeMode"},
       {unsupported, "volumeName selector dataSource dataSourceRef volumeAttributesClassName",
-       "write csi.id or csi.snapshot (docs/storage.md)"}}}};
+       "write csi.id or csi.snapshot (docs/applications/csi-volumes.md)"}}}};
 inline constexpr FieldTable claim_resources_fields{
     "resources of volumeClaimTemplates",
     {{{converted, "requests"}, {without_effect, "limits", "a volume has one size"}}}};
@@ -153,7 +153,7 @@ inline constexpr FieldTable ingress_fields{
     "Ingress",
     {{{converted, "rules defaultBackend"},
       {without_effect, "ingressClassName tls",
-       "`cluster ingress` has the certificates (docs/ingress.md)"}}}};
+       "`cluster ingress` has the certificates (docs/applications/ingress.md)"}}}};
 inline constexpr FieldTable ingress_rule_fields{"rules of an Ingress",
                                                 {{{converted, "host http"}}}};
 inline constexpr FieldTable ingress_http_fields{"http of an Ingress", {{{converted, "paths"}}}};

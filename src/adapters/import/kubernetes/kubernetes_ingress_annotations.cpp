@@ -142,8 +142,8 @@ class AnnotationReader {
 
   void lose_protection(const std::string& place, const std::string& why) {
     result_.has_lost_protection = true;
-    ingress_.findings->push_back(
-        marathon::fatal_finding(place, why + "; this Ingress is not published (docs/ingress.md)"));
+    ingress_.findings->push_back(marathon::fatal_finding(
+        place, why + "; this Ingress is not published (docs/applications/ingress.md)"));
   }
 
   const Object& ingress_;

@@ -11,7 +11,7 @@ inline constexpr std::string_view by_nomad = "Nomad writes it";
 inline constexpr std::string_view own_way =
     "the cluster itself decides when and where a task runs again";
 inline constexpr std::string_view in_discovery =
-    "clients and load balancers find services otherwise (docs/discovery.md)";
+    "clients and load balancers find services otherwise (docs/applications/discovery.md)";
 inline constexpr std::string_view no_vault = "write secrets";
 
 inline constexpr FieldTable file_fields{"file", {{{converted, "job"}}}};

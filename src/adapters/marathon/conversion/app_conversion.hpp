@@ -1,7 +1,7 @@
 // Turns Marathon's definitions of apps and pods into services. Pure.
 //
-// docs/marathon.md lists the fields. What this cluster cannot do is a finding and never ignored
-// silently.
+// docs/reference/marathon.md lists the fields. What this cluster cannot do is a finding and never
+// ignored silently.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Keeps this machine's routes and packet filter in line with the task network, and repairs the
-// rules of all private networks after a firewall reload (docs/network.md).
+// rules of all private networks after a firewall reload (docs/operations/task-network.md).
 //
 // Everything stays in the kernel when this object ends, because tasks do. The next one repairs from
 // the stored rows until the masters answer.

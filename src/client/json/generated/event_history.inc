@@ -15,7 +15,7 @@ static void describe(Type& type, const RecordedEvent& plain) {
   add(type, plain.last_at, "last_at", "");
   add(type, plain.count, "count", "");
   add(type, plain.kind, "kind",
-      "\"task_failed\"; docs/events.md lists them. Later versions may add kinds.");
+      "\"task_failed\"; docs/applications/events.md lists them. Later versions may add kinds.");
   add(type, plain.severity, "severity", "");
   add(type, plain.reason, "reason", "The cause in one word, as in `TaskInfo`: \"memory_limit\".");
   add(type, plain.message, "message", "");

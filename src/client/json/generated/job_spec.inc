@@ -36,7 +36,7 @@ static void describe(Type& type, const StageSpec& plain) {
 static void describe(Type& type, const JobSettings& plain) {
   set_record(type, "JobSettings",
       "The settings of a whole batch. Their names are also the keys in job files "
-      "(docs/batch.md).");
+      "(docs/applications/batch.md).");
   add(type, plain.after_jobs, "after_jobs",
       "The job begins after these, by their ids or names: \"load\", \"load:failed\" or "
       "\"load:ended\".");
@@ -68,7 +68,7 @@ static void describe(Type& type, const RunOverlap&) {
 
 static void describe(Type& type, const ScheduleSettings& plain) {
   set_record(type, "ScheduleSettings",
-      "The names of the fields are also the keys in job files (docs/batch.md).");
+      "The names of the fields are also the keys in job files (docs/applications/batch.md).");
   add(type, plain.times, "times",
       "\"0 2 * * *\", \"R/2026-01-01T02:00:00Z/P1D\", \"every 15m\" or \"after extract, load\".");
   add(type, plain.time_zone, "time_zone", "\"Europe/Berlin\". Empty: UTC.");

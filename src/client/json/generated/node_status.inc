@@ -36,8 +36,8 @@ static void describe(Type& type, const NodeStatus::AgentPart& plain) {
   add(type, plain.problem, "problem", "Why it is not registered.");
   add(type, plain.isolation, "isolation", "Names the mechanism that limits its tasks.");
   add(type, plain.is_probing, "is_probing",
-      "These describe its probes of the task network (docs/network.md). A result is still "
-      "missing.");
+      "These describe its probes of the task network (docs/operations/task-network.md). A "
+      "result is still missing.");
   add(type, plain.probed_peers, "probed_peers", "");
   add(type, plain.network_warnings, "network_warnings", "");
 }

@@ -103,7 +103,8 @@ static void describe(Type& type, const IngressProtocol&) {
 
 static void describe(Type& type, const ExposeSettings& plain) {
   set_record(type, "ExposeSettings",
-      "A route by which the ingress sends external traffic to a service: docs/ingress.md.");
+      "A route by which the ingress sends external traffic to a service: "
+      "docs/applications/ingress.md.");
   add(type, plain.hosts, "hosts", "\"shop.example.org\", \"*.example.org\"; empty: every name.");
   add(type, plain.path, "path", "With everything below it.");
   add(type, plain.port, "port", "The name of one in `network.ports`; empty: the first of TCP.");
@@ -133,7 +134,7 @@ static void describe(Type& type, const ExposeSettings& plain) {
 static void describe(Type& type, const ServiceSettings& plain) {
   set_record(type, "ServiceSettings",
       "How a service is run beyond what its tasks do. The names of the fields are also the "
-      "keys in job files (docs/services.md).");
+      "keys in job files (docs/applications/services.md).");
   add(type, plain.deployment, "deployment", "");
   add(type, plain.scaling, "scaling", "");
   add(type, plain.depends_on, "depends_on",

@@ -114,7 +114,7 @@ static void describe(Type& type, const VolumeKind&) {
 static void describe(Type& type, const ExternalVolume& plain) {
   set_record(type, "ExternalVolume",
       "A volume in a storage system, which a CSI plug-in of the agent provides "
-      "(docs/storage.md).");
+      "(docs/applications/csi-volumes.md).");
   add(type, plain.driver, "driver",
       "The plug-in's name. Empty: the volume is a directory of the machine.");
   add(type, plain.parameters, "parameters", "For the plug-in, when it creates the volume.");
@@ -235,7 +235,7 @@ static void describe(Type& type, const SecretUse& plain) {
 static void describe(Type& type, const ConfigTemplate& plain) {
   set_record(type, "ConfigTemplate",
       "A configuration file that the agent makes from a template, and makes again when the "
-      "instances of services change (docs/jobfile.md#templates).");
+      "instances of services change (docs/reference/jobfile.md#templates).");
   add(type, plain.path, "path", "Where the task finds the file.");
   add(type, plain.text, "text", "The template, or ...");
   add(type, plain.source, "source", "... the path of a file with it below the task's sandbox.");
@@ -320,8 +320,8 @@ static void describe(Type& type, const TaskClass&) {
   static constexpr std::string_view words[] = {"standard", "best-effort", "batch", "production"};
   set_enum(type, words, "TaskClass",
       "How important a task of a job is. A more important one may take the place of others "
-      "(docs/sharing.md). `standard`: `production` for services and `batch` for batches; "
-      "never takes others' places.");
+      "(docs/operations/quotas-and-priorities.md). `standard`: `production` for services and "
+      "`batch` for batches; never takes others' places.");
 }
 
 static void describe(Type& type, const StageFiles& plain) {
@@ -485,14 +485,16 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.gang, "gang", "The tasks of the stage start together or not at all.");
   add(type, plain.ordered, "ordered",
       "For services: the instances have fixed numbers, start, stop and are replaced one by "
-      "one in this order, and each has persistent volumes of its own (docs/state.md).");
+      "one in this order, and each has persistent volumes of its own "
+      "(docs/applications/stateful-services.md).");
   add(type, plain.outputs, "outputs",
       "Files and directories below the sandbox that tasks of later stages get. The agent "
       "keeps them after the task's end. They may be patterns: \"*.csv\".");
   add(type, plain.files_from, "files_from", "");
   add(type, plain.standard_input, "standard_input", "");
   add(type, plain.when, "when",
-      "The rest is for stages of batches (docs/batch.md). Only the job scheduler uses it.");
+      "The rest is for stages of batches (docs/applications/batch.md). Only the job scheduler"
+      " uses it.");
   add(type, plain.run_if, "run_if",
       "The stage is skipped unless these stages, which it comes after, have these results.");
   add(type, plain.array, "array",
@@ -571,10 +573,10 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.confined, "confined",
       "The agent isolates the task from its machine and from other projects, also without an "
       "image. The leader sets it for submitters who lack the permission `host` "
-      "(docs/security.md).");
+      "(docs/operations/security.md).");
   add(type, plain.identity, "identity",
       "For jobs: the task gets a token with its submitter's permissions in its project "
-      "(docs/identity.md).");
+      "(docs/operations/workload-identity.md).");
   add(type, plain.identity_rights, "identity_rights",
       "The token has only these of \"view\", \"output\", \"run\", \"kill\", \"exec\" and \"secrets\". "
       "Empty: all.");

@@ -1,4 +1,4 @@
-// The rules for who needs which rows (docs/discovery.md#what-an-agent-knows). Pure.
+// The rules for who needs which rows (docs/applications/discovery.md#what-an-agent-knows). Pure.
 //
 // They must cover every connection that the agents' packet filters permit
 // (agentlib/proxy/network/filter_rules.cpp).
