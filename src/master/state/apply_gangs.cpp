@@ -66,7 +66,7 @@ bool RegistryApply::gang_member_ended(JobRecord& job, const TaskRecord& task,
     --counts.launched;
     --counts.open;
     change_job(job, [](JobRecord&) {});
-    stage_progressed(ref, false, status.at);
+    stage_progressed(ref, false, false, status.at);
     return true;
   }
   const StageRecord before = job.stages[ref.stage];
