@@ -161,6 +161,31 @@ TEST_CASE("a long wait is one event, unless the batch makes progress", "[sim][tr
   CHECK(run.count("job_waiting", "cpus") == run.count("job_waiting"));
 }
 
+TEST_CASE("a new leader preempts no borrower before its agent reports", "[sim][reclaim]") {
+  TroubledCluster run;
+  const Resources all = run.agent().total;
+  StageSpec whole = run.stage;
+  whole.resources = all;
+  run.propose(SubmitJob{.job = {.id = JobId("lender"), .kind = JobKind::service, .stages = {whole}},
+                        .at = run.now()});
+  run.propose(
+      SubmitJob{.job = {.id = JobId("late"), .kind = JobKind::service, .stages = {run.stage}},
+                .at = run.now()});
+  SimAgent& machine = run.cluster.agents().front();
+  machine.host->post([&] { machine.driver->set_load({.reserved = all, .idle = all}); });
+  run.stage.settings.task_class = TaskClass::best_effort;
+  run.submit(JobKind::batch);
+  REQUIRE(run.instance().state == JobTask::State::launched);
+
+  // A restarted agent has no estimate yet.
+  run.cluster.crash(machine);
+  run.cluster.start(machine);
+  run.fail_over();
+
+  CHECK(run.instance().state == JobTask::State::launched);
+  CHECK(run.instance().attempt == 1);
+}
+
 TEST_CASE("a batch runs until the deadline of a drain, also after a failover", "[sim][trouble]") {
   TroubledCluster run;
   run.submit(JobKind::batch);

@@ -1,8 +1,8 @@
-"""A member of a team under a quota runs best-effort work on what another team's service leaves idle."""
+"""Best-effort work runs on what services leave idle, also under a quota and across a failover."""
 import json
 
 import team_cluster
-from harness import until
+from harness import ClusterTest, until
 
 
 class ReclaimTest(team_cluster.TeamTest):
@@ -22,6 +22,34 @@ class ReclaimTest(team_cluster.TeamTest):
         self.assertEqual((agent["mem_used"], agent["mem_reclaimed"]), (512, 128))
         self.assertGreaterEqual(agent["mem_reclaimable"], 128)
         self.assertRegex(self.admin("metrics").stdout, r"cluster_master_cpus_reclaimed\S* +1\n")
+
+
+class FailoverTest(ClusterTest):
+    up = ("--masters", "3", "--agents", "1", "--agent-cpus", "2", "--reclaim-after", "1s")
+
+    def deploy(self, name: str, cpus: float, *options: str) -> None:
+        service = {"name": name, "kind": "service", "shell": "exec sleep 600", "cpus": cpus,
+                   "deployment": {"healthy_for": "0s"}}
+        self.cluster("deploy", *options, "-", input=json.dumps(service), check=True)
+
+    def running(self, job: str) -> set[str]:
+        return {task["id"] for task in self.cluster.running(job)}
+
+    def test_borrowers_survive_and_the_next_leader_lends_the_rest(self) -> None:
+        self.deploy("web", 2, "--wait")
+        job = self.cluster.submit('name = "work"\nclass = "best-effort"\ninstances = 2\ncpus = 0.5\nshell = "exec sleep 600"')
+        until(lambda: len(self.running(job)) == 2, 30, "the borrowers run")
+        borrowers = self.running(job)
+        self.deploy("late", 0.5)  # It would gain nothing by preempting them.
+
+        self.cluster.kill(self.cluster.leader())
+        self.cluster.leader()
+
+        self.cluster("run", "--class", "best-effort", "--cpus", "0.5", "--", "true", check=True)
+        self.assertEqual(self.running(job), borrowers)
+        [agent] = self.cluster.json("agents")
+        self.assertEqual((agent["cpus_used"], agent["cpus_reclaimed"]), (2, 1))
+        self.assertIn("too little is free of cpus", self.cluster("why", "late").stdout)
 
 
 if __name__ == "__main__":

@@ -11,4 +11,6 @@ MUTANTS = [
      "if (gain_max) {", "if (gain_max && victims.empty()) {", (), TESTS),
     ("a blocked service overlooks new best-effort tasks", "src/master/jobs/blocked_classes.cpp",
      "  if (allocator.has_best_effort()) on({Kind::victims});\n", "", (), TESTS),
+    ("a new leader preempts borrowers before their agent reports", "src/master/parts/agents_load.cpp",
+     "  if (parts_.allocator.has_best_effort()) estimate.emplace();\n", "", (), ("sim/trouble_test",)),
 ]

@@ -41,8 +41,12 @@ void Agents::pass_estimate(const AgentId& id) {
   const auto link = agents_.find(id);
   if (link == agents_.end()) return;
   const auto& load = link->second.load;
-  if (!load || !may_reclaim(id)) return parts_.allocator.set_idle(id, std::nullopt);
-  parts_.allocator.set_idle(id, IdleEstimate{load->get().reserved, load->get().idle});
+  std::optional<IdleEstimate> estimate;
+  // Until the agent reports to a new leader, its borrowers must not look worth preempting.
+  if (parts_.allocator.has_best_effort()) estimate.emplace();
+  if (load) estimate = IdleEstimate{load->get().reserved, load->get().idle};
+  if (!may_reclaim(id)) estimate.reset();
+  parts_.allocator.set_idle(id, estimate);
 }
 
 AgentUtilization Agents::utilization_of(const AgentId& id) const {
