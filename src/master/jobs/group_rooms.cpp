@@ -5,7 +5,6 @@
 
 #include "api/model/importance.hpp"
 #include "api/model/pool.hpp"
-#include "master/allocator_input.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -75,7 +74,7 @@ std::vector<AgentRoom*> GroupRooms::excluded_for(const StageSpec& stage) {
       if (importance_.at(agent) < importance_of_waiting(stage)) continue;
       // A task that has preempted others gets their room.
       if (room != nullptr && !room->is_closed && !room_maker_.keeps_room_on(agent) &&
-          has_room_for(stage, room->free) && !has_room_for(stage, unpromised(agent, false)))
+          has_room_for(stage, room->free) && !has_room_for(stage, unpromised(agent, Victims::none)))
         excluded.push_back(room);
     }
   }
@@ -87,19 +86,26 @@ const std::set<AgentId>& GroupRooms::agents_for(const StageSpec& stage) {
   const auto [known, is_new] = suitable_.try_emplace({group, preempts(stage)});
   std::set<AgentId>& suitable = known->second;
   if (!is_new || group == nullptr) return suitable;
-  const auto search = [&](bool with_preemption) {
+  const auto search = [&](Victims victims) {
     for (const auto& [id, agent] : state_.agents()) {
       const std::vector<AgentFeature>* features = rooms_.features_of(id);
       if (agent.state == AgentRecord::State::registered &&
           agent.service == AgentRecord::Service::active &&
-          has_room_for(group->task(), unpromised(id, with_preemption)) &&
+          has_room_for(group->task(), unpromised(id, victims)) &&
           (features == nullptr || unmet_need(group->needs, *features).empty()) &&
           PlacementRules::why_never(group->whole, 0, agent).empty())
         suitable.insert(id);
     }
   };
-  search(false);
-  if (suitable.empty() && preempts(stage)) search(true);
+  search(Victims::none);
+  if (!suitable.empty()) return suitable;
+  const JobRecord* first = state_.find(group->whole.id);
+  if (preempts(stage)) {
+    search(Victims::evictable);
+  } else if (first != nullptr && preempts_by_default(first->spec, 0) &&
+             allocator_.has_best_effort()) {
+    search(Victims::best_effort);
+  }
   return suitable;
 }
 
@@ -162,13 +168,18 @@ const GroupDemand* GroupRooms::find(const StageSpec& stage) {
   return group ? &groups_.emplace(key, *std::move(group)).first->second : nullptr;
 }
 
-Resources GroupRooms::unpromised(const AgentId& agent, bool with_preemption) const {
+Resources GroupRooms::unpromised(const AgentId& agent, Victims victims) const {
   const AgentRoom* room = rooms_.find(agent);
   Resources free = room == nullptr ? Resources() : room->free;
-  if (const TasksOfAgent* tasks = with_preemption ? state_.tasks_of(agent) : nullptr) {
-    for (const Allocator::Usage& usage : master::usage_of(tasks->held)) {
-      if (usage.account.is_evictable && free.compatible(usage.resources)) free += usage.resources;
+  if (const TasksOfAgent* tasks = victims == Victims::none ? nullptr : state_.tasks_of(agent)) {
+    for (const HeldResources& held : tasks->held) {
+      const bool gives_way =
+          victims == Victims::evictable ? held.account.is_evictable : held.account.is_best_effort;
+      if (!gives_way || !free.compatible(*held.resources)) continue;
+      for (std::uint32_t i = 0; i < held.tasks; ++i) free += *held.resources;
     }
+    // Reclaimed capacity stays reserved by its lender.
+    if (const Resources lent = allocator_.reclaimed(agent); free.compatible(lent)) free -= lent;
   }
   const auto promised = promised_.find(agent);
   if (promised != promised_.end() && free.compatible(promised->second)) free -= promised->second;

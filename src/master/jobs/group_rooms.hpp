@@ -41,11 +41,13 @@ class GroupRooms {
   void on_launched(const StageSpec&, const AgentId&);
 
  private:
+  enum class Victims { none, best_effort, evictable };
+
   const GroupDemand* find(const StageSpec&);
   void make_promises();
   bool preempts(const StageSpec&) const;
   bool is_within_quota(const GroupDemand&, const Resources&) const;
-  Resources unpromised(const AgentId&, bool with_preemption) const;
+  Resources unpromised(const AgentId&, Victims) const;
   void promise(const AgentId&, const GroupDemand&);
 
   const ClusterState& state_;

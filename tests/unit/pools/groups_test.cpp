@@ -113,6 +113,21 @@ TEST_CASE_METHOD(PoolFixture, "a group may preempt although a pool exists", "[po
   CHECK(tasks_of("web").size() == 3);
 }
 
+TEST_CASE_METHOD(PoolFixture, "a group of services preempts several best-effort tasks",
+                 "[pools][colocate][reclaim]") {
+  sold_out = {"small", "medium", "large"};
+  add_agent("a", "cpus:3;mem:100");
+  JobSpec work = batch("work", 3, "cpus:1");
+  work.stages[0].settings.task_class = TaskClass::best_effort;
+  submit(work);
+  run(tick);
+  JobSpec web = in_group(service("web", 3, "cpus:1"));
+  web.stages[0].settings.task_class = GENERATE(TaskClass::standard, TaskClass::production);
+  deploy(web);
+  run(minutes(1));
+  CHECK(tasks_of("web").size() == 3);
+}
+
 TEST_CASE_METHOD(PoolFixture, "a group neither buys nor holds room beyond its quota",
                  "[pools][colocate]") {
   simulation().apply(SetQuota{"team", {}, {{"cpus", Scalar::whole(2)}}});
