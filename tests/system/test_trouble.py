@@ -102,10 +102,14 @@ failures_max = 1""")
         self.assertIn("batches may run until", self.output("agents", "drain", "--deadline", "1h", "agent-1"))
         self.assertIn("is active\n", self.output("agents", "reactivate", "agent-1"))
         self.output("agents", "drain", "--deadline", "1h", "--keep-volumes", "hostname=agent-1")
-        self.assertIn("drain_deadline", self.cluster.json("agents")[0])
+        deadline = self.cluster.json("agents")[0]["drain_deadline"]
+        self.assertTrue(deadline)
+        self.output("agents", "drain", "agent-1")
+        self.output("agents", "drain", "--keep-volumes", "hostname=agent-1")
+        self.assertEqual(self.cluster.json("agents")[0]["drain_deadline"], deadline)
 
         self.file("long").touch()
-        self.assertIn("is drained\n", self.output("agents", "drain", "--deadline", "1h", "--wait", "50s", "agent-1"))
+        self.assertIn("is drained\n", self.output("agents", "drain", "--wait", "50s", "agent-1"))
         self.assertEqual([task["state"] for task in self.cluster.tasks(job)], ["finished"])
 
     def test_a_kill_cancels_one_task_of_an_array(self) -> None:

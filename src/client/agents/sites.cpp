@@ -73,9 +73,8 @@ class SiteChange {
       return change_pools(wire::PoolAction::drain);
     }
     change_pools(wire::PoolAction::drain);
-    change_agents({.to = Service::draining}, [](const AgentInfo& agent) {
-      return agent.mode >= AgentMode::draining && !agent.drain_deadline;
-    });
+    change_agents({.to = Service::draining},
+                  [](const AgentInfo& agent) { return agent.mode >= AgentMode::draining; });
   }
 
   void plan_activation() {

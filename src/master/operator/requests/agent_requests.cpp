@@ -25,8 +25,9 @@ bool is_done(const AgentRecord* agent, const Change& change) {
     return agent->maintenance == *window;
   }
   const ServiceState wanted = std::get<ServiceState>(change.to);
+  // A drain that is repeated only to wait for it must not cut an earlier deadline short.
   if (wanted == ServiceState::draining && agent->service == wanted)
-    return change.drain_seconds == 0 && agent->drain_deadline == WallTime();
+    return change.drain_seconds == 0;
   return agent->service == wanted ||
          (wanted == ServiceState::draining && agent->service == ServiceState::drained);
 }
