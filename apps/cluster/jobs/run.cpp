@@ -10,7 +10,6 @@
 #include <memory>
 #include <utility>
 
-#include <algorithm>
 #include "cli.hpp"
 #include "client.hpp"
 #include "jobs/run_settings.hpp"
@@ -156,14 +155,14 @@ void explain(const Client& client, const JobInfo& job) {
                        job.message.empty() ? "" : ": " + job.message));
 }
 
-void warn_of_oom_kills(const Client& client, const JobInfo& job) {
+void warn_of_oom_kills(const Client& client, const JobInfo& job, const TaskSettings& settings) {
   const auto history = client.with({.timeout = std::chrono::seconds(2)})
                            .event_history({.job = job.id, .kind = "task_oom_killed"})
                            .get();
   if (!history || history->events.empty()) return;
-  complain(
-      "warning: a process of the command ran out of memory and was killed; give it more with "
-      "--mem");
+  complain(fmt::format(
+      "warning: a process of the command ran out of memory and was killed; give it more with {}",
+      settings.mem_max > 0 ? "--mem-max" : "--mem"));
 }
 
 int schedule_command(const RunOptions& options, const JobSpec& job) {
@@ -207,7 +206,7 @@ int cmd_run(const RunOptions& options) {
   if (!end || session.signal() != 0) return 128 + session.signal();
   if (!*end) return fail(end->error());
   const int code = (*end)->exit_code.value_or(1);
-  warn_of_oom_kills(**client, **end);
+  warn_of_oom_kills(**client, **end, job->stages.front().settings);
   if (code != 0) explain(**client, **end);
   return code == 0 && session.has_lost_output() ? 1 : code;
 }

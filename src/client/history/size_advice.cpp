@@ -40,7 +40,7 @@ Finding size_finding(const ServiceSize& size, const std::string& what, const cha
 
 // Only the present version counts, because an earlier one may have had other limits.
 void advise_growth(const ServiceSize& size, std::vector<Finding>& findings) {
-  const double memory = size.reserved.mem().to_double();
+  const double memory = std::max(size.reserved.mem().to_double(), size.mem_max);
   const double cpus = size.reserved.cpus().to_double();
   double peak = 0, busiest = 0;
   for (const wire::UsageHistoryRow& row : size.usage) {
@@ -54,8 +54,10 @@ void advise_growth(const ServiceSize& size, std::vector<Finding>& findings) {
         size_finding(size,
                      fmt::format("an instance of {} has used {:.0f} of its {} MiB of memory",
                                  size.job, peak, memory),
-                     "mem", advised_memory(peak)));
-    findings.back().todo.back() += " Give it at least that, because its limit hides the real need.";
+                     size.mem_max > 0 ? "mem_max" : "mem", advised_memory(peak)));
+    if (!size.mem_burst)
+      findings.back().todo.back() +=
+          " Give it at least that, because its limit hides the real need.";
   }
   if (cpus > 0 && busiest >= nearly_all * cpus) {
     findings.push_back(
@@ -102,8 +104,12 @@ std::map<std::string, ServiceSize> sizes_of_services(const Call& call, const wir
     if (spec.service.empty() || spec.stages.empty() || job.state != JobState::active) continue;
     if (!call.shows(spec.service) || spec.version < latest[spec.service]) continue;
     latest[spec.service] = spec.version;
-    sizes[spec.service] = {
-        .service = spec.service, .job = spec.id.value(), .reserved = spec.stages.front().resources};
+    const StageSpec& stage = spec.stages.front();
+    sizes[spec.service] = {.service = spec.service,
+                           .job = spec.id.value(),
+                           .reserved = stage.resources,
+                           .mem_max = stage.settings.mem_max,
+                           .mem_burst = stage.settings.mem_burst};
   }
   return sizes;
 }

@@ -17,6 +17,8 @@ struct ServiceSize {
   Resources reserved{};                        // Each instance has these.
   std::vector<wire::UsageHistoryRow> usage{};  // One row for each version and agent.
   bool is_complete = true;                     // All agents have responded.
+  double mem_max = 0;                          // This and the next are those of `TaskSettings`.
+  bool mem_burst = false;
 };
 
 std::vector<Finding> size_advice(const ServiceSize&);

@@ -136,6 +136,9 @@ TEST_CASE("size advice needs enough evidence", "[usage]") {
         "Consider `mem = 160` in its job file.Consider `cpus = 0.4` in its job file.");
   size.is_complete = false;
   CHECK(advice("web.2", 48h, 0.25, 100).empty());
+  size.mem_max = 2048;
+  CHECK(advice("web.2", 1min, 1, 1024).empty());
+  CHECK(advice("web.2", 1min, 1, 2048).starts_with("Consider `mem_max = 3072`"));
 }
 
 }  // namespace
