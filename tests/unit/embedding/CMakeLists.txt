@@ -1,9 +1,17 @@
 cluster_test(unit_embedding SOURCES *_test.cpp LINK cluster::node cluster::testing TIMEOUT 300)
 cluster_needs(unit_embedding PRIVATE asio)
 
+if(CLUSTER_SANITIZE)  # The remaining tests only read symbols, but need every library.
+  return()
+endif()
+
 get_property(libraries GLOBAL PROPERTY CLUSTER_LAYERS)
 if(TARGET cluster_c)
   list(APPEND libraries cluster_c)
+endif()
+add_dependencies(unit_embedding ${libraries})
+if(CLUSTER_EXAMPLES)
+  add_dependencies(unit_embedding coordination elect hello_log node workers)
 endif()
 list(TRANSFORM libraries REPLACE "(.+)" "$<TARGET_FILE:\\1>")
 add_test(NAME "unit_embedding: the libraries define no symbol of a bundled dependency"
