@@ -13,7 +13,7 @@ import steps
 from local_mesos import Failure
 
 # The main users of Asio, protobuf and fmt.
-USERS = ("net", "http", "mesos", "operator_api", "scheduler_api", "commands")
+USERS = ("base", "net", "http", "dns", "mesos", "operator_api", "scheduler_api", "commands")
 ARM_COMPILER = "aarch64-linux-gnu-g++"
 CHECKSUMS = """
 #include <string>
