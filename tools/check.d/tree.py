@@ -26,7 +26,7 @@ def files(root):
     if names is None:
         names = []
         for folder, folders, inside in os.walk(root):
-            folders[:] = [f for f in folders if f not in (".git", "build")]
+            folders[:] = [f for f in folders if f not in (".git", "build", "__pycache__")]
             names += [os.path.relpath(os.path.join(folder, name), root) for name in inside]
     return sorted({name for name in names if os.path.isfile(os.path.join(root, name))})
 
