@@ -4,7 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "agentlib/history/job_owner.hpp"
+#include "agentlib/model.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
 
@@ -32,9 +35,11 @@ std::string key_of(const wire::AccessQuery& question) {
 
 }  // namespace
 
-AccessGate::AccessGate(runtime::Host& host, Master master, std::vector<NodeId> removed_members)
+AccessGate::AccessGate(runtime::Host& host, Master master, std::vector<NodeId> removed_members,
+                       std::string agent_directory)
     : host_(host),
       master_(std::move(master)),
+      directory_(std::move(agent_directory)),
       removed_members_(std::move(removed_members)),
       alarm_(host.make_alarm([this] { give_up(host_.now()); })) {}
 
@@ -56,12 +61,34 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
   }
   if (auto user = impersonated_caller(caller)) question.caller = *std::move(user);
   const bool must_verify = needs_verification(caller);
-  const bool is_open = !must_verify && is_told_ && is_enforced_ == false;
+  const bool is_open = !must_verify && is_open_to_all();
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
   const bool needs_no_record = is_open && question.right != Right::exec;
   if (is_trusted || needs_no_record || (!must_verify && master_.has_no_permissions()))
     return on_verdict("");
+  const bool lacks_role = question.right == Right::output && question.role.empty() &&
+                          question.framework == jobs_framework();
+  if (lacks_role && !directory_.empty() && is_safe({question.framework, question.task}))
+    return ask_with_stored_role(std::move(question), must_verify, std::move(on_verdict));
+  ask(std::move(question), must_verify, std::move(on_verdict));
+}
+
+// The masters know only who has the task's id now, and its files may be those of an earlier job.
+void AccessGate::ask_with_stored_role(wire::AccessQuery question, bool must_verify,
+                                      OnVerdict on_verdict) {
+  auto next =
+      lifeline_.guard([this, must_verify, done = std::move(on_verdict)](
+                          const wire::AccessQuery& complete) { ask(complete, must_verify, done); });
+  host_.post_disk([&host = host_, directory = directory_, query = std::move(question),
+                   next = std::move(next)]() mutable {
+    query.role = stored_job_role(directory, {query.framework, query.task});
+    if (!query.role.empty()) query.job = job_of_task_id(query.task.value()).value();
+    host.post([next = std::move(next), query]() mutable { next(query); });
+  });
+}
+
+void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnVerdict on_verdict) {
   question.id = last_id_ + 1;
   const std::string key = key_of(question);
   // Strangers get this far. They must not fill the cache, or break the session with the leader.
@@ -72,7 +99,7 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
     return on_verdict(known->second.refusal);
   }
   if (!master_.ask(question)) return on_verdict(decide_alone(must_verify));
-  if (is_open) {
+  if (!must_verify && is_open_to_all()) {
     ++last_id_;
     remember(key, "");
     return on_verdict("");

@@ -36,7 +36,9 @@ class AccessGate {
   // Gets the reason for a refusal; "": it is allowed.
   using OnVerdict = std::function<void(std::string refusal)>;
 
-  AccessGate(runtime::Host&, Master, std::vector<NodeId> removed_members = {});
+  // With a directory, the output of a job's task is judged by the role that is stored there.
+  AccessGate(runtime::Host&, Master, std::vector<NodeId> removed_members = {},
+             std::string agent_directory = {});
 
   // Says whether the caller may do this with a task, or with the whole agent if `task` is empty.
   // Calls `on_verdict` once, perhaps inside this call, unless the gate is destroyed first.
@@ -64,6 +66,9 @@ class AccessGate {
     Time until{};
   };
 
+  void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnVerdict);
+  void ask(wire::AccessQuery, bool must_verify, OnVerdict);
+  bool is_open_to_all() const { return is_told_ && is_enforced_ == false; }
   std::string decide_alone(bool must_verify) const;
   void remember(const std::string& key, const std::string& refusal);
   void give_up(Time asked_until);
@@ -71,6 +76,7 @@ class AccessGate {
 
   runtime::Host& host_;
   const Master master_;
+  const std::string directory_;
   std::optional<bool> is_enforced_;  // As the master said last.
   bool is_told_ = false;  // `is_enforced_` is from the present master, which tells changes.
   std::vector<NodeId> removed_members_;
@@ -78,6 +84,7 @@ class AccessGate {
   std::map<std::uint64_t, Open> open_;  // Questions without an answer.
   std::map<std::string, Known> known_;
   std::unique_ptr<runtime::Alarm> alarm_;
+  runtime::Lifeline lifeline_;
 };
 
 }  // namespace cluster::agentlib

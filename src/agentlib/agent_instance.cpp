@@ -178,7 +178,7 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
           .ask = [this](const wire::AccessQuery& question) { return driver->ask(question); },
           .has_no_permissions = [this] { return driver->core().has_no_permissions(); },
           .problem = [this] { return driver->core().problem(); }},
-      load_removed_masters(directory));
+      load_removed_masters(directory), directory);
   driver = std::make_unique<AgentDriver>(
       host, *launcher, *prober, checkpoint, core_options(options), std::move(saved),
       AgentDriver::Observers{

@@ -2,9 +2,12 @@
 import json
 import re
 import unittest
+import urllib.error
+import urllib.request
 from pathlib import Path
 
 from harness import ClusterTest, Terminal, until
+from test_web import address_of
 
 
 class LogRetentionTest(ClusterTest):
@@ -78,6 +81,47 @@ class LogRetentionTest(ClusterTest):
         run.read_until(r"\[\d\] half\s+\[\d\] half")
         gate.touch()
         run.read_until(r"\[\d\] done\s+\[\d\] done")
+
+
+class ReusedIdTest(ClusterTest):
+    up = ("--masters", "1", "--agents", "1")
+
+    def deploy(self, role: str, instances: int) -> None:
+        self.cluster("deploy", "--wait", "-", check=True, input=json.dumps(
+            {"name": "api", "kind": "service", "role": role, "instances": instances,
+             "shell": f"echo {role} words; exec sleep 600", "deployment": {"healthy_for": "100ms"}}))
+
+    def readings(self, task: str, token: str) -> list[str]:
+        """Returns what a read, a search and the HTTP API show of a task."""
+        texts = [self.cluster("logs", task, "--token", token, *options).stdout for options in ((), ("--grep", "words"))]
+        request = urllib.request.Request(f"http://{address_of(self.cluster)}/cluster/v1/tasks/jobs/{task}/output",
+                                         headers={"Authorization": "Bearer " + token})
+        try:
+            with urllib.request.urlopen(request, timeout=30) as response:
+                texts.append(json.load(response)["data"])
+        except urllib.error.HTTPError as error:
+            self.assertEqual(error.code, 404)
+        return re.findall(r"(\w+) words", "".join(texts))
+
+    def test_a_job_does_not_inherit_the_logs_of_another_role(self) -> None:
+        for daemon, *options in ("master-1", "--job-history", "1"), ("agent-1", "--sandboxes-max", "1"):
+            self.cluster.kill(daemon)
+            self.addClassCleanup(self.cluster.start(daemon, *options).wait)
+        self.cluster.leader()
+        for grant in ("local", "admin"), ("ann", "view", "output"), ("bob", "view", "output", "--role", "blue"):
+            self.cluster("rights", "grant", *grant, check=True)
+        ann, bob = (self.cluster("tokens", "make", name, check=True).stdout.strip() for name in ("ann", "bob"))
+        self.deploy("red", 2)
+        self.cluster("services", "remove", "--wait", "api", check=True)
+        for _ in range(2):  # The masters forget the job, and the agent archives its logs.
+            self.cluster("run", "--", "false")
+        until(lambda: list(Path(self.cluster.directory).glob("**/task-logs/of/*/api.1.main.1.1")), 30, "it is archived")
+
+        self.deploy("blue", 1)
+
+        until(lambda: self.readings("api.1.main.0.1", bob) == ["blue"] * 3, 30, "bob reads the new task")
+        self.assertEqual(self.readings("api.1.main.1.1", ann), ["red"] * 3)
+        self.assertEqual(self.readings("api.1.main.1.1", bob), [])
 
 
 if __name__ == "__main__":

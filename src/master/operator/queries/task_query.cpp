@@ -70,6 +70,14 @@ Bytes without_environment(const Bytes& bytes) {
   return wire::encode(*spec);
 }
 
+// The history can outlive a job. A later job with the same id does not inherit its output.
+AccessObject owner_of_task_files(const ClusterState& state, const TaskRecord& task) {
+  const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
+  if (job != nullptr && is_terminal(task.status.state) && task.launched_at < job->submitted_at)
+    return registry::object_of(task.job, nullptr);
+  return registry::object_of(state.tables(), task.job, state.find(task.key.framework));
+}
+
 }  // namespace
 
 Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& caller, Right right,
@@ -86,8 +94,7 @@ Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& call
     if (ended != history.rend()) task = &*ended;
   }
   if (task == nullptr) return no_task(key);
-  const AccessObject object =
-      registry::object_of(state.tables(), task->job, state.find(key.framework));
+  const AccessObject object = owner_of_task_files(state, *task);
   if (access.allows(caller, right, object)) return task;
   if (!access.allows(caller, Right::view, object)) return no_task(key);
   return Error{Errc::permission, access.refusal(caller, right, object)};
