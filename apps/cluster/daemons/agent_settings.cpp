@@ -16,19 +16,14 @@ void add_agent_retention(CliCommand command, AgentSettings& options) {
   command.number("--sandboxes-max", options.sandboxes_max, "How many sandboxes to keep", 1, 100'000)
       .shows_default()
       .under(group);
-  command
-      .duration("--sandbox-age", options.sandbox_age_max, "How long to keep a sandbox")
-
+  command.duration("--sandbox-age", options.sandbox_age_max, "How long to keep a sandbox")
       .under(group);
   command
       .size("--logs-max", options.log_bytes_max,
             "Space for the logs of removed sandboxes, shared fairly between jobs; 0: none")
       .shows_default("1GiB")
       .under(group);
-  command
-      .duration("--log-age", options.log_age_max, "How long to keep those logs")
-
-      .under(group);
+  command.duration("--log-age", options.log_age_max, "How long to keep those logs").under(group);
 }
 
 void add_agent_files(CliCommand command, AgentSettings& options) {

@@ -8,10 +8,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 
-#include <algorithm>
 #include "container/container_path.hpp"
 #include "container/file_systems.hpp"
 #include "container/machine_cgroups.hpp"

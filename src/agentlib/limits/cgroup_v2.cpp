@@ -3,13 +3,13 @@
 // own.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <sstream>
 
-#include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/limits/device_filter.hpp"
 #include "base/files/whole_file.hpp"

@@ -4,9 +4,9 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
-#include <cstdlib>
 #include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
