@@ -18,6 +18,7 @@
 
 #include "agentlib/volumes/task_pause.hpp"
 #include "exec_secrets.hpp"
+#include "memory_cause.hpp"
 #include "task_process.hpp"
 #include "task_totals.hpp"
 
@@ -66,11 +67,6 @@ ExitRecord record_of(int status) {
     return {.kind = ExitRecord::Kind::signaled, .number = WTERMSIG(status)};
   }
   return {.kind = ExitRecord::Kind::exited, .number = WEXITSTATUS(status)};
-}
-
-std::uint64_t number_after(const std::string& text, const std::string& name) {
-  const std::size_t at = text.find(name);
-  return at == std::string::npos ? 0 : std::strtoull(text.c_str() + at + name.size(), nullptr, 10);
 }
 
 // Adds the values of secrets, which are not in the order's file. Returns false if one is missing.
@@ -173,7 +169,6 @@ int Supervisor::supervise() {
   shared_.disconnect();
   if (result_->kind != ExitRecord::Kind::launch_failed) {
     result_->oom_kills = count_oom_kills(order_.oom_file);
-    if (result_->oom_kills > 0) result_->memory = out_of_memory();
     add_task_totals(order_, *result_);
   }
   for (const std::string& cgroup : order_.cgroups) ::rmdir(cgroup.c_str());
@@ -295,6 +290,7 @@ void Supervisor::end(ExitRecord how) {
   result_ = std::move(how);
   // A shutdown without a scope signals all processes at once, so the task may have been faster.
   result_->was_stopped = is_stopping_ || is_pending(terminate_signal);
+  result_->memory = memory_cause_of(*result_, run_, order_.oom_file);
   kill_at_ = now_ms() + order_.stop_grace_ms;
   for (const Member& member : members_) member.ask_to_end();
 }
@@ -407,22 +403,6 @@ void Supervisor::kill_strays() {
     }
     wait_a_little(signals_);
   }
-}
-
-// The kernel counts kills in the task's group whatever memory ran out. The group reached its own
-// limit if the counter "oom" (v2) or the maximum usage (v1) shows it.
-OutOfMemory Supervisor::out_of_memory() const {
-  const std::string counts = "\n" + read_file(order_.oom_file).value_or("");
-  const std::string group = parent_of(order_.oom_file);
-  const auto most = read_file(group + "/memory.max_usage_in_bytes");
-  if (!most) {
-    return number_after(counts, "\noom ") > 0 ? OutOfMemory::own_limit : OutOfMemory::machine;
-  }
-  const auto limit = number_after(read_file(group + "/memory.limit_in_bytes").value_or(""), "");
-  // The last free part may have been too small for the request, so usage can stay slightly below
-  // the limit.
-  return number_after(*most, "") >= limit - limit / 16 ? OutOfMemory::own_limit
-                                                       : OutOfMemory::machine;
 }
 
 // Without a record the task would count as lost and run again elsewhere. So if the reserved file

@@ -50,7 +50,6 @@ class Supervisor {
   int next_signal();
   int pause_ms() const;
   void kill_strays();
-  cluster::agentlib::OutOfMemory out_of_memory() const;
   void record(const cluster::agentlib::ExitRecord& exit);
 
   const std::string run_;

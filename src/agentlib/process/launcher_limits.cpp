@@ -14,9 +14,6 @@ namespace cluster::agentlib {
 
 namespace {
 
-// This file of the run directory has the number of OOM kills that an agent has reported.
-constexpr const char* reported_oom_kills_file = "oom_kills";
-
 ProcessPriority priority_of(const TaskLimits& limits, bool has_cgroups) {
   if (limits.is_best_effort())
     return {.oom_score = 1000, .io = ProcessPriority::io_idle, .is_idle = !has_cgroups};

@@ -152,6 +152,9 @@ enum class OutOfMemory {
   machine,
 };
 
+// The agent writes the number of the task's OOM kills to this file whenever it sees a new one.
+inline constexpr const char* reported_oom_kills_file = "oom_kills";
+
 // Reads `LaunchOrder::oom_file`. Returns 0 if there is none.
 std::uint32_t count_oom_kills(const std::string& oom_file);
 

@@ -121,3 +121,39 @@ TEST_CASE("a kill because the machine ran out of memory is not the task's own li
   CHECK(end->reason == reason);
   CHECK(world.seen->oom_kills == 0);
 }
+
+TEST_CASE("an OOM kill that a task has survived is not the reason of its later failure",
+          "[agentlib][process]") {
+  struct Case {
+    std::chrono::seconds age;
+    std::string last_command;
+    std::string reason;
+  };
+  const auto [age, last_command, reason] = GENERATE(values<Case>({
+      {0s, "exit 3", "memory_limit"},
+      {30s, "exit 3", ""},
+      {30s, "exit 137", "memory_limit"},
+      {30s, "kill -9 $$", "memory_limit"},
+      {1h, "kill -9 $$", ""},
+      {1h, "sed -i s/1/2/ memory.events; exit 3", "memory_limit"},
+  }));
+  TestDirectory counts;
+  LauncherWorld world;
+  world.use(std::make_unique<PlayedCgroups>(counts.path()));
+  world.open();
+  const TaskSpec spec = shell_task(
+      "t", "cd " + counts.path() + "; until [ -e go ]; do sleep 0.01; done; " + last_command);
+  world.launch(spec);
+  REQUIRE(eventually([&] { return world.seen->has_started("t"); }));
+  world.close();  // The next launcher reads the counters at once.
+  std::ofstream(counts.path() + "/memory.events") << "oom 1\noom_kill 1\n";
+  world.open({known_row(spec)});
+  REQUIRE(eventually([&] { return world.seen->oom_kills == 1; }));
+
+  std::filesystem::last_write_time(
+      run_directory(world.path(), key_of("t")) + "/" + reported_oom_kills_file,
+      std::filesystem::file_time_type::clock::now() - age);
+  std::ofstream(counts.path() + "/go").put('\n');
+
+  CHECK(world.await_end("t").value().reason == reason);
+}
