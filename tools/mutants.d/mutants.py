@@ -15,6 +15,7 @@ from batch_mutants import MUTANTS as BATCH_MUTANTS
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
+from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from reclaim_mutants import MUTANTS as RECLAIM_MUTANTS
@@ -461,6 +462,7 @@ MUTANTS += SHARD_MUTANTS
 MUTANTS += MIGRATION_MUTANTS
 MUTANTS += BACKUP_MUTANTS
 MUTANTS += RECLAIM_MUTANTS
+MUTANTS += LOGIN_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS
