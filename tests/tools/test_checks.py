@@ -312,6 +312,10 @@ class Coroutines(unittest.TestCase):
 
 
 class Words(Tree):
+    def test_bytecode_in_a_source_archive_is_ignored(self) -> None:
+        self.put("tools/check.d/__pycache__/words.pyc", "TO" "DO\n")
+        self.expect(words.check(self.root))
+
     def test_unfinished_work_is_found(self):
         self.put("src/base/a.cpp", "// TO" "DO: later\n")
         self.expect(words.check(self.root), "src/base/a.cpp:1: unfinished")
