@@ -57,6 +57,14 @@ TEST_CASE("a container needs no limits", "[engine]") {
   CHECK_FALSE(engine_stage(R"({"HostConfig": {"NanoCpus": 500000000}})").settings.cpu_burst);
 }
 
+TEST_CASE("a container reserves its memory reservation, and may grow to its limit", "[engine]") {
+  const StageSpec stage =
+      engine_stage(R"({"HostConfig": {"MemoryReservation": 67108864, "Memory": 268435456}})");
+  CHECK(stage.resources.mem() == Scalar::whole(64));
+  CHECK(stage.settings.mem_max == 256);
+  CHECK(engine_stage(R"({"HostConfig": {"MemoryReservation": 67108864}})").settings.mem_burst);
+}
+
 TEST_CASE("a path in both Volumes and Binds is one mount", "[engine]") {
   const StageSpec stage =
       engine_stage(R"({"Volumes": {"/data/": {}}, "HostConfig": {"Binds": ["db:/data:rw"]}})");

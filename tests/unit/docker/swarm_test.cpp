@@ -53,6 +53,15 @@ TEST_CASE("a service on an internal network has names there, and still publishes
                                                      {"tasks.web._back", {}, true}});
 }
 
+TEST_CASE("a service reserves its memory reservation, and may grow to its limit", "[swarm]") {
+  const auto service = convert_patched_service(R"({"TaskTemplate":{"Resources":{
+      "Reservations":{"MemoryBytes":67108864},"Limits":{"MemoryBytes":268435456}}}})");
+
+  const StageSpec& stage = service.value().job.stages.front();
+  CHECK(stage.resources.mem() == Scalar::whole(64));
+  CHECK(stage.settings.mem_max == 256);
+}
+
 TEST_CASE("the labels of a service declare ingress routes", "[swarm]") {
   const auto service = convert_patched_service(
       R"({"Labels":{"cluster.expose.host":"a.test","cluster.expose.port":"80"}})");
