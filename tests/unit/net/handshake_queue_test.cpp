@@ -6,7 +6,7 @@
 
 namespace cluster::net {
 
-TEST_CASE("handshakes run in short turns, the newest first", "[net][tls]") {
+TEST_CASE("handshakes run in short turns, begun ones first and then the newest", "[net][tls]") {
   HandshakeQueue queue;
   Time now{};
   std::string done;
@@ -31,6 +31,11 @@ TEST_CASE("handshakes run in short turns, the newest first", "[net][tls]") {
   add("fg");
   CHECK(turn() == "ag");
   CHECK(turn() == "f");
+  queue.add_continuation([&] { done += '1'; });
+  CHECK_FALSE(queue.empty());
+  add("hi");
+  queue.add_continuation([&] { done += '2'; });
+  CHECK(turn() == "12ih");
   CHECK(queue.empty());
 }
 

@@ -117,6 +117,11 @@ void SessionContext::shake_hands_later(std::function<void()> step) {
   post_handshakes();
 }
 
+void SessionContext::continue_handshake_later(std::function<void()> step) {
+  handshakes_.add_continuation(std::move(step));
+  post_handshakes();
+}
+
 void SessionContext::post_handshakes() {
   if (handshakes_.empty() || std::exchange(are_handshakes_posted_, true)) return;
   asio::post(io, [this] {

@@ -103,6 +103,7 @@ class SessionContext {
   void flush_now();
 
   void shake_hands_later(std::function<void()> step);  // See `HandshakeQueue`.
+  void continue_handshake_later(std::function<void()> step);
 
   // Checks regularly whether the peer's machine still acknowledges sent data, until everything is
   // acknowledged.

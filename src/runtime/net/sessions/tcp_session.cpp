@@ -195,7 +195,9 @@ void TcpSession::note_address(bool has_worked) {
 void TcpSession::wait_readable() {
   socket_.wait_readable([self = shared_from_this()](const asio::error_code&) {
     if (self->state_ != State::greeting || !self->tls_) return self->on_readable();
-    self->context_.shake_hands_later([self] { self->on_readable(); });
+    const auto step = [self] { self->on_readable(); };
+    if (self->is_dialed() || self->is_opened_) return self->context_.continue_handshake_later(step);
+    self->context_.shake_hands_later(step);
   });
 }
 
