@@ -28,6 +28,16 @@ constexpr Duration attempt_min = std::chrono::milliseconds(500);
 constexpr Duration silence_max = std::chrono::milliseconds(500);
 constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the request itself may wait.
 
+// Thousands of agents follow service discovery at once. If they repeated their requests as quickly
+// as a command does, they would keep a new or busy leader overloaded.
+constexpr Duration agent_patience = std::chrono::seconds(3);  // For the response to a ping.
+constexpr int agent_pause_doublings_max = 4;
+
+bool is_agent_discovery(const wire::AdminBody& request) {
+  const auto* discovery = request.get_if<wire::GetInstances>();
+  return discovery != nullptr && !discovery->agent.empty();
+}
+
 // Returns how long a live peer may wait before it responds, beyond the time that any request may
 // take.
 Duration wait_of(const wire::AdminBody& request) {
@@ -52,6 +62,8 @@ Result<void> check(const wire::AdminBody& request) {
 // Returns how long to wait for one master. A master forwards a command to the leader; if little
 // time is left, half of it is kept for another master.
 Duration attempt_of(const wire::AdminBody& request, Duration left) {
+  // A new leader holds a probe until its agents are back. Another connection would not help.
+  if (is_agent_discovery(request) && requested_wait(request) <= Duration::zero()) return left;
   if (!request.is<wire::AskKeys>()) return attempt_max + wait_of(request);
   return std::clamp<Duration>(left / 2, attempt_min, attempt_max + wire::forwarded_commit_max);
 }
@@ -182,6 +194,7 @@ class Client::Impl final : public runtime::SessionHandler {
     Time retry_at = time_never;
     std::string last_problem;
     Errc last_failure = Errc::no_leader;
+    int pauses = 0;
     bool is_sent = false;         // To `session`, which has not answered.
     bool may_be_applied = false;  // It was sent, and its answer was lost.
 
@@ -227,8 +240,8 @@ class Client::Impl final : public runtime::SessionHandler {
                                [&](const auto& one) { return one.second.session == session; });
   }
 
-  bool hangs(const Link& link) const {
-    return link.awaited_since != time_never && link.awaited_since + silence_max <= host_.now();
+  bool hangs(const Link& link, Duration patience = silence_max) const {
+    return link.awaited_since != time_never && link.awaited_since + patience <= host_.now();
   }
 
   bool may_respond(const Endpoint& master) const {
@@ -248,7 +261,8 @@ class Client::Impl final : public runtime::SessionHandler {
     request.check_at = host_.now() + silence_max;
     Link* link = find(request.session);
     if (link == nullptr) return;
-    if (hangs(*link)) {
+    const Duration patience = is_agent_discovery(request.body) ? agent_patience : silence_max;
+    if (hangs(*link, patience)) {
       const auto& masters = finder_.candidates();
       const bool has_other = std::any_of(masters.begin(), masters.end(),
                                          [this](const Endpoint& one) { return may_respond(one); });
@@ -264,7 +278,7 @@ class Client::Impl final : public runtime::SessionHandler {
       host_.transport().send(link->session, wire::encode(ping));
     }
     const bool is_awaited = link->awaited_since != time_never;
-    request.check_at = is_awaited ? link->awaited_since + silence_max : quiet_at;
+    request.check_at = is_awaited ? link->awaited_since + patience : quiet_at;
   }
 
   Endpoint next_master(const Request& request) {
@@ -322,6 +336,8 @@ class Client::Impl final : public runtime::SessionHandler {
   void retry(Request& request, Duration pause) {
     request.session = {};
     request.attempt_ends = request.check_at = time_never;
+    if (is_agent_discovery(request.body) && pause > Duration::zero())
+      pause *= 1 << std::min(request.pauses++ / 2, agent_pause_doublings_max);
     request.retry_at = host_.now() + pause;
     wake_for(request);
   }

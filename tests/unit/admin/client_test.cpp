@@ -5,6 +5,7 @@
 #include <map>
 
 #include "api/wire/admin_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "cluster/runtime.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
@@ -213,6 +214,34 @@ TEST_CASE("a slow answer is waited for while its master lives", "[node][admin_cl
   CHECK(client.ask(wire::AskKeys{}, seconds(60)).get());
 
   CHECK(slow.questions == 1);
+  CHECK(other.questions == 0);
+}
+
+TEST_CASE("agents that follow discovery back off while there is no leader",
+          "[node][admin_client]") {
+  World world;
+  FakeMaster electing(world.host, [](const auto&) { return wire::AdminRedirect{}; });
+  admin::Client client(world.host, {electing.endpoint});
+
+  CHECK_FALSE(client.ask(wire::GetInstances{.wait = seconds(30), .agent = "a"}, seconds(2)).get());
+
+  runtime::run_on_node(world.host, [&] { CHECK(electing.questions <= 9); });  // Others send 20.
+}
+
+TEST_CASE("agents do not repeat a probe that a busy leader holds", "[node][admin_client]") {
+  World world;
+  int pings = 0;
+  FakeMaster busy(world.host, [&](const auto& asked) -> std::optional<wire::AdminBody> {
+    if (!asked.template is<wire::GetStatus>()) return std::nullopt;
+    if (++pings == 3) busy.answer_late(wire::Done{});
+    return wire::Done{};
+  });
+  FakeMaster other(world.host, [](const auto&) { return wire::Done{}; });
+  admin::Client client(world.host, {busy.endpoint, other.endpoint});
+
+  CHECK(client.ask(wire::GetInstances{.agent = "a"}, seconds(60)).get());
+
+  CHECK(busy.questions == 1);
   CHECK(other.questions == 0);
 }
 
