@@ -129,14 +129,15 @@ const AgentRecord* JobCore::choose_emptiest(const StageKey& stage, Round& round)
     if (room->is_closed || room->has_problem) continue;
     if (++candidates > candidates_max || room->free_for(spec).cpus() < spec.resources.cpus()) break;
     if (room->free.scalar("gpus") > Scalar()) continue;  // These tend to be the emptiest.
+    const bool has_own =
+        std::ranges::any_of(versions, [&](const auto* one) { return one->on.contains(id); });
+    if (has_own && job.kind == JobKind::service) continue;
     if (!has_room_for(spec, room->free_for(spec)) || !unmet_by(id, needs->second).empty()) continue;
     const AgentRecord* agent = registry_.find(id);
     if (!is_open_for(stage, agent) || agent->total.scalar("gpus") > Scalar() ||
         !PlacementRules::why_never(job, stage.second, *agent).empty())
       continue;
-    if (std::ranges::none_of(versions, [&](const auto* one) { return one->on.contains(id); }))
-      return agent;
-    if (job.kind != JobKind::service) break;  // Its own tasks decide only between equal agents.
+    return has_own ? nullptr : agent;  // A batch's own tasks decide only between equal agents.
   }
   return nullptr;
 }
