@@ -34,8 +34,9 @@ class Fleet::Machine final : public AgentBehaviour {
     constexpr std::uint32_t pings_per_report = 5;
     if (const auto* run = message.get_if<wire::RunTask>()) return claim_volumes(*run);
     is_watched_ = is_watched_ || message.is<wire::DiskWatchList>();
-    if (!is_watched_ || !message.is<wire::AgentPing>() || ++pings_ % pings_per_report != 0)
-      return std::nullopt;
+    if (!message.is<wire::AgentPing>()) return std::nullopt;
+    if (++pings_ % (3 * pings_per_report) == 1) return wire::AgentMessage(load());
+    if (!is_watched_ || pings_ % pings_per_report != 0) return std::nullopt;
     // Each project has the role of its own name, and the logs of its tasks grow.
     std::map<std::string_view, std::uint64_t> bytes;
     for (const TaskId& task : running_) bytes[project_of_name(task.value())] += 1'000'000 + pings_;
@@ -67,6 +68,18 @@ class Fleet::Machine final : public AgentBehaviour {
   }
 
  private:
+  // The tasks use a quarter or a half of their reservations, in turn.
+  wire::LoadReport load() const {
+    const auto share = [tasks = std::ssize(running_)](std::int64_t quarters) {
+      Resources amount;
+      amount.set("cpus", Scalar::whole(tasks * quarters / 4));
+      amount.set("mem", Scalar::whole(tasks * quarters * 512));
+      return amount;
+    };
+    const std::int64_t used = 1 + pings_ % 2;
+    return {.measured = share(used), .reserved = share(4), .idle = share(3 - used)};
+  }
+
   std::optional<wire::AgentMessage> claim_volumes(const wire::RunTask& run) {
     const TaskSpec spec = wire::decode_task_spec(run.spec.view()).value();
     if (!spec.labels.contains(volume_claims_label)) return std::nullopt;

@@ -112,7 +112,8 @@ def failover(setup: Setup) -> list[Record]:
 
 
 def shape_bench(setup: Setup, *arguments: object) -> list[Record]:
-    return setup.run(programs.path_of(setup.build, "shape_bench"), "DIR", *arguments)
+    # OpenSSL's defaults make machines comparable: one that prefers P-384 needs several times as long for a handshake.
+    return setup.run("env", "OPENSSL_CONF=/dev/null", programs.path_of(setup.build, "shape_bench"), "DIR", *arguments)
 
 
 def growth(setup: Setup) -> list[Record]:
