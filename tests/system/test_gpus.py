@@ -1,4 +1,4 @@
-"""Containers get what a CDI specification names. Copies of /dev/zero and /dev/full stand in for GPUs."""
+"""Containers get what a CDI specification names. Two device files stand in for GPUs."""
 import json
 import os
 import shutil
@@ -25,8 +25,9 @@ def setUpModule() -> None:
         raise unittest.SkipTest("needs /dev/net, and a machine without NVIDIA's driver")
     files = GpuTest.files = Path(prepare_machine())  # /etc and /dev/net now belong to this test.
     GpuTest.image = write_probe_image(files / "image")
-    for number, minor in enumerate((5, 7)):
-        os.mknod(f"/dev/net/gpu{number}", stat.S_IFCHR, os.makedev(1, minor))
+    # Tasks get the first, a copy of /dev/zero. The second is denied to them, so it has an unassigned number.
+    for number, device in enumerate((os.makedev(1, 5), os.makedev(60, 0))):
+        os.mknod(f"/dev/net/gpu{number}", stat.S_IFCHR, device)
         os.chmod(f"/dev/net/gpu{number}", 0o660)
     (files / "libgpu.so.1.2").write_text("driver\n")
     (files / "libgpu.so").symlink_to("libgpu.so.1.2")
@@ -64,7 +65,7 @@ class GpuTest(ClusterTest):
                                     "env": {"OF_TASK": "1"}, "shell": shell, **keys}))
         job = self.cluster("submit", str(file), check=True).stdout.strip()
         ended = until(lambda: [task for task in self.cluster.tasks(job)
-                               if task["state"] not in ("pending", "staging", "starting", "running")], 30, "it ends")
+                               if task["state"] not in ("waiting", "staging", "starting", "running")], 30, "it ends")
         self.cluster("kill", job)
         return ended[0]
 
@@ -115,7 +116,7 @@ class RootAgentTest(GpuTest):
             "example.json:1: expected a list": {"env": "A=1"}}
         for message, edits in cases.items():
             write_specification(**edits)
-            self.assertIn(message, self.first_task("true")["message"])
+            self.assertIn(message, self.first_task("true")["why"])
 
 
 class RootlessAgentTest(GpuTest):

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "cluster/agent.hpp"
+#include "cluster/gpus.hpp"
 #include "local_addresses.hpp"
 
 namespace cluster::app {
@@ -35,6 +36,8 @@ std::string AgentShares::resources_of(std::uint32_t number, const std::string& d
     own_mem = Scalar::thousandths(own_mem.in_thousandths() / 1000 * 1000);
   }
   part.set("mem", own_mem);
+  // Several agents would give the same devices to their tasks.
+  if (number == 1) part.set("gpus", Scalar::whole(std::ssize(detect_gpus().all)));
   std::error_code failure;
   const std::filesystem::space_info disk = std::filesystem::space(directory, failure);
   if (!failure) {  // A tenth remains for images, downloads and the system.

@@ -9,11 +9,20 @@
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/extensions/gpu_launcher.hpp"
 #include "base/files/record_fields.hpp"
+#include "cluster/gpus.hpp"
 
 namespace cluster::agentlib {
 namespace {
 
 bool is_device_missing(const std::string& file) { return ::access(file.c_str(), F_OK) != 0; }
+
+Gpus present_gpus_in(const CdiCatalog& catalog) {
+  Gpus gpus = gpus_in_catalog(catalog);
+  std::erase_if(gpus.all,
+                [](const Gpu& gpu) { return std::ranges::any_of(gpu.files, is_device_missing); });
+  std::erase_if(gpus.shared_files, is_device_missing);
+  return gpus;
+}
 
 }  // namespace
 
@@ -23,13 +32,7 @@ std::shared_ptr<GpuPool> make_gpu_pool(const AgentOptions& options, Logger logge
     logger.warning("cannot use a CDI specification", "why", problem);
   if (options.find_gpus) return std::make_shared<GpuPool>(options.find_gpus());
   const Gpus nvidia = find_nvidia_gpus();
-  if (nvidia.all.empty()) {
-    Gpus gpus = gpus_in_catalog(catalog);
-    std::erase_if(gpus.all,
-                  [](const Gpu& gpu) { return std::ranges::any_of(gpu.files, is_device_missing); });
-    std::erase_if(gpus.shared_files, is_device_missing);
-    return std::make_shared<GpuPool>(std::move(gpus));
-  }
+  if (nvidia.all.empty()) return std::make_shared<GpuPool>(present_gpus_in(catalog));
   std::vector<std::string> files{"/dev/nvidiactl", "/dev/nvidia-uvm"};
   for (const Gpu& gpu : nvidia.all) files.push_back(gpu.files.front());
   for (const std::string& file : files) {
@@ -70,3 +73,9 @@ bool ensure_nvidia_device(const std::string& file, const std::string& root) {
 }
 
 }  // namespace cluster::agentlib
+
+cluster::Gpus cluster::detect_gpus() {
+  Gpus nvidia = agentlib::find_nvidia_gpus();
+  if (!nvidia.all.empty()) return nvidia;
+  return agentlib::present_gpus_in(agentlib::read_cdi_catalog(AgentOptions().cdi_directories));
+}
