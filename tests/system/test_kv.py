@@ -259,6 +259,7 @@ class KeysTest(ClusterTest):
         return running[0] if running else None
 
     def take_turns(self, kind, name):
+        """Pauses once, when it has killed the first holder."""
         log = self.folder() + "/log"
         holders = [self.holder(kind, name, log) for _ in range(3)]
         first = until(lambda: len(self.fences(log)) == 1 and self.one_holds(holders), 60, "one holds")
@@ -275,6 +276,7 @@ class KeysTest(ClusterTest):
         first.kill()
         first.communicate()
         until(lambda: not any(alive(pid) for pid in command), 30, "the command dies with its holder")
+        yield
         second = until(lambda: len(self.fences(log)) == 2 and self.one_holds(holders), 120,
                        "another holds")
         self.assertIsNot(second, first)
@@ -291,11 +293,12 @@ class KeysTest(ClusterTest):
         self.assertEqual(fences, sorted(set(fences)), "tokens grow")
         self.assertEqual(self.kv("range", prefix, check=True).stdout, "")
 
-    def test_a_lock_is_held_by_one_and_goes_on_when_its_holder_is_killed(self):
-        self.take_turns("lock", "turns")
-
-    def test_an_election_has_one_winner_and_another_when_that_one_is_killed(self):
-        self.take_turns("elect", "turns")
+    def test_a_lock_and_an_election_have_one_holder_and_another_when_that_one_is_killed(self):
+        turns = {kind: self.take_turns(kind, "turns") for kind in ("lock", "elect")}
+        for _ in range(2):  # The leases of both killed holders expire during the same wait.
+            for kind, steps in turns.items():
+                with self.subTest(kind):
+                    next(steps, None)
 
     def test_shared_locks_are_held_together_and_exclude_the_others(self):
         base = self.folder()
