@@ -47,6 +47,13 @@ def hide(*folders):
             run("mount", "-t", "tmpfs", "tmpfs", folder)
 
 
+def use_compiler_cache() -> None:
+    """Lets CMake projects in `scratch()` reuse the objects of earlier runs, which had other folders."""
+    if shutil.which("ccache"):
+        os.environ.update(CMAKE_CXX_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=scratch(),
+                          CCACHE_SLOPPINESS="pch_defines,time_macros")
+
+
 def run_hidden():
     if SCRATCH in os.environ:
         unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -13,7 +13,7 @@ import sys
 import unittest
 
 from deploy_story import check_deploy_example
-from hidden import GO, hide, run, run_hidden, scratch
+from hidden import GO, hide, run, run_hidden, scratch, use_compiler_cache
 from namespaces import why_not
 from providers import check_providers
 from tutorial_pages import follow
@@ -49,6 +49,7 @@ def free_port():
 class Installed(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        use_compiler_cache()
         cls.prefix = scratch("prefix")
         run("cmake", "--install", BUILD, "--prefix", cls.prefix)
         run(os.path.join(SOURCE, "tools", "go-proxy"), scratch("proxy"))

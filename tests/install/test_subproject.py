@@ -10,7 +10,7 @@ import subprocess
 import sys
 import unittest
 
-from hidden import run, run_hidden, scratch
+from hidden import run, run_hidden, scratch, use_compiler_cache
 
 SOURCE, CXX = sys.argv[2:4]
 # CMake does not search for what has a value already.
@@ -25,6 +25,7 @@ FETCH = f'include(FetchContent)\nFetchContent_Declare(cluster SOURCE_DIR "{SOURC
 
 class Subproject(unittest.TestCase):
     def configure(self, how, program, library, options=()):
+        use_compiler_cache()
         project = scratch(self._testMethodName)
         self.build = os.path.join(project, "build")
         os.mkdir(project)
