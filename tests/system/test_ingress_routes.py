@@ -120,6 +120,20 @@ class Routes(ClusterTest):
         self.assertEqual(self.ingress.status("vault.test/", headers=login("secret")), 200)
         self.assertLess(len(select.select(waiting, [], [], 0)[0]), 2, "the slow site's checks have not ended yet")
 
+    def test_slow_hashes_admit_nobody_until_a_killed_ingress_returns(self) -> None:
+        deploy(self.cluster, "safe", [f'host = ["safe.test"]\ngroups = ["safe"]\nauth = {{ ann = "{SLOW_HASH}" }}'])
+        killed = Ingress(self.cluster, "--group", "safe")
+        self.addCleanup(killed.stop)
+        until(lambda: killed.status("safe.test/", headers=login("wrong")) == 401, 20, "the route is served")
+        killed.process.kill()
+        killed.process.wait()
+        meanwhile = killed.status("safe.test/", headers=login("secret"))
+
+        restarted = Ingress(self.cluster, "--group", "safe", port=killed.port)
+        self.addCleanup(restarted.stop)
+        until(lambda: restarted.status("safe.test/", headers=login("secret")) == 200, 20, "the user logs in")
+        self.assertEqual(meanwhile, 503)
+
     def test_an_ingress_serves_only_its_groups(self):
         internal = Ingress(self.cluster, "--group", "internal")
         self.addCleanup(internal.stop)
