@@ -22,8 +22,9 @@ OWNED = re.compile(r"^" + KIND + r"\s+(?:\[\[\w+\]\]\s+)?([A-Z]\w*)[^;=]*(?:=|\{
 USED = re.compile(r"(?<!\w)(?<!>::)[A-Z]\w*")
 # Nested types come with their outer one, and types of schemas from generated headers.
 NESTED = re.compile(r"\b([A-Z]\w*)(?:::\w+)+|\b(?:schema|mesos)(?:::\w+)+")
-STANDARD = re.compile(r"\bstd::(\w+)")
+STANDARD = re.compile(r"\bstd::(ranges::(?:max|min)\b|\w+)")
 HEADERS = {name: header for header, names in {
+    "algorithm": "ranges::max ranges::min",
     "condition_variable": "condition_variable_any",
     "cstdint": "int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t",
     "functional": "function hash reference_wrapper",
