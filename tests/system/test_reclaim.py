@@ -1,5 +1,6 @@
 """Best-effort work runs on what services leave idle, also under a quota and across a failover."""
 import json
+from pathlib import Path
 
 import team_cluster
 from harness import ClusterTest, until
@@ -22,6 +23,18 @@ class ReclaimTest(team_cluster.TeamTest):
         self.assertEqual((agent["mem_used"], agent["mem_reclaimed"]), (512, 128))
         self.assertGreaterEqual(agent["mem_reclaimable"], 128)
         self.assertRegex(self.admin("metrics").stdout, r"cluster_master_cpus_reclaimed\S* +1\n")
+
+
+class ManualTest(ClusterTest):
+    up = (*ClusterTest.up, "--agent-cpus", "1")
+
+    def test_the_example_runs_its_program(self) -> None:
+        page = Path(__file__).resolve().parents[2] / "docs/operations/mixed-workloads.md"
+        render = Path(self.cluster.base, "render")
+        render.write_text('#!/bin/sh\necho "frame $1"\nexec sleep 600\n', encoding="utf-8")
+        render.chmod(0o755)
+        job = self.cluster.submit(page.read_text(encoding="utf-8").split("```toml")[1].split("```")[0])
+        until(lambda: "frame 0" in self.cluster("logs", job).stdout, 30, "the first task prints")
 
 
 class FailoverTest(ClusterTest):
