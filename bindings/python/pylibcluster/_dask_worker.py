@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import json
 import os
 import signal
@@ -32,12 +31,15 @@ async def work(scheduler: str, options: dict[str, Any]) -> None:
     worker = await distributed.Worker(scheduler, **{"local_directory": os.environ["CLUSTER_SANDBOX"], **options})
     stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
-    ends = [asyncio.create_task(stop.wait()), asyncio.create_task(worker.finished())]
+
+    async def retire() -> None:
+        await stop.wait()
+        # Hands its results to other workers, for as long as the task's grace period allows. This fails or
+        # hangs if the scheduler closes the worker at the same time.
+        await worker.scheduler.retire_workers(workers=[worker.address], close_workers=False, remove=True)
+
+    ends = [asyncio.create_task(retire()), asyncio.create_task(worker.finished())]
     await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
-    if stop.is_set():
-        # Hands its results to other workers, for as long as the task's grace period allows.
-        with contextlib.suppress(OSError):
-            await worker.scheduler.retire_workers(workers=[worker.address], close_workers=False, remove=True)
     os._exit(0)  # Python would wait for the threads that still compute.
 
 
