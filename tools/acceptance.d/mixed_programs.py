@@ -5,10 +5,12 @@ the file `finish` is in the folder, so that they run while the service grows.
 """
 from __future__ import annotations
 
+import ctypes
 import functools
 import hashlib
 import http.server
 import json
+import mmap
 import operator
 import os
 import pathlib
@@ -20,12 +22,19 @@ SERVICE_MEM = 1024  # MiB, before it triples.
 PART_MEM = 350  # MiB that a running part occupies.
 
 
+def allocate(mebibytes: int) -> mmap.mmap:
+    """Unlike `bytes`, this lets other threads answer requests during its page faults."""
+    block = mmap.mmap(-1, mebibytes << 20, flags=mmap.MAP_PRIVATE)
+    ctypes.memset(ctypes.addressof(ctypes.c_char.from_buffer(block)), 1, len(block))
+    return block
+
+
 class Service(http.server.BaseHTTPRequestHandler):
-    memory: list[bytes] = []
+    memory: list[mmap.mmap] = []
 
     def do_GET(self) -> None:
         if self.path == "/grow":
-            self.memory.append(b"x" * (32 << 20))
+            self.memory.append(allocate(32))
         hashlib.pbkdf2_hmac("sha256", b"password", b"salt", 10_000)
         self.send_response_only(200)
         self.end_headers()
@@ -71,7 +80,7 @@ def with_dask(folder: pathlib.Path) -> dict[int, int]:
 
 if __name__ == "__main__":
     if sys.argv[1] == "service":
-        Service.memory.append(b"x" * (SERVICE_MEM << 20))
+        Service.memory.append(allocate(SERVICE_MEM))
         http.server.ThreadingHTTPServer.request_queue_size = 128
         http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT_HTTP"])), Service).serve_forever()
     result = {"spark": with_spark, "dask": with_dask}[sys.argv[1]](pathlib.Path(sys.argv[2]))

@@ -26,6 +26,7 @@ SPARK = pathlib.Path(__file__).resolve().parents[2] / "examples/spark/spark.toml
 UP = ("--masters", "1", "--agents", "1", "--agent-cpus", "4", "--agent-mem", "5500", "--reclaim-after", "5s")
 JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"  # These save CPU time in short runs.
 PATIENCE = 600.0
+POLL_SECONDS = 1  # More frequent commands would take much CPU time from the workers.
 RATE = 10  # Requests per second, before it triples.
 PEAK_SECONDS = 10  # The workers compute at least this long beside the grown service.
 
@@ -37,14 +38,18 @@ class Load:
         self.address = address
         self.rate = RATE
         self.requests: list[concurrent.futures.Future[tuple[int, int]]] = []
+        self.latencies: list[float] = []
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._send)
 
     def get(self, path: str = "/") -> tuple[int, int]:
         """Returns the service's process id and its resident MiB."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        began = time.monotonic()
         with opener.open(f"http://{self.address}{path}", timeout=5) as response:
             process, memory = response.read().split()
+        if path == "/":
+            self.latencies.append(time.monotonic() - began)
         return int(process), int(memory)
 
     def _send(self) -> None:
@@ -105,6 +110,7 @@ def evicted(user: Operator) -> list[str]:
 
 
 def states(user: Operator, drivers: list[str]) -> set[str]:
+    time.sleep(POLL_SECONDS)
     jobs = [job for job in user.rows("jobs") if job["id"] in drivers]
     if failed := [job["id"] for job in jobs if job["state"] == "failed"]:
         raise Failure(user.run("why", failed[0]))
@@ -137,11 +143,15 @@ def check(user: Operator, load: Load, drivers: list[str]) -> None:
     processes = {request.result()[0] for request in load.requests}
     if len(processes) != 1 or [task["state"] for task in user.rows("tasks", "--job", "web")] != ["running"]:
         raise Failure("the service was killed")
-    print(f"both results are right, and one process has answered all {len(load.requests)} requests", flush=True)
+    print(f"both results are right, and one process has answered all {len(load.requests)} requests, "
+          f"the slowest in {max(load.latencies):.2f} s", flush=True)
     if sum(job["name"] == "spark-worker" for job in user.rows("jobs")) != 2:
         raise Failure(f"Spark has asked for two workers:\n{user.run('jobs')}")
     until(lambda: {job["name"] for job in user.rows("jobs") if job["state"] == "active"} == {"web", "spark"}, 120,
           "all workers end")
+    for task in (task for task in workers(user) if task["exit"] is not None):
+        if 'File "<string>"' in (errors_of_worker := user.run("logs", "--stderr", task["id"])):
+            raise Failure(f"the program of {task['id']} has crashed:\n{errors_of_worker}")
 
 
 def run(build: pathlib.Path, cache: installation.Cache) -> None:
