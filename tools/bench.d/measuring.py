@@ -123,8 +123,7 @@ def growth(setup: Setup) -> list[Record]:
 
 def shape(setup: Setup) -> list[Record]:
     sizes = (10, 20) if setup.quick else (50, 500, 5000)
-    return [record | {"mode": mode} for agents in sizes for mode in ("churn", "plain")
-            for record in shape_bench(setup, mode, agents)]
+    return [record for agents in sizes for record in shape_bench(setup, "churn", agents)]
 
 
 def kubernetes(setup: Setup) -> list[Record]:

@@ -155,9 +155,8 @@ def growth(records: list[Record]) -> Section:
 
 
 def shape_column(records: list[Record], agents: int) -> dict[str, float]:
-    steps = {one["step"]: one for one in records if one["agents"] == agents and one["mode"] == "churn"}
+    steps = {one["step"]: one for one in records if one["agents"] == agents}
     fill, churn, killed = steps["fill"], steps["churn"], steps["failover"]
-    plain = find(records, "shape", agents=agents, mode="plain", step="failover")
     phases = {"under churn, with queries and the loss": ("churn", "deployment", "job", "metrics", "page", "loss"),
               "while filling": ("fill", "queue", "follow"), "in the failover": ("failover",)}
     return {
@@ -170,7 +169,6 @@ def shape_column(records: list[Record], agents: int) -> dict[str, float]:
             ("metrics", "scrape the metrics"), ("page", "load the data of the UI's first page"))},
         "lose 2% of the agents, until their instances are replaced (s)": steps["loss"]["total_s"],
         "failover, until discovery is current on all agents (s)": killed["total_s"],
-        "the same without TLS (s)": plain["total_s"],
         "discovery data for each agent, at its start (KiB)": steps["follow"]["discovery_bytes_per_agent"] / 1024,
         "discovery data for each agent, after the failover (KiB)": killed["discovery_bytes_per_agent"] / 1024,
         **{f"longest pause {phase} ({unit})": max(steps[name][key] for name in names)
