@@ -38,7 +38,8 @@ TEST_CASE("a shell that forks without end is stopped with everything that it sta
   CHECK(eventually([&] { return task.output("stderr").find("fork") != std::string::npos; }));
   task.signal(destroy_signal);
   CHECK(task.await_end().kind == ExitRecord::Kind::signaled);
-  const TaskCgroup group = cgroups.get()->at(cgroup_name({framework, spec.id}));
+  const TaskCgroup group =
+      cgroups.get()->at(cgroup_name({framework, spec.id}), TaskClass::production);
   for (const std::string& one : group.directories) CHECK_FALSE(std::filesystem::exists(one));
 }
 
@@ -51,7 +52,8 @@ TEST_CASE("a task that wants more processor time than it has is slowed down",
   spec.resources = Resources::parse("cpus:0.1;mem:64").value();
   ContainedTask task(directory.path(), spec, nullptr, cgroups.get());
   REQUIRE(task.problem().empty());
-  const TaskCgroup group = cgroups.get()->at(cgroup_name({framework, spec.id}));
+  const TaskCgroup group =
+      cgroups.get()->at(cgroup_name({framework, spec.id}), TaskClass::production);
   if (!count_in_cgroups(group, "cpu.stat", "nr_throttled")) {
     MARK_SKIPPED("the kernel does not limit processor time here");
     return;
