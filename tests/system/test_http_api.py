@@ -87,6 +87,9 @@ class ApiTest(ClusterTest):
         self.get(f"services/{name}/wait?goal=version&version={version}")
         return self.get(f"tasks?job={name}.{version}")["rows"][0]
 
+    def start_exec(self, task: str, script: str, **more: object) -> str:
+        return f"exec-sessions/{self.post(f'exec/{task}/start', {'command': ['sh', '-c', script]}, **more)['id']}/"
+
     def audited(self, who, what):
         return until(lambda: [row for row in self.get("audit?limit=10000")["rows"]
                               if row["who"].split()[0] == who and what in row["what"]], 10, f"{who}: {what}")
@@ -165,9 +168,6 @@ class RoutesTest(ApiTest):
         connection.close()
         until(lambda: not alive(pid), 10, "the command ends")
 
-    def start_exec(self, task: str, script: str, **more: object) -> str:
-        return f"exec-sessions/{self.post(f'exec/{task}/start', {'command': ['sh', '-c', script]}, **more)['id']}/"
-
     def test_an_interactive_command_belongs_to_its_caller(self) -> None:
         task = self.deploy("shell")
         token = self.token_of("ida", ["view", "exec"], job="shell")
@@ -190,17 +190,30 @@ class RoutesTest(ApiTest):
         token = self.token_of("jo", ["view", "exec"])
         for end in ("reader", "input", "permission"):
             session = self.start_exec("ending", "echo $$; exec sleep 1000", token=token)
-            output = self.send("POST", session + "output", token=token).getresponse()
+            connection = self.send("POST", session + "output", token=token)
+            output = connection.getresponse()
             pid = int(base64.b64decode(json.loads(output.readline())["output"]))
             self.post(session + "output", status=400, token=token)
             self.assertTrue(alive(pid))
             if end == "reader":
-                output.close()
+                connection.close()
             elif end == "input":
                 self.post(session + "input?timeout=200ms", {"data": encoded("x" * 2_500_000)}, status=504, token=token)
             else:
                 self.cluster("rights", "revoke", "jo", "exec", check=True)
             until(lambda: not alive(pid), 30, f"the command ends with its {end}")
+
+    def test_only_an_interactive_command_without_a_reader_expires(self) -> None:
+        self.deploy("expiry")
+        silent = self.start_exec("expiry", "head -c 2")
+        reader = self.send("POST", silent + "output")
+        file = Path(self.cluster.base, "unread")
+        unread = self.start_exec("expiry", f"echo $$ >{file}; exec sleep 1000")
+        pid = until(lambda: file.exists() and file.read_text().strip(), 10, "the command starts")
+        until(lambda: not alive(pid), 45, "the unread command ends")
+        self.post(unread + "output", status=404)
+        self.post(silent + "input", {"data": encoded("hi")})
+        self.assertEqual(json.loads(reader.getresponse().readline())["output"], encoded("hi"))
 
     def test_changes_are_conditional_and_safe_to_repeat(self):
         job = {**SMALL, "name": "once", "shell": "true"}
@@ -302,9 +315,11 @@ class MembersTest(ApiTest):
         masters = self.get("masters")
         self.assertEqual([master["is_up"] for master in masters], [True] * 3)
         stream = self.send("GET", "logs/web?follow").getresponse()
+        shell = self.send("POST", self.start_exec("web", "echo up; exec cat") + "output").getresponse()
         follower = next(master["id"] for master in masters if not master["is_leader"])
         self.post(f"members/{follower}/lead")
         self.assertEqual(json.loads(stream.read().splitlines()[-1])["code"], "no_leader")
+        self.assertIn("connection to the command was lost", json.loads(shell.read().splitlines()[-1])["error"])
         self.assertEqual(self.get("members")["leader"], follower)
 
 

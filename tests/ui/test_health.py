@@ -69,6 +69,19 @@ class Health(unittest.TestCase):
         self.page.find("//*[@class='callout bad']/strong[.='Its checks do not pass']")
         self.assertEqual(self.page.errors(), [])
 
+    def test_a_crash_loop_is_red_although_the_service_is_ready(self) -> None:
+        trigger = pathlib.Path(self.cluster.base, "crash")
+        self.cluster("deploy", "--wait", "-", check=True, input=SERVICE % (
+            "shaky", f"until rm {trigger} 2>/dev/null; do sleep 0.1; done; exit 1", "/nowhere"))
+        self.addCleanup(self.cluster, "kill", "--wait", "shaky")
+        for _ in range(3):
+            trigger.touch()
+            until(lambda: not trigger.exists(), 30, "the instance crashes")
+        self.log_in("victor", "jobs")
+        self.see_badge("shaky.1", "bad", "crash loop")
+        self.page.open(self.url + "services/shaky")
+        self.page.find("//*[@class='callout bad']/strong[.='It crashes repeatedly']")
+
     def test_a_banner_names_an_oom_kill(self) -> None:
         if "memory" not in self.cluster.json("agents")[0]["isolation"]:
             self.skipTest("no memory limits on this machine")
@@ -122,6 +135,14 @@ class Health(unittest.TestCase):
         page.click_text("Jobs")
         until(lambda: not alive(pid), 30, "the shell ends")
         self.assertEqual(page.errors(), [])
+
+    def test_a_fifth_terminal_is_refused(self) -> None:
+        self.log_in("local", "services/web/terminal")
+        self.addCleanup(self.page.call, "POST", "/refresh")
+        for _ in range(4):  # The terminal of another tab holds such a lock.
+            self.page.run("navigator.locks.request('terminal', {mode: 'shared'}, () => new Promise(() => {}))")
+        self.page.click_text("Connect")
+        self.page.see("This browser has 4 terminals open")
 
     def test_a_viewer_gets_no_terminal_and_no_secrets(self) -> None:
         self.log_in("victor", "services/web/terminal")
