@@ -12,6 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools/bench.d"))
 
 import figures  # noqa: E402
+import mixed_load  # noqa: E402
 import page  # noqa: E402
 from records import Failure, find, median_run, parse  # noqa: E402
 
@@ -41,6 +42,10 @@ class Parsing(unittest.TestCase):
 
     def test_an_array_that_two_leaders_ran_is_not_published(self):
         self.assertRaisesRegex(Failure, "leader changed", page.arrays, array_records(1, same_leader=False))
+
+    def test_latencies_on_a_busy_machine_are_not_published(self) -> None:
+        mixed_load.require_idle({"busy_percent": 36, "nginx_percent": 33})
+        self.assertRaisesRegex(Failure, "97 % busy", mixed_load.require_idle, {"busy_percent": 97, "nginx_percent": 33})
 
 
 class Rendering(unittest.TestCase):

@@ -90,8 +90,7 @@ def launches(setup: Setup) -> list[Record]:
 
 def mixed(setup: Setup) -> list[Record]:
     setup.directory.mkdir(parents=True, exist_ok=True)  # For `describe_machine`.
-    seconds, rounds = (1, 1) if setup.quick else (5, 5)
-    return mixed_load.measure(programs.path_of(setup.build, "cluster_program"), programs.nginx(), seconds, rounds)
+    return mixed_load.measure(programs.path_of(setup.build, "cluster_program"), programs.nginx(), setup.quick)
 
 
 def beside_baseline(setup: Setup, *options: object) -> list[Record]:

@@ -26,6 +26,7 @@ http {
 REQUEST = b"GET /page.html HTTP/1.1\r\nHost: bench\r\nAccept-Encoding: gzip\r\n\r\n"
 PAGE_BYTES = 32 << 10
 WAIT_SECONDS = 60
+FOREIGN_PERCENT_MAX = 15
 
 
 def wait_until(condition: Callable[[], object], what: str) -> None:
@@ -141,7 +142,14 @@ def summary(mode: str, runs: list[Record]) -> Record:
     return {"bench": "mixed", "mode": mode, **{key: round(value, 3) for key, value in figures.items()}}
 
 
-def measure(program: Path, nginx: Path, seconds: float, rounds: int) -> list[Record]:
+def require_idle(alone: Record) -> None:
+    if alone["busy_percent"] - alone["nginx_percent"] > FOREIGN_PERCENT_MAX:
+        raise Failure(f"the CPU was {alone['busy_percent']:.0f} % busy while nginx alone used "
+                      f"{alone['nginx_percent']:.0f} %; stop other programs, and repeat this part")
+
+
+def measure(program: Path, nginx: Path, quick: bool) -> list[Record]:
+    seconds, rounds = (1, 1) if quick else (5, 5)
     cpus = os.sched_getaffinity(0)
     if len(cpus) < 2:
         raise Failure("this part needs two CPUs: one for the agent, and one for the requests")
@@ -152,6 +160,8 @@ def measure(program: Path, nginx: Path, seconds: float, rounds: int) -> list[Rec
             rate = machine.rate_for_a_third(seconds / 2)
             for _ in range(rounds):
                 alone.append(machine.load(rate, seconds))
+                if not quick:
+                    require_idle(alone[-1])
                 with machine.batch({"class": "best-effort"}):
                     beside.append(machine.load(rate, seconds))
         # Without a class, the batch only starts if the agent offers more than it has.
