@@ -26,7 +26,7 @@ http {
 REQUEST = b"GET /page.html HTTP/1.1\r\nHost: bench\r\nAccept-Encoding: gzip\r\n\r\n"
 PAGE_BYTES = 32 << 10
 WAIT_SECONDS = 60
-FOREIGN_PERCENT_MAX = 15
+FOREIGN_PERCENT_MAX = 25  # An idle virtual machine shows up to 15.
 
 
 def wait_until(condition: Callable[[], object], what: str) -> None:
@@ -149,7 +149,7 @@ def require_idle(alone: Record) -> None:
 
 
 def measure(program: Path, nginx: Path, quick: bool) -> list[Record]:
-    seconds, rounds = (1, 1) if quick else (5, 5)
+    seconds, rounds = (1, 1) if quick else (5, 9)
     cpus = os.sched_getaffinity(0)
     if len(cpus) < 2:
         raise Failure("this part needs two CPUs: one for the agent, and one for the requests")
