@@ -18,6 +18,7 @@ struct TroubledCluster {
       : cluster(world, network,
                 {.agents = 1,
                  .resources = *Resources::parse("cpus:4"),
+                 .features = {{"checks"}, {"restart"}},
                  .plan = [this](auto&&...) { return plan; },
                  .format = format,
                  .pace = 10}) {
@@ -93,7 +94,7 @@ struct TroubledCluster {
 
 TEST_CASE("a crash loop is one event, and the next leader records its end", "[sim][trouble]") {
   TroubledCluster run;
-  run.plan = {.runs = 6s, .exit = {.code = 3}};
+  run.plan = {.runs = 6s, .exit = {.code = 3}, .end_message = "exited with code 3"};
   run.stage.settings.restart.restarts_max = GENERATE(0U, 100U);
   run.submit(JobKind::service);
   run.pass(12s);
