@@ -47,6 +47,15 @@ int oom_score_of(pid_t pid) {
   return std::stoi(contents_of("/proc/" + std::to_string(pid) + "/oom_score_adj"));
 }
 
+bool keeps_soft_limits(const std::string& parent) {
+  const std::string group = parent + "/probe";
+  std::filesystem::create_directory(group);
+  std::ofstream(group + "/memory.soft_limit_in_bytes") << 0;
+  const bool is_kept = contents_of(group + "/memory.soft_limit_in_bytes") == "0\n";
+  std::filesystem::remove(group);
+  return is_kept;
+}
+
 }  // namespace
 
 TEST_CASE("the class sets weights and memory protection", "[agentlib][cgroup][class]") {
@@ -66,6 +75,10 @@ TEST_CASE("the class sets weights and memory protection", "[agentlib][cgroup][cl
     CHECK(world.control("batch", "cpu.shares") == "512");
     CHECK(std::stoi(world.control("best-effort", "../cpu.shares")) <= 3);
     CHECK(world.control("production", "memory.limit_in_bytes") == "134217728");
+    if (!keeps_soft_limits(world.roots().at(1))) {
+      MARK_SKIPPED("this kernel ignores the soft limits of cgroup v1");
+      return;
+    }
     CHECK(world.control("production", "memory.soft_limit_in_bytes") == "67108864");
     CHECK(world.control("batch", "memory.soft_limit_in_bytes") == "33554432");
     CHECK(world.control("best-effort", "../memory.soft_limit_in_bytes") == "0");
