@@ -158,7 +158,7 @@ const FieldTable<AgentInfo>& agent_row_table() {
        {"endpoint", &Row::endpoint, "ENDPOINT"},
        {"state", shown_presence, "STATE"},
        {"service", shown_mode, "SERVICE"},
-       {"drain_deadline", &Row::drain_deadline, omit_empty},
+       {"drain_deadline", &Row::drain_deadline, omit_empty, SchemaType{"string|null"}},
        {"maintenance_begins",
         [](const Row& row) { return row.maintenance ? row.maintenance->begins : WallTime(); }},
        {"maintenance_ends",

@@ -185,7 +185,7 @@ const FieldTable<ServiceInfo>& service_row_table() {
        {"deployment", shown_deployment_state, "DEPLOYMENT"},
        {"since", deployment_age, "SINCE"},
        {"message", service_message, "MESSAGE"},
-       {"problem", &Row::problem, omit_empty},
+       {"problem", &Row::problem, omit_empty, SchemaType{"string|null"}},
        {"next", version_being_deployed},
        {"counts", &Row::counts, version_count_table()},
        {"exposed", &Row::exposed},
