@@ -170,7 +170,7 @@ TEST_CASE("a wrong change says what is right", "[gateway][web]") {
   CHECK(problem_with("plan").starts_with("send a job file"));
   CHECK(problem_with("services/web/explode").starts_with("there is no POST"));
   CHECK(problem_with("agents/a/explode")
-            .find("are drain, deactivate, activate, gone, labels, maintenance") !=
+            .find("are drain, deactivate, activate, gone, drain-within, labels, maintenance") !=
         std::string::npos);
 }
 

@@ -251,7 +251,7 @@ TEST_CASE("a service has its numbers, versions, decisions and its deployment", "
 
 TEST_CASE("explanations and plans have all their keys", "[operator][json]") {
   CHECK(to_json(wire::Explanation{.summary = "it runs"}) ==
-        R"({"summary":"it runs","reasons":[],"changes":[]})");
+        R"({"summary":"it runs","reasons":[],"changes":[],"cause":""})");
   const wire::PlanAnswer plan{.summary = "s", .steps = {{.action = "start", .to = "a"}}};
   CHECK(to_json(plan) ==
         R"({"summary":"s","steps":[{"action":"start","job":"","task":"","from":"","to":"a",)"
