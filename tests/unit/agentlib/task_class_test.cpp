@@ -47,15 +47,6 @@ int oom_score_of(pid_t pid) {
   return std::stoi(contents_of("/proc/" + std::to_string(pid) + "/oom_score_adj"));
 }
 
-bool keeps_soft_limits(const std::string& parent) {
-  const std::string group = parent + "/probe";
-  std::filesystem::create_directory(group);
-  std::ofstream(group + "/memory.soft_limit_in_bytes") << 0;
-  const bool is_kept = contents_of(group + "/memory.soft_limit_in_bytes") == "0\n";
-  std::filesystem::remove(group);
-  return is_kept;
-}
-
 }  // namespace
 
 TEST_CASE("the class sets weights and memory protection", "[agentlib][cgroup][class]") {
@@ -75,13 +66,6 @@ TEST_CASE("the class sets weights and memory protection", "[agentlib][cgroup][cl
     CHECK(world.control("batch", "cpu.shares") == "512");
     CHECK(std::stoi(world.control("best-effort", "../cpu.shares")) <= 3);
     CHECK(world.control("production", "memory.limit_in_bytes") == "134217728");
-    if (!keeps_soft_limits(world.roots().at(1))) {
-      MARK_SKIPPED("this kernel ignores the soft limits of cgroup v1");
-      return;
-    }
-    CHECK(world.control("production", "memory.soft_limit_in_bytes") == "67108864");
-    CHECK(world.control("batch", "memory.soft_limit_in_bytes") == "33554432");
-    CHECK(world.control("best-effort", "../memory.soft_limit_in_bytes") == "0");
     return;
   }
   CHECK(world.control("production", "cpu.weight") == "200");
@@ -97,6 +81,30 @@ TEST_CASE("the class sets weights and memory protection", "[agentlib][cgroup][cl
   CHECK(world.control("batch", "memory.low") == "33554432");
   CHECK(eventually([&] { return world.control("batch", "../../memory.low") == "100663296"; }));
   CHECK(world.control("best-effort", "../memory.low") == "0");
+}
+
+// Recent kernels discard soft limits, so plain files stand in for the hierarchy.
+TEST_CASE("the class sets the soft memory limits of cgroup v1", "[agentlib][class]") {
+  TestDirectory directory;
+  const CgroupPlace place{.mount = {.directory = directory.path(), .controllers = "cpu,memory"},
+                          .directory = directory.path()};
+  const auto cgroups = open_cgroups_v1({place}, {.root = "cluster", .agent = "a"});
+  REQUIRE(cgroups);
+  const auto soft_limit = [&](TaskClass task_class, const std::string& place_of_limit) {
+    const std::string group = (*cgroups)->at("t", task_class).directories.at(0);
+    const std::string file = group + place_of_limit + "memory.soft_limit_in_bytes";
+    std::filesystem::create_directories(group);
+    for (const auto& path : {file, group + "/cpu.shares", group + "/memory.limit_in_bytes"})
+      std::ofstream(path).flush();
+    TaskLimits limits(Resources::parse("mem:64").value());
+    limits.task_class = task_class;
+    REQUIRE((*cgroups)->make("t", limits));
+    return contents_of(file);
+  };
+
+  CHECK(soft_limit(TaskClass::production, "/") == "67108864");
+  CHECK(soft_limit(TaskClass::batch, "/") == "33554432");
+  CHECK(soft_limit(TaskClass::best_effort, "/../") == "0");
 }
 
 TEST_CASE("the class orders CPU, IO and OOM kills without cgroups", "[agentlib][class]") {
