@@ -29,7 +29,9 @@ def prepare_machine():
         if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
             raise OSError(ctypes.get_errno(), "ordinary users need a mount namespace")
         command("mount", "--make-rprivate", "/")
-    base = tempfile.mkdtemp(prefix="cluster-users-")
+    # podman names an image by its path, in which the underscores of mkdtemp can be invalid.
+    base = f"{tempfile.gettempdir()}/cluster-users-{os.urandom(4).hex()}"
+    os.mkdir(base)
     atexit.register(shutil.rmtree, base, ignore_errors=True)
     os.chmod(base, 0o755)
     changes = base + "/etc"
