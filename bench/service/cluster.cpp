@@ -110,6 +110,8 @@ std::string ServedCluster::directory_of(std::size_t master) const {
 }
 
 void ServedCluster::join(std::size_t master) {
+  // A master with a large state leads before it has loaded that state.
+  ask<wire::MembersAnswer>(wire::GetMembers{});
   // `ask` repeats a request if the leader is slow, which would add the member twice.
   const wire::AddMemberRequest request{{.endpoint = endpoints_[master]}};
   const auto added = admin::expect<wire::JoinTokenAnswer>(
