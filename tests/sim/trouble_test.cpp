@@ -26,6 +26,9 @@ struct TroubledCluster {
     stage.resources = *Resources::parse("cpus:1");
     stage.attempts_max = 1;
     stage.kill_grace = 1min;
+    // Events are matched with jobs and tasks by time, so the clocks must roughly agree.
+    for (SimMaster& one : cluster.masters()) one.process.wall_offset = 1h - one.process.offset;
+    for (SimAgent& one : cluster.agents()) one.process.wall_offset = 1h - one.process.offset;
     cluster.start_all();
     pass(40s);
   }
@@ -94,7 +97,7 @@ struct TroubledCluster {
 
 TEST_CASE("a crash loop is one event, and the next leader records its end", "[sim][trouble]") {
   TroubledCluster run;
-  run.plan = {.runs = 6s, .exit = {.code = 3}, .end_message = "exited with code 3"};
+  run.plan = {.runs = 6s, .exit = {.code = 3}};
   run.stage.settings.restart.restarts_max = GENERATE(0U, 100U);
   run.submit(JobKind::service);
   run.pass(12s);

@@ -46,10 +46,8 @@ void TaskMachine::end_later(const TaskKey& key, Duration after, TaskExit exit) {
     const auto found = runs_.find(key);
     if (found == runs_.end() || found->second.number != number || !found->second.is_running) return;
     found->second.is_running = false;
-    found->second.end = agentlib::TaskEnd{.exit = exit,
-                                          .reason = {},
-                                          .message = found->second.plan.end_message,
-                                          .data = found->second.plan.result};
+    found->second.end = agentlib::TaskEnd{
+        .exit = exit, .reason = {}, .message = {}, .data = found->second.plan.result};
     checker_.on_process_ended(key, exit);
     if (on_process) on_process(key, false);
     if (on_end) on_end(key);

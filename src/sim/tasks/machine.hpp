@@ -26,7 +26,6 @@ struct TaskPlan {
   // The time from SIGTERM to its end; max: it ignores SIGTERM.
   Duration stops_after = std::chrono::milliseconds(1);
   Duration healthy_for = Duration::max();  // Its health checks fail after this time.
-  std::string end_message{};               // Its launcher describes its end with this.
 };
 
 // `restarts` is 0 for the first run of a task.
