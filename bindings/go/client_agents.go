@@ -32,7 +32,7 @@ func (c *Client) DrainAgent(
 }
 
 // DrainAgentWithin drains the agent, but lets tasks of batches run for up to `deadline`. Each
-// further drain replaces the deadline.
+// further call replaces the deadline.
 func (c *Client) DrainAgentWithin(
 	ctx context.Context,
 	agent string,

@@ -443,7 +443,7 @@ class Client {
   // Starts no more tasks on the agent and ends its running ones, which jobs replace elsewhere.
   Op<AgentInfo> drain_agent(std::string agent,
                             ChangeOptions options = defaults_of<ChangeOptions>()) const;
-  // Drains the agent, but lets tasks of batches run for up to `deadline`. Each further drain
+  // Drains the agent, but lets tasks of batches run for up to `deadline`. Each further call
   // replaces the deadline.
   Op<AgentInfo> drain_agent_within(std::string agent, Duration deadline,
                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;

@@ -55,7 +55,7 @@ class AgentsCalls(Caller):
         force: bool = False,
         timeout: Seconds | None = None,
     ) -> api.AgentInfo:
-        """Drains the agent, but lets tasks of batches run for up to `deadline`. Each further drain
+        """Drains the agent, but lets tasks of batches run for up to `deadline`. Each further call
         replaces the deadline.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,

@@ -32,7 +32,7 @@ static void add_agents_calls(std::vector<Method>& table) {
 
   method = &add_method(table, "drain_agent_within", subject,
       "Drains the agent, but lets tasks of batches run for up to `deadline`. Each further "
-      "drain replaces the deadline.");
+      "call replaces the deadline.");
   add_parameter<std::string>(*method, "agent");
   add_parameter<Duration>(*method, "deadline");
   add_parameter<ChangeOptions>(*method);
