@@ -120,6 +120,19 @@ TEST_CASE_METHOD(ReclaimWorld, "a lender that restarts gets its room back withou
   CHECK(running("filler") == 4);
 }
 
+TEST_CASE_METHOD(ReclaimWorld, "a lower estimate leaves the room of a lender that has ended free",
+                 "[jobs][reclaim]") {
+  submit(job_in("first", 1, TaskClass::standard, "", JobKind::batch, "cpus:4"));
+  go_on();
+  report("cpus:4", "cpus:4");
+  fill(4);
+  finish("first.main.0.1");
+  report("", "");
+  CHECK(serve("web", "cpus:4") == 0);
+  CHECK(running("web") == 1);
+  CHECK(running("filler") == 4);
+}
+
 TEST_CASE_METHOD(ReclaimWorld, "the idle capacity of a task that has ended is not lent",
                  "[jobs][reclaim]") {
   submit(job_in("first", 1, TaskClass::standard, "", JobKind::batch, "cpus:4"));
