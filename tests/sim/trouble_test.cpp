@@ -183,9 +183,13 @@ TEST_CASE("a new leader preempts no borrower before its agent reports", "[sim][r
 
   // A restarted agent has no estimate yet.
   run.cluster.crash(machine);
-  run.cluster.start(machine);
   run.fail_over();
+  run.cluster.start(machine);
+  run.pass(1min);
 
+  REQUIRE(run.state().launched_tasks(JobId("lender")) == 1);
+  REQUIRE(run.state().launched_tasks(JobId("late")) == 0);
+  CHECK_FALSE(run.state().tasks().at(run.task()).kill_requested);
   CHECK(run.instance().state == JobTask::State::launched);
   CHECK(run.instance().attempt == 1);
 }
