@@ -18,7 +18,7 @@ struct TroubledCluster {
       : cluster(world, network,
                 {.agents = 1,
                  .resources = *Resources::parse("cpus:4"),
-                 .features = {{"checks"}, {"restart"}},
+                 .features = {{"checks"}, {"restart"}, {"priority"}},
                  .plan = [this](auto&&...) { return plan; },
                  .format = format,
                  .pace = 10}) {
@@ -163,6 +163,24 @@ TEST_CASE("a long wait is one event, unless the batch makes progress", "[sim][tr
 
   CHECK(run.count("job_waiting") == (fits ? 0 : 1));
   CHECK(run.count("job_waiting", "cpus") == run.count("job_waiting"));
+}
+
+TEST_CASE("a service preempts a best-effort task, also after a failover", "[sim][reclaim]") {
+  TroubledCluster run;
+  const JobSpec late{.id = JobId("late"), .kind = JobKind::service, .stages = {run.stage}};
+  run.stage.resources = run.agent().total;
+  run.stage.settings.task_class = TaskClass::best_effort;
+  run.submit(JobKind::batch);
+  REQUIRE(run.instance().state == JobTask::State::launched);
+  const bool fails_over = GENERATE(false, true);
+  CAPTURE(fails_over);
+  if (fails_over) run.fail_over();
+
+  run.propose(SubmitJob{.job = late, .at = run.now()});
+  run.pass(1min);
+
+  CHECK(run.state().launched_tasks(late.id) == 1);
+  CHECK(run.instance().state == JobTask::State::waiting);
 }
 
 TEST_CASE("a new leader preempts no borrower before its agent reports", "[sim][reclaim]") {
