@@ -230,10 +230,10 @@ TEST_CASE("agents that follow discovery back off while there is no leader",
 
 TEST_CASE("agents do not repeat a probe that a busy leader holds", "[node][admin_client]") {
   World world;
-  int pings = 0;
+  const Time held_until = world.host.now() + milliseconds(3300);  // Others are repeated after 3 s.
   FakeMaster busy(world.host, [&](const auto& asked) -> std::optional<wire::AdminBody> {
     if (!asked.template is<wire::GetStatus>()) return std::nullopt;
-    if (++pings == 3) busy.answer_late(wire::Done{});
+    if (world.host.now() >= held_until) busy.answer_late(wire::Done{});
     return wire::Done{};
   });
   FakeMaster other(world.host, [](const auto&) { return wire::Done{}; });
