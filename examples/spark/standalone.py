@@ -77,7 +77,7 @@ class Policy:
         if wanted >= len(jobs):  # A worker that is needed is not idle, although it may still be starting.
             self.idle_since.clear()
         spare = [job for job, since in self.idle_since.items() if now - since >= self.idle_seconds]
-        spare.sort(key=lambda job: job in executors)  # Those that wait for room go first.
+        spare.sort(key=lambda job: job in executors)  # Workers that wait for room go first.
         return max(wanted - len(jobs), 0), spare[:max(len(jobs) - wanted, 0)]
 
 

@@ -38,7 +38,7 @@ constexpr const char* mpi_daemon_file = "./.cluster-mpi-daemon";
 constexpr const char* mpi_previous_file = "./.cluster-mpi-previous";
 
 constexpr Duration mpi_poll_interval = std::chrono::milliseconds(200);
-constexpr Duration mpi_outage_max = std::chrono::minutes(2);  // Of masters or agents, at the start.
+constexpr Duration mpi_outage_max = std::chrono::minutes(2);  // It applies only at the start.
 constexpr Duration mpi_report_time = std::chrono::seconds(10);
 
 // The job's own value stays.

@@ -1,7 +1,7 @@
 // Keeps the sandboxes of ended tasks for a while. Their number and age are limited, and fewer are
 // kept when the disk fills up. Used only on the process launcher's thread.
 //
-// Those of successes go first. The logs then move to the archive (retention/log_archive.hpp). A
+// Successful tasks go first. The logs then move to the archive (retention/log_archive.hpp). A
 // writable layer that a later task may take over stays for longer.
 //
 // If later stages of a job may need files of a success (access/stage_outputs.hpp), its sandbox

@@ -25,7 +25,7 @@ constexpr off_t end_size = 16 * 1024;  // It is rounded up to whole blocks of th
 constexpr std::size_t archived_outputs_max = 128;
 constexpr std::size_t ended_outputs_max = 4;
 
-// Those of the task's own command come first.
+// The logs of the task's own command come first.
 std::vector<std::string> output_names_in(const std::string& sandbox) {
   std::vector<std::string> names;
   std::error_code error;

@@ -212,7 +212,7 @@ std::optional<LogBatch> LogMerger::take_batch() {
     lines.erase(lines.begin(), lines.end() - *options_.tail);
   if (failure() || (!is_caught_up_ && (options_.tail || lines.empty()))) return std::nullopt;
   if (is_caught_up_) {
-    // What is older than a full tail would not have been part of it.
+    // Output older than a full tail would not have been part of it.
     const bool is_full = !was_caught_up && options_.tail == lines.size();
     const WallTime since = !is_full ? WallTime() : lines.empty() ? WallTime::max() : lines[0].at;
     if (auto warning = removed_.take_warning(since)) batch_.warnings.push_back(*std::move(warning));

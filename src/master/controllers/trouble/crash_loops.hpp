@@ -19,7 +19,7 @@ class CrashLoops final : public master::Controller {
 
  private:
   struct Instance {
-    std::uint32_t crashes = 0;  // Those without a long pause between them.
+    std::uint32_t crashes = 0;  // A long pause resets the count.
     Time crashed_at{};
     std::string last{};  // Identifies the latest crash, which may be reported again.
   };
@@ -35,7 +35,7 @@ class CrashLoops final : public master::Controller {
   void on_crash(const TaskRecord&, const TaskStatus&, const std::string& error);
 
   master::ControllerContext& context_;
-  std::map<JobId, Job> jobs_;  // Those with a recent crash.
+  std::map<JobId, Job> jobs_;  // These jobs have crashed recently.
 };
 
 }  // namespace cluster::trouble

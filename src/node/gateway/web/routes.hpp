@@ -53,7 +53,7 @@ enum class WebHandler : std::uint8_t {
   backup,
 };
 
-// What a `method` does with the session of an interactive command (calls/exec_sessions.hpp).
+// A `method` does this with the session of an interactive command (calls/exec_sessions.hpp).
 enum class ExecStep : std::uint8_t { none, start, read, control };
 
 // Types are written in the notation of openapi/schemas.hpp.
