@@ -454,6 +454,32 @@ TEST_CASE("the operator chooses whether rejected credentials stop a cached image
   CHECK(cache.problems().empty());
 }
 
+TEST_CASE("a secret for another registry does not hide a malformed file of logins",
+          "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  PlayedRegistry registry(small_image());
+  auto options = cache_options(directory);
+  options.tag_age_max = {};
+  options.auth_file = directory.path() + "/auth.json";
+  const std::string content = GENERATE("", R"({"auths":{)", "[]");
+  CAPTURE(content);
+  std::ofstream(options.auth_file) << content;
+  const auto secret_for = [](const std::string& host) {
+    return R"({"auths":{")" + host + R"(":{"auth":"YTox"}}})";
+  };
+  const std::string name = registry.name();
+  ImageCache cache(options, {});
+
+  const auto image = cache.get(name, {}, secret_for("other"));
+
+  REQUIRE_FALSE(image);
+  CHECK_THAT(image.error().context, Catch::Contains(options.auth_file));
+  // The file does not matter if the secret has the login, or if the cached image is current.
+  CHECK(text_of(cache.get(name, {}, secret_for(name.substr(0, name.find('/'))))) == "hello");
+  CHECK(text_of(cache.get(name, {}, secret_for("other"))) == "hello");
+}
+
 TEST_CASE("a pull that lacks space removes unused images", "[images][cache]") {
   if (!has_skopeo()) return;
   TestDirectory directory;
