@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 // One agent with four CPUs, and one job.
 struct TroubledCluster {
-  explicit TroubledCluster(std::uint32_t format = 0)
+  explicit TroubledCluster(std::uint32_t format = 0, Duration agents_clock_error = {})
       : cluster(world, network,
                 {.agents = 1,
                  .resources = *Resources::parse("cpus:4"),
@@ -26,9 +26,9 @@ struct TroubledCluster {
     stage.resources = *Resources::parse("cpus:1");
     stage.attempts_max = 1;
     stage.kill_grace = 1min;
-    // Events are matched with jobs and tasks by time, so the clocks must roughly agree.
     for (SimMaster& one : cluster.masters()) one.process.wall_offset = 1h - one.process.offset;
-    for (SimAgent& one : cluster.agents()) one.process.wall_offset = 1h - one.process.offset;
+    for (SimAgent& one : cluster.agents())
+      one.process.wall_offset = 1h - one.process.offset + agents_clock_error;
     cluster.start_all();
     pass(40s);
   }
@@ -96,7 +96,9 @@ struct TroubledCluster {
 }  // namespace
 
 TEST_CASE("a crash loop is one event, and the next leader records its end", "[sim][trouble]") {
-  TroubledCluster run;
+  const Duration agents_clock_error = GENERATE(0min, -30min, 30min);
+  CAPTURE(agents_clock_error.count());
+  TroubledCluster run(0, agents_clock_error);
   run.plan = {.runs = 6s, .exit = {.code = 3}};
   run.stage.settings.restart.restarts_max = GENERATE(0U, 100U);
   run.submit(JobKind::service);
@@ -129,7 +131,9 @@ TEST_CASE("one crash of each instance is no crash loop", "[sim][trouble]") {
 }
 
 TEST_CASE("a new leader does not repeat lost readiness or OOM kills", "[sim][trouble]") {
-  TroubledCluster run;
+  const Duration agents_clock_error = GENERATE(0min, -30min, 30min);
+  CAPTURE(agents_clock_error.count());
+  TroubledCluster run(0, agents_clock_error);
   run.plan.healthy_for = 20s;
   HealthCheck& check = run.stage.settings.checks.emplace_back();
   check.purpose = CheckPurpose::readiness;
@@ -147,6 +151,21 @@ TEST_CASE("a new leader does not repeat lost readiness or OOM kills", "[sim][tro
   CHECK(run.count("task_unready") == 1);
   CHECK(run.count("task_ready") == 0);
   CHECK(run.count("task_oom_killed") == 3);
+}
+
+TEST_CASE("from format 11, the end of a task is never dated before its launch", "[sim][trouble]") {
+  const std::uint32_t format = GENERATE(10U, 11U);
+  TroubledCluster run(format, -30min);
+  run.plan = {.runs = 6s, .exit = {.code = 3}};
+  run.submit(JobKind::batch);
+  const WallTime launched_at = run.state().tasks().at(run.task()).launched_at;
+
+  run.pass(20s);
+
+  REQUIRE(run.count("task_failed") == 1);
+  for (const auto& [key, row] : run.state().events()) {
+    if (row.first.kind == "task_failed") CHECK((row.last_at >= launched_at) == (format == 11));
+  }
 }
 
 TEST_CASE("a long wait is one event, unless the batch makes progress", "[sim][trouble]") {

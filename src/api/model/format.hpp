@@ -33,7 +33,7 @@
 //  clusters;
 //      one entry launches or ends many tasks;
 //      drains have deadlines and can be cancelled; a kill cancels one task of an array;
-//      a gang can end with its rank 0;
+//      a gang can end with its rank 0; the event of a task's end is never dated before its launch;
 //      receipts have a table; documents tell progress from changes of their settings
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
@@ -89,6 +89,7 @@ inline constexpr std::uint32_t format_of_size_limits = 11;
 inline constexpr std::uint32_t format_of_task_batches = 11;
 inline constexpr std::uint32_t format_of_drain_deadlines = 11;
 inline constexpr std::uint32_t format_of_cancelled_tasks = 11;
+inline constexpr std::uint32_t format_of_event_times = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;
 inline constexpr std::uint32_t format_of_settings_revisions = 11;
 

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "base/check.hpp"
@@ -81,13 +82,18 @@ EventFacts event_about(const AgentRecord& agent) {
 EventFacts event_about(const ClusterState& state, const TaskRecord& task,
                        const TaskStatus& status) {
   EventFacts event;
+  WallTime earliest = task.launched_at;
   if (task.job) {
-    if (const JobRecord* job = state.find(task.job->job)) event = event_about(job->spec);
+    if (const JobRecord* job = state.find(task.job->job)) {
+      event = event_about(job->spec);
+      earliest = std::max(earliest, job->submitted_at);
+    }
     event.job = task.job->job.value();
   } else if (const FrameworkRecord* framework = state.find(task.key.framework)) {
     event.role = framework->role;
   }
-  event.at = status.at;
+  // Events are matched with jobs and tasks by time, and the agent's clock may be behind.
+  event.at = state.format() < format_of_event_times ? status.at : std::max(status.at, earliest);
   event.reason = status.reason;
   event.message = status.message;
   event.framework = task.key.framework.value();

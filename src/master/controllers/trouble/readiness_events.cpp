@@ -10,13 +10,17 @@ namespace cluster::trouble {
 
 void ReadinessEvents::on_applied(const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
-    if (event.kind == ClusterEvent::Kind::task_ended) unready_.erase(event.task);
+    if (event.kind != ClusterEvent::Kind::task_ended) continue;
+    reported_.erase(event.task);
+    unready_.erase(event.task);
   }
 }
 
 void ReadinessEvents::on_report(const TaskKey& key, const TaskStatus& status) {
+  if (!status.ready) return;
+  const bool is_first = reported_.insert(key).second;
   // A task with a reason is being restarted or stopped, which has an event of its own.
-  if (!status.ready || status.state != TaskState::running || !status.reason.empty()) return;
+  if (status.state != TaskState::running || !status.reason.empty()) return;
   if (*status.ready) {
     const auto known = unready_.extract(key);
     if (known && known.mapped().has_failed) add(key, status, known.mapped());
@@ -24,7 +28,11 @@ void ReadinessEvents::on_report(const TaskKey& key, const TaskStatus& status) {
   }
   const bool fails = names_failed_check(status);
   Unready& task = unready_.try_emplace(key, Unready{.is_starting = !fails}).first->second;
-  if (fails && !std::exchange(task.has_failed, true)) add(key, status, task);
+  if (!fails || std::exchange(task.has_failed, true)) return;
+  // Agents repeat their latest reports to a new leader.
+  const TaskRecord* record = is_first ? context_.state.find(key) : nullptr;
+  if (record == nullptr || !may_have_event(context_.state, *record, task_unready))
+    add(key, status, task);
 }
 
 void ReadinessEvents::add(const TaskKey& key, const TaskStatus& status, const Unready& unready) {
@@ -32,8 +40,6 @@ void ReadinessEvents::add(const TaskKey& key, const TaskStatus& status, const Un
   const TaskRecord* task = state.find(key);
   if (task == nullptr || task->kill_requested || state.format() < registry::format_of_events)
     return;
-  // Agents repeat their latest reports to a new leader.
-  if (!*status.ready && status.at < begun_ && may_have_event(state, *task, task_unready)) return;
   EventFacts& event = pending_.emplace_back(registry::event_about(state, *task, status));
   event.kind = *status.ready ? task_ready : task_unready;
   if (*status.ready) event.message = "its readiness checks pass";

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 
 #include "master/control/controller.hpp"
 
@@ -26,7 +27,7 @@ class ReadinessEvents final : public master::Controller {
   void add(const TaskKey&, const TaskStatus&, const Unready&);
 
   master::ControllerContext& context_;
-  const WallTime begun_ = context_.now().wall;
+  std::set<TaskKey> reported_;  // These tasks have reported their readiness to this leader.
   std::map<TaskKey, Unready> unready_;
   std::deque<EventFacts> pending_;
 };
