@@ -16,7 +16,7 @@ TOOLS = Path(sys.executable).parent
 # These get generated input only when no agent is left that could run it.
 WITHOUT_AGENT = "submit|deploy|plan|exec|remove_agent|stop_agent|drain_agent"
 NOT_GENERATED = "|".join([
-    "events|wait_job|wait_deployment|watch_deployment",  # They may wait without end.
+    "events|wait_job|wait_deployment|watch_deployment|watch_event_history",  # They may wait without end.
     "add_member|change_members",  # They can take the quorum away.
     "set_backup_schedule",  # It would use the credentials of this environment.
     "begin_login|finish_login|redeem_login_link",  # They redirect browsers, or need a provider.
@@ -32,6 +32,11 @@ SETTINGS = """
 [[operations]]
 include-operation-id = ["remove_grant", "remove_token"]
 parameters = { "path.id" = "spare" }
+
+# A generated name is no method, for which 501 is the right response. This method has arguments of many types.
+[[operations]]
+include-operation-id = "call_method"
+parameters = { "path.method" = "event_history" }
 """
 
 
