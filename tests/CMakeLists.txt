@@ -31,6 +31,8 @@ function(cluster_test name)
   cluster_unity(${name})
   cluster_cold(${name})
   cluster_precompiled(${name} cluster_precompiled_test)
+  # Catch2's macros use __FILE__. With absolute paths, a clone in another directory would miss the compiler's cache.
+  target_compile_options(${name} PRIVATE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 120)
   endif()
