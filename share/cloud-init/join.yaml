@@ -17,10 +17,10 @@ write_files:
       curl --fail --silent --show-error --location --retry 5 --retry-connrefused --output "$tarball" "$url"
       echo "$sha256  $tarball" | sha256sum --check --quiet
       tar -xf "$tarball" -C /usr/local --strip-components=1 --no-same-owner --no-overwrite-dir
-      # The masters may be booting too.
+      # The masters may be booting too. A first boot is slow, and a node that starts too late has used up its token.
       for pause in 0 5 10 30 60 120; do
         sleep "$pause"
-        if echo "$token" | /usr/local/bin/cluster join -; then
+        if echo "$token" | /usr/local/bin/cluster join --timeout=5m -; then
           rm "$0"
           exit 0
         fi

@@ -30,6 +30,14 @@ INVENTORIES = {
     "master": "[libcluster_masters]\nguest\n[libcluster_agents]\n",
     "worker": "[libcluster_masters]\nother libcluster_directory=/srv/other\n[libcluster_agents]\nguest\n",
 }
+# The node pauses for longer than `cluster join` waits by default.
+SLOW_START = """
+mkdir /run/systemd/system/cluster-node.service.d
+cat >/run/systemd/system/cluster-node.service.d/slow.conf <<'END'
+[Service]
+ExecStartPost=/bin/sh -c 'kill -STOP $MAINPID; systemd-run sh -c "sleep 45; kill -CONT $MAINPID"'
+END
+"""
 NODE_PID = "systemctl show --value --property=MainPID cluster-node"
 TASK_PID = "pgrep -fx 'sleep 98765'"
 
@@ -80,6 +88,7 @@ class Story:
         self.leave()
 
     def cloud_init_joins(self) -> None:
+        self.guest.run(SLOW_START)
         self.guest.run(f"""seed=/var/lib/cloud/seed/nocloud; mkdir -p $seed; echo 'instance-id: a' >$seed/meta-data
             sed -e 's|TARBALL_URL|file:///srv/first.tar.gz|' \\
                 -e "s|TARBALL_SHA256|$(sha256sum </srv/first.tar.gz | cut -c-64)|" \\
