@@ -1,6 +1,7 @@
 """Runs the EC2 provider and the AWS CLI against scripted responses, for the failures that moto does not have."""
 from __future__ import annotations
 
+import base64
 import http.server
 import json
 import pathlib
@@ -87,6 +88,13 @@ class Faults(unittest.TestCase):
             self.settings |= settings
             self.call("create", error(400, "VcpuLimitExceeded"))
             self.assertEqual({key: value for key, value in Handler.seen[0].items() if "Metadata" in key}, expected)
+
+    def test_a_machine_waits_five_minutes_for_its_node_unless_the_options_have_a_timeout(self) -> None:
+        for options, expected in (("--attribute a=b", "--attribute a=b --timeout=5m"), ("--timeout 9m", "--timeout 9m"),
+                                  ("--timeout=9m", "--timeout=9m")):
+            self.settings["join_options"] = options
+            self.call("create", error(400, "VcpuLimitExceeded"))
+            self.assertIn(f" join - {expected}; then", base64.b64decode(Handler.seen[0]["UserData"]).decode())
 
     def test_a_lost_response_never_counts_as_a_refusal(self) -> None:
         self.assertEqual(self.call("create", DROPPED, error(400, "VcpuLimitExceeded"))["error"], "failed")
