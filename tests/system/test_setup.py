@@ -17,9 +17,9 @@ LOCAL = ("--listen", "127.0.0.1", "--agent-port", "0", "--http-port", "0", "--se
 # Stands in for systemd.
 SYSTEMCTL = """#!/bin/sh
 case $1 in
-  restart) echo restart >>calls; setsid -f "$PROGRAM" node --dir "$PWD/node" >log 2>&1 ;;
+  restart) echo restart >>calls; test -e stuck || setsid -f "$PROGRAM" node --dir "$PWD/node" >log 2>&1 ;;
   start | enable | disable) echo "$1" >>calls ;;
-  is-active) ! grep -q '^cluster: ' log ;;
+  is-active) ! grep -qs '^cluster: ' log ;;
 esac
 """
 
@@ -151,6 +151,11 @@ class Setup(unittest.TestCase):
                     self.assertFalse(directory.exists())
         self.assertEqual(len(self.json("members")), 1)
 
+    def test_an_undone_join_says_that_it_has_used_the_token(self):
+        join = ("join", self.token(), "--dir", self.base / "undone", "--foreground", *LOCAL)
+        self.refused("counts as a use of the token", *join, "--supervisor", self.base / "missing")
+        self.refused("used up", *join)
+
     def test_a_foreign_directory_is_neither_used_nor_deleted(self):
         directory = self.base / "foreign"
         (directory / "pki").mkdir(parents=True)
@@ -196,17 +201,21 @@ class Setup(unittest.TestCase):
             (home / tool).write_text(SYSTEMCTL)
             (home / tool).chmod(0o755)
 
-        def call(*arguments):
+        def call(*arguments, says=""):
             """Returns the exit code, and what systemd was asked to do."""
             (home / "calls").write_text("")
             enter = 'mount -t tmpfs none /run && mkdir -p /run/systemd/system && mount --bind etc /etc/systemd && "$@"'
             done = subprocess.run(["unshare", "--mount", "sh", "-c", enter, "-", PROGRAM, *arguments, "--dir", "node"],
                                   cwd=home, env={"PATH": f"{home}:{os.environ['PATH']}", "PROGRAM": PROGRAM},
-                                  stdout=subprocess.DEVNULL, timeout=90 * SLOWNESS)
+                                  capture_output=True, text=True, timeout=90 * SLOWNESS)
+            self.assertIn(says, done.stderr)
             return done.returncode, (home / "calls").read_text().split()
 
         create = ("create", *LOCAL, "--port", str(free_ports(1)[0]), "--no-cgroups")
         unit = home / "etc/system/cluster-node.service"
+        (home / "stuck").touch()
+        self.assertEqual(call(*create, "--timeout", "1s", says="more --timeout"), (1, ["enable", "restart", "disable"]))
+        (home / "stuck").unlink()
         self.assertEqual(call(*create, "--supervisor", "missing"), (1, ["enable", "restart", "disable"]))
         self.assertFalse(unit.exists() or (home / "node").exists())
         self.assertEqual(call(*create), (0, ["enable", "restart"]))

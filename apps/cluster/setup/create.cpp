@@ -112,6 +112,10 @@ class MachineSetup {
     if (has_served_ || !was_unused) return code;
     const auto undone = leave_cluster(directory_, {.deletes_data = true, .is_forced = true});
     complain(undone ? "the setup of this machine was undone" : sentence_of(undone.error()));
+    if (undone && !command_.enrollment.token.empty()) {
+      complain(
+          "this attempt counts as a use of the token; `cluster join-tokens create` prints another");
+    }
     return code;
   }
 
@@ -283,8 +287,11 @@ class MachineSetup {
         return Error{Errc::cancelled, "interrupted while the node was starting"};
       if (!status && uses_unit_ && !is_unit_active())
         return Error{Errc::failed, "the node has exited"};
-      if ((status && status->state == NodeState::failed) || now > deadline) {
+      if (status && status->state == NodeState::failed)
         return Error{Errc::failed, "the node does not serve: " + lack};
+      if (now > deadline) {
+        return Error{Errc::failed,
+                     "the node does not serve: " + lack + "; a slow machine needs more --timeout"};
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(50));
     }
