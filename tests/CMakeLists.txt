@@ -9,7 +9,7 @@ if(NOT Catch2_FOUND)
   message(STATUS "Tests are not built: Catch2 is not installed (tools/setup installs it)")
   return()
 endif()
-include(Catch)
+include(discovery.cmake)
 add_library(catch_main OBJECT main.cpp)
 target_compile_features(catch_main PUBLIC cxx_std_20)
 target_compile_definitions(catch_main PUBLIC CLUSTER_CATCH_VERSION=${Catch2_VERSION_MAJOR})
@@ -39,10 +39,7 @@ function(cluster_test name)
   if(CLUSTER_SANITIZE)
     math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * 10")
   endif()
-  # SKIP_IS_FAILURE keeps Catch2 3 from replacing our SKIP_RETURN_CODE. Catch2 2 succeeds if it finds no test of
-  # the given name, as happens to names with a semicolon.
-  catch_discover_tests(${name} SKIP_IS_FAILURE TEST_PREFIX "${name}: " DISCOVERY_MODE PRE_TEST PROPERTIES
-    TIMEOUT ${ARG_TIMEOUT} PROCESSORS 2 SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "No test cases matched")
+  cluster_discover_tests(${name} ${ARG_TIMEOUT})
 endfunction()
 
 # cluster_test_paths(TARGET "MACRO=PATH"...) defines macros for absolute paths. The paths are in a small source of their
