@@ -14,4 +14,4 @@ THREADED = ("admin", "agentlib", "backups", "client", "documents", "embedding", 
 def run(_build: pathlib.Path, _cache: installation.Cache) -> None:
     build = SanitizedBuild("tsan")
     build.compile(*(f"unit_{part}" for part in THREADED))
-    build.test("the unit tests", f"^unit_({'|'.join(THREADED)}): ")
+    build.test("the unit tests", f"^unit_({'|'.join(THREADED)}):")
