@@ -214,7 +214,8 @@ class Setup(unittest.TestCase):
         create = ("create", *LOCAL, "--port", str(free_ports(1)[0]), "--no-cgroups")
         unit = home / "etc/system/cluster-node.service"
         (home / "stuck").touch()
-        self.assertEqual(call(*create, "--timeout", "1s", says="more --timeout"), (1, ["enable", "restart", "disable"]))
+        self.assertEqual(call(*create, "--timeout", "1s", says="within --timeout 1s: "),
+                         (1, ["enable", "restart", "disable"]))
         (home / "stuck").unlink()
         self.assertEqual(call(*create, "--supervisor", "missing"), (1, ["enable", "restart", "disable"]))
         self.assertFalse(unit.exists() or (home / "node").exists())

@@ -114,7 +114,8 @@ class MachineSetup {
     complain(undone ? "the setup of this machine was undone" : sentence_of(undone.error()));
     if (undone && !command_.enrollment.token.empty()) {
       complain(
-          "this attempt counts as a use of the token; `cluster join-tokens create` prints another");
+          "this attempt counts as a use of the token; if it is used up now, `cluster join-tokens "
+          "create` prints another");
     }
     return code;
   }
@@ -290,8 +291,8 @@ class MachineSetup {
       if (status && status->state == NodeState::failed)
         return Error{Errc::failed, "the node does not serve: " + lack};
       if (now > deadline) {
-        return Error{Errc::failed,
-                     "the node does not serve: " + lack + "; a slow machine needs more --timeout"};
+        return Error{Errc::failed, fmt::format("the node does not serve within --timeout {}: {}",
+                                               to_text(command_.timeout), lack)};
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(50));
     }
