@@ -28,7 +28,8 @@ libcluster_options=["--advertise", "127.0.0.1"]
 """
 INVENTORIES = {
     "master": "[libcluster_masters]\nguest\n[libcluster_agents]\n",
-    "worker": "[libcluster_masters]\nother libcluster_directory=/srv/other\n[libcluster_agents]\nguest\n",
+    "worker": "[libcluster_masters]\nother libcluster_directory=/srv/other\n[libcluster_agents]\n"
+              """guest libcluster_options='["--advertise", "127.0.0.1", "--timeout", "3m"]'\n""",
 }
 # The node pauses for longer than `cluster join` waits by default.
 SLOW_START = """

@@ -8,8 +8,9 @@
     token: "{{ libcluster_token.stdout | default('') }}"
     joins: "{{ token | length > 0 or 'joined' in libcluster_state.stdout_lines }}"
     words: "{{ ['join', '--as', libcluster_kind] + (['-'] if token else []) if joins | bool else ['create'] }}"
+    options: "{{ libcluster_options + ([] if libcluster_options | select('match', '--timeout(=|$)') | list else ['--timeout=2m']) }}"
   ansible.builtin.command:
-    argv: "{{ [libcluster_program] + words + ['--json', '--timeout=2m', '--dir', libcluster_directory] + libcluster_options }}"
+    argv: "{{ [libcluster_program] + words + ['--json', '--dir', libcluster_directory] + options }}"
     stdin: "{{ token }}"
   register: libcluster_joined
   changed_when: libcluster_joined.rc == 0 and (libcluster_joined.stdout | from_json).changed
