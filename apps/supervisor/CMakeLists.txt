@@ -46,5 +46,8 @@ cluster_unity(cluster_supervisor)
 if(NOT CLUSTER_SANITIZE)
   target_compile_options(cluster_supervisor PRIVATE -Os -ffunction-sections -fdata-sections)
   target_link_options(cluster_supervisor PRIVATE -static -Wl,--gc-sections)
+elseif(CLUSTER_SANITIZE MATCHES thread)  # TSan starts a thread, and only a process without one can enter a user namespace.
+  target_compile_options(cluster_supervisor PRIVATE -fno-sanitize=thread)
+  target_link_options(cluster_supervisor PRIVATE -fno-sanitize=thread)
 endif()
 install(TARGETS cluster_supervisor DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/cluster COMPONENT program)
