@@ -1,4 +1,5 @@
 // Tests the effect of the output limit on files and their readers.
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 
@@ -25,7 +26,11 @@ class OutputWorld {
       : limiter(directory.path(), limit, Logger(warnings, "agent"), std::move(release)) {
     std::filesystem::create_directories(sandbox);
   }
-  void look() { limiter.look(now_ += 2s); }
+  // `begin` and `end` read the real clock, so this one must stay ahead of it.
+  void look() {
+    now_ = std::max(now_, OutputLimiter::Clock::now()) + 2s;
+    limiter.look(now_);
+  }
   void write(std::uint64_t offset, std::size_t size, const char* file = "stdout") const {
     std::ofstream(sandbox + "/" + file, std::ios::binary | std::ios::app) << counted(offset, size);
   }
