@@ -105,8 +105,8 @@ std::vector<EventFacts> service_events(const ClusterState& state, const SetDocum
   if (!service_of_document(command.name)) return {};
   const auto after = parse_service_record(command.value.view());
   if (!after) return {};
-  const ServiceRecord& before =
-      documents::services.read(state.documents().get(command.name)).or_empty();
+  const auto stored = documents::services.read(state.documents().get(command.name));
+  const ServiceRecord& before = stored.or_empty();
   ServiceComparison comparison{state, before, *after, command.jobs, at};
   comparison.compare_deployments();
   comparison.compare_scale();

@@ -54,7 +54,8 @@ class AuthorityActor final : public Actor {
     if (documents::authority.has_name(event.document)) check_rotation(state);
     const auto id = documents::identities.key_of(event.document);
     if (!id) return;
-    const pki::IdentityRecord& identity = documents::identities.find(state, *id).or_empty();
+    const auto stored = documents::identities.find(state, *id);
+    const pki::IdentityRecord& identity = stored.or_empty();
     if (identity.info.is_revoked && revoked_.insert(*id).second)
       scene_.coverage.count("an agent was revoked");
     if (!identity.info.is_revoked && revoked_.contains(*id))
@@ -69,7 +70,8 @@ class AuthorityActor final : public Actor {
     const auto authority = documents::authority.find(state);
     if (!authority || authority->stage != RotationStage::none)
       return "the CA is missing or rotates";
-    const auto& published = documents::revocations.find(state).or_empty().revoked;
+    const auto revocations = documents::revocations.find(state);
+    const auto& published = revocations.or_empty().revoked;
     for (const auto& [id, agent] : state.agents()) {
       const std::string key = key_of(id);
       const bool has_left = agent.state == AgentRecord::State::gone;

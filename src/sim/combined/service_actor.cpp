@@ -118,7 +118,8 @@ class ServiceActor final : public Actor {
     if (!service) return "does not exist";
     if (is_deploying(*service) || has_failed(*service))
       return "has not been deployed" + scene_.why_waiting(name);
-    const ServiceVolumes& volumes = documents::volumes.find(state, name).or_empty();
+    const auto stored = documents::volumes.find(state, name);
+    const ServiceVolumes& volumes = stored.or_empty();
     if (std::ranges::any_of(volumes.moves, is_under_way)) return "still moves: " + to_json(volumes);
     std::uint32_t running = 0;
     for (const auto& [key, task] : state.tasks()) {

@@ -79,7 +79,8 @@ void VolumeChecker::on_entry(const std::vector<ClusterEvent>& events, const Clus
 }
 
 void VolumeChecker::on_restored_event(const ClusterEvent& event, const ClusterState& state) {
-  const ServiceVolumes& volumes = documents::volumes.find(state, service_).or_empty();
+  const auto stored = documents::volumes.find(state, service_);
+  const ServiceVolumes& volumes = stored.or_empty();
   for (const VolumeHome& home : volumes.homes) {
     if (!witnesses_.know_newer(state, home)) continue;
     coverage_.count("an agent knew a newer volume than the restored masters");
