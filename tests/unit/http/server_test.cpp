@@ -293,15 +293,17 @@ TEST_CASE("many streams send the same chunks, and older clients get them without
 }
 
 TEST_CASE("closing a stream ends the response and the connection", "[http][server]") {
-  auto server = server_with([](const HttpRequest&, const std::shared_ptr<HttpReply>& reply) {
+  std::promise<bool> wrote_after_close;
+  auto server = server_with([&](const HttpRequest&, const std::shared_ptr<HttpReply>& reply) {
     const auto stream = reply->stream({});
     stream->write("x");
     stream->close();
-    CHECK(!stream->write("y"));
+    wrote_after_close.set_value(stream->write("y"));
   });
   Client client(server->endpoint());
   client.send("GET / HTTP/1.1\r\n\r\n");
   CHECK(client.read_all().ends_with("\r\n\r\n1\r\nx\r\n0\r\n\r\n"));
+  CHECK(!wrote_after_close.get_future().get());
 }
 
 TEST_CASE("a client that does not read is disconnected", "[http][server]") {

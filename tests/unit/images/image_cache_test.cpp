@@ -3,6 +3,8 @@
 #include <spawn.h>
 #include <sys/wait.h>
 
+#include <future>
+
 #include "agentlib/container/ids.hpp"
 #include "agentlib/image/image_cache.hpp"
 #include "base/files/record_fields.hpp"
@@ -190,18 +192,20 @@ TEST_CASE("a cancelled pull ends although the registry does not answer, and can 
   ImageCache cache(cache_options(directory), {});
   std::stop_source stop;
   std::atomic<bool> has_progress{false};
-  std::thread task([&] {
-    auto image = cache.get(
-        registry.name(), {.cancel = stop.get_token(), .on_progress = [&](const std::string& text) {
-                            CHECK(text.find("pulling 127.0.0.1") == 0);
-                            has_progress = true;
-                          }});
-    REQUIRE_FALSE(image);
-    CHECK(image.error().code == Errc::cancelled);
+  std::vector<std::string> progress;
+  const auto note = [&](const std::string& text) {
+    progress.push_back(text);
+    has_progress = true;
+  };
+  auto pull = std::async(std::launch::async, [&] {
+    return cache.get(registry.name(), {.cancel = stop.get_token(), .on_progress = note});
   });
   CHECK(eventually([&] { return has_progress.load(); }));
   stop.request_stop();
-  task.join();
+  const auto image = pull.get();
+  for (const std::string& text : progress) CHECK(text.find("pulling 127.0.0.1") == 0);
+  REQUIRE_FALSE(image);
+  CHECK(image.error().code == Errc::cancelled);
   registry.hangs = false;
   CHECK(text_of(cache.get(registry.name(), {})) == "hello");
 }
