@@ -140,7 +140,7 @@ class JsonRenderer {
 std::string Package::name() const { return text_of(definition, "name"); }
 std::string Package::version() const { return text_of(definition, "version"); }
 
-const Json& member_of(const Json& object, const std::string& name) {
+const Json& member_of(const Json& object, std::string_view name) {
   static const Json none;
   const auto found = object.find(name);
   return found == object.end() ? none : *found;

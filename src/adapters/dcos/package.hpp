@@ -22,7 +22,7 @@ struct Package {
 };
 
 // These return null or "" if the member is missing, or if `object` is none.
-const Json& member_of(const Json& object, const std::string& name);
+const Json& member_of(const Json& object, std::string_view name);
 std::string text_of(const Json& object, const std::string& name);
 
 // Adds the defaults of the JSON schema to the options, and validates the result.
