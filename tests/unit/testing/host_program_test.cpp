@@ -21,6 +21,14 @@ using testing::LocalCluster;
 
 namespace {
 
+#if defined(__SANITIZE_THREAD__)
+constexpr bool has_thread_sanitizer = true;
+#elif defined(__clang__)
+constexpr bool has_thread_sanitizer = __has_feature(thread_sanitizer);
+#else
+constexpr bool has_thread_sanitizer = false;
+#endif
+
 std::size_t entries_of(const char* directory) {
   std::filesystem::directory_iterator begin(directory);
   return static_cast<std::size_t>(std::distance(begin, std::filesystem::directory_iterator()));
@@ -174,7 +182,7 @@ TEST_CASE("a child of fork is refused every call, may destroy everything, and di
     lock.reset();
     registry.reset();
     log.reset();
-    {
+    if (!has_thread_sanitizer) {  // It ends a child of a threaded program that starts a thread.
       LocalCluster own(1);
       auto its_log = Log::open(own.runtime(0), own.log_options(0));
       if (!its_log || !its_log->append(Bytes("of the child"), {.timeout = 60s}).get()) wrong += 100;
