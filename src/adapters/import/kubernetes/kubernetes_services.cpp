@@ -118,7 +118,8 @@ SelectedPods select_pods(Objects& objects, const std::string& space, Texts selec
         (!name || name.mapped() == one.object->name + "-" + index))
       pods.workloads.push_back(i);
   }
-  return pods.workloads.size() == 1 ? pods : SelectedPods();
+  if (pods.workloads.size() != 1) return {};
+  return pods;
 }
 
 // An alias stands for all instances, so clients get links to the pod's name below an alias.
