@@ -61,6 +61,7 @@ class Registries {
     options.log.election_timeout = 3s;
     options.log.heartbeat_interval = 50ms;
     options.log.request_timeout = 60s;
+    options.log.disk_stall_timeout = 60s;  // A busy machine must not change the leader.
     options.progress_interval = 100ms;
     if (change_) change_(options);
     auto registry = Registry::open(runtime_, options);
