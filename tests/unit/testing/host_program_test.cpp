@@ -164,6 +164,7 @@ TEST_CASE("a child of fork is refused every call, may destroy everything, and di
   REQUIRE(log->append(Bytes("x"), {.timeout = 60s}).get());
   std::optional<Lock> lock;
   lock.emplace(Lock::acquire(*registry, "l").get().value());
+  if (has_thread_sanitizer) MARK_SKIPPED("the child's log: TSan allows no threads after a fork");
 
   pid_t child = ::fork();
   if (child == 0) {
@@ -182,7 +183,7 @@ TEST_CASE("a child of fork is refused every call, may destroy everything, and di
     lock.reset();
     registry.reset();
     log.reset();
-    if (!has_thread_sanitizer) {  // It ends a child of a threaded program that starts a thread.
+    if (!has_thread_sanitizer) {
       LocalCluster own(1);
       auto its_log = Log::open(own.runtime(0), own.log_options(0));
       if (!its_log || !its_log->append(Bytes("of the child"), {.timeout = 60s}).get()) wrong += 100;
