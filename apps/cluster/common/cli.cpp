@@ -116,8 +116,10 @@ CliCommand CliCommand::add_kind(const std::string& name, const std::string& help
                                 const std::function<int()>& run,
                                 const std::function<void(CliCommand)>& describe) const {
   const CliCommand kind = add(name, help, run);
-  describe(kind);
+  // In this order, because CLI11 2.4 refuses a new option that is named like an argument of the
+  // parent, as in `tasks [job]` and `tasks list --job`.
   describe(kind.add("list", "List them (the default subcommand)", run));
+  describe(kind);
   return kind;
 }
 CliCommand CliCommand::command(const std::string& name) const {

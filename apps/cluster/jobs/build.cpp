@@ -45,10 +45,11 @@ void add_build(CliCommand program) {
   ImageBuild& build = options->build;
   command.option("name", build.name, "The image's name").not_empty().required();
   command
-      .option("context", build.context,
-              "A directory or the URL of a Git repository; default: the working directory")
+      .option("source", build.context,
+              "The build context: a directory or the URL of a Git repository; default: the working "
+              "directory")
       .not_empty();
-  command.option("--file", build.dockerfile, "The Dockerfile, relative to the context");
+  command.option("--file", build.dockerfile, "The Dockerfile, relative to the build context");
   command.option("--target", build.target, "The stage to build; default: the last");
   command.option("--build-arg", options->arguments, "NAME=VALUE for an ARG; may be repeated");
   command.option("--platform", build.platform,

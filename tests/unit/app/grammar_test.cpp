@@ -77,6 +77,25 @@ TEST_CASE("every query and change has --json and the options that find a cluster
   }
 }
 
+// CLI11 2.4 throws on these while the program starts. Debian 12's version accepts them.
+TEST_CASE("no other option is named like an argument of its command or of the parent",
+          "[app][grammar]") {
+  for (const auto& [path, command] : all_commands()) {
+    for (const OptionInfo& argument : command->arguments) {
+      const std::string option = "--" + argument.names.front();
+      INFO(path << ": " << option);
+      const OptionInfo* namesake = command->option(option);
+      // "job,--job" is one option with both names.
+      CHECK((namesake == nullptr || namesake->help == argument.help));
+      for (const CommandInfo& inner : command->commands) {
+        INFO(inner.name);
+        // `add_kind` avoids the conflict for its `list`.
+        CHECK((inner.option(option) == nullptr || (inner.name == "list" && namesake != nullptr)));
+      }
+    }
+  }
+}
+
 TEST_CASE("every change that takes time has the same --wait", "[app][grammar]") {
   const CommandsByPath all = all_commands();
   for (const auto& [path, command] : all) {
