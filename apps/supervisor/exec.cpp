@@ -98,7 +98,7 @@ void reset_signals() {
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
-// The exit code of a check. https needs the machine's curl, because this program has no TLS.
+// The exit code of a check.
 int check(const Request& request) {
   reset_signals();
   const auto& arguments = request.arguments;
@@ -106,17 +106,7 @@ int check(const Request& request) {
   if (request.way == exec_tcp) return check_tcp(port) ? 0 : 1;
   const std::string path = arguments.size() > 1 ? arguments[1] : "/";
   if (request.way == exec_http) return check_http(port, path) ? 0 : 1;
-  const std::string url = "https://localhost:" + arguments[0] + path;
-  std::vector<std::string> command = {"curl", "-q", "-gfsSk",    "--noproxy",
-                                      "*",    "-o", "/dev/null", url};
-  ::syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);
-  std::string search = "PATH=/usr/local/bin:/usr/bin:/bin";
-  char* environment[] = {search.data(), nullptr};
-  ::environ = environment;
-  ::execvp("curl", pointers(command).data());
-  std::fprintf(stderr, "https checks need the program curl on the agent's machine: %s\n",
-               std::strerror(errno));
-  return 1;
+  return check_https(port, path) ? 0 : 1;
 }
 
 void complain(const std::string& what) {

@@ -9,7 +9,9 @@ HTTPS_SERVER = """
 import http.server, ssl
 class Quiet(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        self.send_response(200 if self.path == "/good" else 500)
+        self.send_response(500 if self.path == "/bad" else 200)
+        if self.path == "/truncated":
+            self.send_header("Content-Length", "10")
         self.end_headers()
     def log_message(self, *arguments):
         pass
@@ -76,7 +78,7 @@ class MonitorTest(ClusterTest):
             file.write(HTTPS_SERVER.replace("CERT", certificate).replace("KEY", key)
                        .replace("PORT", str(port)))
         os.chmod(self.cluster.base, 0o755)
-        for path, is_ready in (("/good", True), ("/bad", False)):
+        for path, is_ready in (("/good", True), ("/truncated", True), ("/bad", False)):
             job = self.cluster.submit(
                 f'name = "https"\nkind = "service"\nshell = "exec /usr/bin/python3 {script}"\n'
                 f'cpus = 0.1\nmem = 128\n[[checks]]\nkind = "https"\nport = {port}\n'

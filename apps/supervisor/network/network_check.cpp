@@ -1,8 +1,13 @@
 #include "network/network_check.hpp"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netinet/in.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -50,6 +55,23 @@ int connect_to(std::uint16_t port) {
   return file;
 }
 
+bool is_healthy(int status) { return status >= 200 && status < 400; }
+
+// curl writes the answer's status to `output`, and the reason for a failure to standard error.
+[[noreturn]] void become_curl(const std::string& url, int output) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  ::dup2(output, STDOUT_FILENO);
+  ::syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);
+  std::string search = "PATH=/usr/local/bin:/usr/bin:/bin";
+  char* environment[] = {search.data(), nullptr};
+  ::environ = environment;
+  ::execlp("curl", "curl", "-q", "-gfsSk", "--noproxy", "*", "-o", "/dev/null", "-w",
+           "%{http_code}", url.c_str(), nullptr);
+  std::fprintf(stderr, "https checks need the program curl on the agent's machine: %s\n",
+               std::strerror(errno));
+  ::_exit(1);
+}
+
 }  // namespace
 
 bool check_tcp(std::uint16_t port) {
@@ -81,8 +103,24 @@ bool check_http(std::uint16_t port, const std::string& path) {
   ::close(file);
   if (answer.rfind("HTTP/1.", 0) != 0) return complain(port, "the answer is not HTTP");
   const int status = std::atoi(answer.c_str() + 9);
-  if (status >= 200 && status < 400) return true;
+  if (is_healthy(status)) return true;
   return complain(port, "GET " + path + " returned status " + std::to_string(status));
+}
+
+bool check_https(std::uint16_t port, const std::string& path) {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return complain(port, std::strerror(errno));
+  const pid_t curl = ::fork();
+  if (curl < 0) return complain(port, std::string("cannot start curl: ") + std::strerror(errno));
+  if (curl == 0) become_curl("https://localhost:" + std::to_string(port) + path, ends[1]);
+  ::close(ends[1]);
+  // The exit code does not count: curl also fails if the body is incomplete, and newer versions if
+  // the server ends TLS without close_notify, as Python's does.
+  ::waitpid(curl, nullptr, 0);
+  char status[4] = {};
+  const bool has_status = ::read(ends[0], status, sizeof status - 1) > 0;
+  ::close(ends[0]);
+  return has_status && is_healthy(std::atoi(status));
 }
 
 std::string why_no_connection(const std::string& address, const std::string& port) {
