@@ -189,6 +189,17 @@ class KeptDirectoryTest(unittest.TestCase):
                 self.assertEqual(self.value(copy, "k"), "copy")
                 self.down(copy)
 
+    def test_an_incomplete_copy_is_refused_with_the_missing_masters(self):
+        one = self.make("one", "3", "1")
+        self.down(one)
+        copy = self.base + "/copy"
+        subprocess.run(["cp", "-a", one, copy], check=True)
+        for name in ("master-2", "master-3"):
+            shutil.rmtree(f"{copy}/{name}")
+        _, done = self.up("copy", check=False)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertRegex(done.stderr, "only 1 of 3 .*master-2 is no member.*master-3 is no member")
+
     def test_a_hard_linked_copy_leaves_the_original_alone(self):
         one = self.make("one", agents="1", k="original")
         self.start_sleeper(one)
@@ -489,10 +500,10 @@ class KeptDirectoryTest(unittest.TestCase):
         directory = self.base + "/c"
         self.clusters.append(directory)
         # The program's timers do not work under faketime, so this call only creates the
-        # certificates.
+        # certificates. Faked times of files would make the directory look like a copy later.
         subprocess.run(["faketime", "-f", "+2d", PROGRAM, "up", "--dir", directory, "--masters", "1",
                         "--agents", "1", "--keep", "--timeout", "2s"], capture_output=True,
-                       timeout=100, check=False)
+                       env={**os.environ, "NO_FAKE_STAT": "1"}, timeout=100, check=False)
         self.up("c")
         self.assertEqual(program("run", "--dir", directory, "--", "echo", "1").stdout, "1\n")
 

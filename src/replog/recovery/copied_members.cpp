@@ -21,17 +21,21 @@ Copies inspect(const std::vector<CopiedMember>& members) {
   Copies copies;
   for (const CopiedMember& member : members) {
     auto found = inspect_directory(member.from, InspectionDepth::quick);
-    if (!found && found.error().code == Errc::not_found) continue;
-    copies.has_any = true;
+    const bool is_missing = !found && found.error().code == Errc::not_found;
+    if (!is_missing) copies.has_any = true;
     std::string problem;
-    if (!found) {
+    if (is_missing) {
+      problem = member.from + " is no member's directory";
+    } else if (!found) {
       problem = found.error().context;
     } else if (found->fatal) {
       problem = found->fatal->context;
     } else if (!found->recovered.damaged.empty()) {
       problem = member.from + ": log entry " + to_field(found->recovered.damaged.front().first) +
                 " is damaged";
-    } else if (!found->recovered.configuration.is_empty()) {
+    } else if (found->recovered.configuration.is_empty()) {
+      problem = member.from + " has not joined the cluster yet";
+    } else {
       copies.sound.emplace(member.id, *std::move(found));
     }
     if (!problem.empty()) copies.problems += (copies.problems.empty() ? "" : "; ") + problem;
