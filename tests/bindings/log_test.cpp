@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 
 #include "tests/bindings/calls.hpp"
+#include "tests/unit/thread_count.hpp"
 
 using namespace cluster::test;
 using Catch::Contains;
@@ -329,8 +330,8 @@ TEST_CASE("what is opened and closed again leaves no descriptor and no thread", 
   };
   once();  // Creates what a process creates only once.
   const std::size_t descriptors = entries_of("/proc/self/fd");
-  const std::size_t threads = entries_of("/proc/self/task");
+  const auto threads = cluster::test::count_threads();
   for (int i = 0; i < 20; ++i) once();
   CHECK(entries_of("/proc/self/fd") == descriptors);
-  CHECK(entries_of("/proc/self/task") == threads);
+  CHECK(cluster::test::threads_fall_to(threads));
 }

@@ -10,6 +10,7 @@
 
 #include "cluster/testing.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/thread_count.hpp"
 
 namespace cluster::embedding_test {
 
@@ -35,12 +36,16 @@ bool fails_with(const Result<T>& result, Errc code) {
 inline std::ptrdiff_t count_files(const char* directory) {
   return std::distance(std::filesystem::directory_iterator(directory), {});
 }
-inline std::ptrdiff_t count_threads() { return count_files("/proc/self/task"); }
+using test::count_threads;
+using test::threads_fall_to;
 
 inline bool eventually(const std::function<bool()>& is_true) {
   const auto end = std::chrono::steady_clock::now() + patient.timeout;
-  while (!is_true() && std::chrono::steady_clock::now() < end) std::this_thread::yield();
-  return is_true();
+  while (!is_true()) {
+    if (std::chrono::steady_clock::now() > end) return false;
+    std::this_thread::yield();
+  }
+  return true;
 }
 
 inline LogHostOptions host_options_of(const LogOptions& log) {

@@ -33,7 +33,7 @@ TEST_CASE("a runtime, a host, its log and a client end in every order", "[embedd
                                                  std::move(log), std::move(client)};
     for (const std::size_t next : order) objects[next].reset();
 
-    REQUIRE(eventually([&] { return count_threads() <= threads; }));
+    REQUIRE(threads_fall_to(threads));
     CHECK((appended.is_done() && sent.is_done() && read.is_done()));
     CHECK(fails_with(entries.next().get(), Errc::closed));
   } while (std::next_permutation(order.begin(), order.end()));
@@ -82,7 +82,7 @@ TEST_CASE("a callback may destroy the log and the runtime", "[embedding]") {
   if (where != "apply") proposed.then([&](const auto&) { destroy(); });
 
   destroyed.get_future().wait();
-  CHECK(eventually([&] { return count_threads() <= threads; }));
+  CHECK(threads_fall_to(threads));
 }
 
 TEST_CASE("a forked child gets errors from hosts, logs, readers and clients", "[embedding]") {

@@ -64,7 +64,7 @@ TEST_CASE("a node and each of its clients may be the last to end", "[embedding]"
   objects.push_back(objects[last]);
   for (auto& object : objects) object.reset();
 
-  REQUIRE(eventually([&] { return count_threads() <= threads; }));
+  REQUIRE(threads_fall_to(threads));
   CHECK((status.is_done() && value.is_done() && changes.is_done()));
 }
 

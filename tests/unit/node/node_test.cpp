@@ -20,6 +20,7 @@
 #include "node/admin_socket.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/sockets.hpp"
+#include "tests/unit/thread_count.hpp"
 
 using namespace cluster;
 using Catch::Contains;
@@ -480,9 +481,9 @@ TEST_CASE("nodes open and close again and again and leave nothing behind", "[nod
   for (int i = 0; i < 5; ++i) cycle();
   const auto memory = memory_in_use();
   const auto descriptors = entries_of("/proc/self/fd");
-  const auto threads = entries_of("/proc/self/task");
+  const auto threads = cluster::test::count_threads();
   for (int i = 0; i < cycles; ++i) cycle();
   CHECK(entries_of("/proc/self/fd") == descriptors);
-  CHECK(entries_of("/proc/self/task") == threads);
+  CHECK(cluster::test::threads_fall_to(threads));
   CHECK(memory_in_use() < memory + (64u << 10));
 }

@@ -14,6 +14,7 @@
 #include "cluster/recipes.hpp"
 #include "cluster/testing.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/thread_count.hpp"
 
 using namespace cluster;
 using namespace std::chrono_literals;
@@ -111,15 +112,10 @@ TEST_CASE("sixty openings of a log or a registry leave no descriptor and no thre
   };
   for (int i = 0; i < 6; ++i) cycle(i);
   std::size_t descriptors = entries_of("/proc/self/fd");
-  std::size_t threads = entries_of("/proc/self/task");
+  const auto threads = test::count_threads();
   for (int i = 0; i < 60; ++i) cycle(i);
   CHECK(entries_of("/proc/self/fd") == descriptors);
-  // The system may still list a thread for a moment after the thread was joined.
-  const auto limit = std::chrono::steady_clock::now() + 60s;
-  while (entries_of("/proc/self/task") > threads && std::chrono::steady_clock::now() < limit) {
-    std::this_thread::yield();
-  }
-  CHECK(entries_of("/proc/self/task") <= threads);
+  CHECK(test::threads_fall_to(threads));
 }
 
 TEST_CASE("a runtime leaves no work in an executor that it borrowed", "[testing][host]") {
