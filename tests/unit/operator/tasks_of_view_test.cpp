@@ -60,6 +60,18 @@ TEST_CASE("tasks that wait come first, then those of the state, then the history
   CHECK(world.ids({}, registry::CallerRights()).empty());
 }
 
+TEST_CASE("a query finds a task that was launched before its view was taken", "[operator]") {
+  TaskWorld world;
+  const std::string id = GENERATE("run", "end", "old");
+  CAPTURE(id);
+  const wire::GetTask get{key("f", id)};
+  const wire::AdminBody found = answer(get, world.view);
+  REQUIRE(found.is<wire::TaskAnswer>());
+  CHECK(found.get<wire::TaskAnswer>().row.agent == AgentId("a"));
+  CHECK(answer(get, world.view, registry::CallerRights()).is<wire::Failure>());
+  CHECK(answer(wire::GetTask{key("other", id)}, world.view).is<wire::Failure>());
+}
+
 TEST_CASE("a task has its agent's latest report, and is being killed after a request",
           "[operator]") {
   TaskWorld world;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -54,8 +55,7 @@ std::optional<wire::TaskSpan> wait_of(const ClusterState& state, const TaskRecor
 }
 
 // Returns what the task has written to the file CLUSTER_RESULT.
-Bytes result_of_attempt(const ClusterState& state, const JobRef& ref) {
-  const JobRecord* job = state.find(ref.job);
+Bytes result_of_attempt(const JobRecord* job, const JobRef& ref) {
   if (job == nullptr || ref.stage >= job->tasks.size() || ref.index >= job->tasks[ref.stage].size())
     return {};
   const JobTask& task = job->tasks[ref.stage][ref.index];
@@ -76,6 +76,32 @@ AccessObject owner_of_task_files(const ClusterState& state, const TaskRecord& ta
   if (job != nullptr && is_terminal(task.status.state) && task.launched_at < job->submitted_at)
     return registry::object_of(task.job, nullptr);
   return registry::object_of(state.tables(), task.job, state.find(task.key.framework));
+}
+
+// The view is taken after the request has arrived, so the task may have been launched in between.
+wire::AdminBody answer_if_launched(const TaskKey& wanted, const View& view,
+                                   const CallerRights& rights) {
+  const TasksOfView tasks(view, rights);
+  std::optional<KnownTask> found;
+  tasks.each({.waiting = false}, [&](const KnownTask& task) {
+    const bool is_framework = !wanted.framework || task.key().framework == wanted.framework;
+    if (is_framework && task.key().task == wanted.task) found = task;
+    return !found;
+  });
+  if (!found) return wire::Failure{no_task(wanted)};
+  const TaskRecord& task = *found->record;
+  const AccessObject object = registry::object_of(view.state, task.job, found->framework);
+  wire::TaskAnswer answer{.row = tasks.row(*found),
+                          .role = tasks.role_of(*found),
+                          .spec = rights.allows(Right::exec, object)
+                                      ? task.own_spec()
+                                      : without_environment(task.own_spec()),
+                          .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
+  std::ranges::copy(found->steps(), std::back_inserter(answer.steps));
+  if (task.job && rights.allows(Right::output, object)) {
+    answer.row.status.data = result_of_attempt(view.state.jobs.get(task.job->job), *task.job);
+  }
+  return answer;
 }
 
 }  // namespace
@@ -143,7 +169,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
   if (task.job) answer.row.status.data = {};
   if (rights.allows(Right::output, registry::object_of(state.tables(), task.job, framework)) &&
       task.job) {
-    answer.row.status.data = result_of_attempt(state, *task.job);
+    answer.row.status.data = result_of_attempt(state.find(task.job->job), *task.job);
   }
   const master::Activity& activity = core.activity();
   std::vector<TaskDetails::Step> steps = task.details->steps;
@@ -165,7 +191,7 @@ wire::AdminBody answer(const wire::GetTask& request, const View& view, const Cal
       row != view.waiting.end() &&
       (!request.task.framework || request.task.framework == row->key.framework) &&
       rights.allows(Right::view, registry::object_of(view.state, row->job, nullptr));
-  if (!is_found) return wire::Failure{no_task(request.task)};
+  if (!is_found) return answer_if_launched(request.task, view, rights);
   wire::TaskAnswer answer{.row = OfferHolders(view, rights).explained(*row)};
   answer.row.standing = standing_of(registry::stage_of(view.state, row->job));
   answer.role = answer.row.standing.role;

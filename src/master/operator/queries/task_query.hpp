@@ -27,7 +27,7 @@ Result<TaskKey> find_task(const ClusterState&, const registry::CallerRights&,
 // environment.
 wire::TaskAnswer answer(const ClusterState&, const master::Core&, const registry::CallerRights&,
                         const TaskKey& key);
-// Answers for a task that is not launched yet.
+// Answers for a task that was not launched yet when the request arrived.
 wire::AdminBody answer(const wire::GetTask&, const View&, const registry::CallerRights&);
 
 }  // namespace cluster::operators
