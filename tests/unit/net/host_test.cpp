@@ -14,6 +14,7 @@
 
 #include "runtime/net/threads/alarm.hpp"
 #include "tests/unit/net/support.hpp"
+#include "tests/unit/thread_count.hpp"
 
 using namespace net_test;
 using cluster::Op;
@@ -252,10 +253,10 @@ TEST_CASE("two hundred runtimes leave no thread and no descriptor behind", "[net
   };
   cycle();
   auto descriptors = directory_entries("/proc/self/fd").size();
-  auto threads = directory_entries("/proc/self/task").size();
+  auto threads = cluster::test::count_threads();
   for (int i = 0; i < 200; ++i) cycle();
   CHECK(directory_entries("/proc/self/fd").size() == descriptors);
-  CHECK(eventually([&] { return directory_entries("/proc/self/task").size() == threads; }));
+  CHECK(eventually([&] { return cluster::test::count_threads() == threads; }));
 }
 
 TEST_CASE("every descriptor of a runtime is closed in a program it executes", "[net][host]") {
