@@ -92,6 +92,7 @@ std::vector<std::string> fuzz_corpus() {
   add(0,
       "shell = \"a {{ day }} {{.x}} {{day}}\"\nmem = \"{{mem}}\"\n[parameters]\nday = 2026-01-31\n"
       "mem = { default = 64, description = \"MiB\" }\n");
+  add(0, "[[a.\"b.\\\"\".'c']] # '\nd.e = [{ f.g = \"\"\"h\"\"\"\", i.j = ['''k''', 1.5] }]\n");
   const std::string job = "shell = \"\xc3\xbc\"\ninstances = \"3\"\n";
   add(0, "\xef\xbb\xbf" + job);
   std::string utf16 = "\xff\xfe";

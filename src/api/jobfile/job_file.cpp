@@ -13,6 +13,7 @@
 #include "api/jobfile/job_defaults.hpp"
 #include "api/jobfile/job_id.hpp"
 #include "api/jobfile/json_job.hpp"
+#include "api/jobfile/toml_nesting.hpp"
 #include "api/jobfile/toml_reader.hpp"
 #include "api/jobfile/volume_targets.hpp"
 #include "api/model/project.hpp"
@@ -580,6 +581,24 @@ std::string advice_for(std::string_view problem, std::string_view text,
   return is_letter ? "; put text in double quotes" : "";
 }
 
+// All TOML goes through this, because the parser alone would overflow the stack.
+toml::parse_result parse_toml(std::string_view text, std::string_view file_name = {}) {
+  const auto excess = find_excess_nesting(text);
+  if (!excess) return toml::parse(text, file_name);
+  toml::source_position at{1, 1};
+  for (const char one : text.substr(0, *excess)) {
+    const bool continues_character = (one & 0xc0) == 0x80;
+    if (!continues_character) ++at.column;
+    if (one == '\n') at = {at.line + 1, 1};
+  }
+  // After a mistake such as a missing quote, the text may only seem to be nested.
+  auto before = toml::parse(text.substr(0, *excess + 1), file_name);
+  if (!before && before.error().source().begin.line < at.line) return before;
+  return toml::parse_result(toml::parse_error(
+      fmt::format("keys and values are nested too deeply; the limit is {} levels", toml_levels_max),
+      at));
+}
+
 }  // namespace
 
 Result<JobSpec> parse_job(std::string_view bytes, std::string_view file_name) {
@@ -596,7 +615,7 @@ Result<JobFile> parse_job_file(std::string_view bytes, std::string_view file_nam
   }
   if (is_json_job(*text)) return parse_json_job(*text, file_name, use, parameters);
   JobReader reader(file_name, use);
-  auto parsed = toml::parse(*text, file_name);
+  auto parsed = parse_toml(*text, file_name);
   if (!parsed) {
     const toml::source_position at = parsed.error().source().begin;
     const std::string problem(parsed.error().description());
@@ -609,14 +628,14 @@ Result<JobFile> parse_job_file(std::string_view bytes, std::string_view file_nam
 }
 
 Result<std::string> json_of_document(std::string_view toml, std::string_view file_name) {
-  const auto parsed = toml::parse(toml, file_name);
+  const auto parsed = parse_toml(toml, file_name);
   if (parsed) return printed(json_of_toml(parsed.table()));
   return TomlReader(file_name).error_at(parsed.error().source().begin,
                                         parsed.error().description());
 }
 
 std::string json_of_value(std::string_view toml) {
-  auto parsed = toml::parse("value = " + std::string(toml));
+  auto parsed = parse_toml("value = " + std::string(toml));
   const toml::node* value = parsed ? parsed.table().get("value") : nullptr;
   return value == nullptr ? "" : printed(json_of_toml(*value));
 }

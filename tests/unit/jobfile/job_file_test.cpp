@@ -2,6 +2,8 @@
 #include "api/jobfile/job_file.hpp"
 
 #include "base/text/duration_form.hpp"
+#include "cluster/client/pools.hpp"
+#include "cluster/setting_text.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -18,7 +20,51 @@ std::string refusal_of(std::string_view text) {
   return job.error().context;
 }
 
+std::string repeated_text(std::string_view part, int times) {
+  std::string text;
+  while (times-- > 0) text += part;
+  return text;
+}
+
 }  // namespace
+
+TEST_CASE("deep keys are refused wherever TOML is read", "[jobfile][job_file]") {
+  const std::string key = repeated_text("a.", 100'000) + "a";
+  const std::string short_key = repeated_text("a.", 60) + "a";
+  std::vector<std::string> values{
+      "{" + key + " = 1}", "[{b = 1, " + key + " = 1}]",
+      repeated_text("{" + short_key + " = ", 250) + "1" + repeated_text("}", 250),
+      repeated_text("[1,\n{b = [], " + short_key + " = ", 120) + "1" + repeated_text("}]", 120)};
+  // No kind of string hides the key that follows it.
+  for (const char* text : {R"("")", R"("\"")", R"("\\")", R"('\')", R"("#'")", R"("""a"""")",
+                           R"("""\""" """, """""")", "'''a'''''", "'''\\'''", "''''''"})
+    values.push_back("{b = [" + std::string(text) + "], " + key + " = 1}");
+  std::vector<std::string> files{key + " = 1", "[" + key + "]", "[[" + key + "]]",
+                                 "# '''\r\n" + key + " = 1",
+                                 repeated_text(R"("]," . '#' .)", 50'000) + "a = 1"};
+  for (const std::string& value : values) {
+    files.push_back("[" + short_key + "]\nb = " + value);
+    CHECK_FALSE(parse_setting_texts({{.key = "limits", .value = value}}));
+  }
+  for (const std::string& file : files) {
+    CAPTURE(file.substr(0, 170));
+    CHECK_THAT(refusal_of(file), Catch::Contains("nested too deeply"));
+    const auto pool = PoolSpec::parse(file, "pool.toml");
+    REQUIRE_FALSE(pool);
+    CHECK_THAT(pool.error().context, Catch::Contains("nested too deeply"));
+  }
+  CHECK_THAT(refusal_of("\n'\u00fc'." + key + " = 1"), Catch::StartsWith("job.toml:2:132: "));
+  CHECK_THAT(refusal_of("a = 'b\n" + key + " = 1"), Catch::StartsWith("job.toml:1:"));
+}
+
+TEST_CASE("texts, comments and neighbours are no nesting", "[jobfile][job_file]") {
+  const std::string marks = repeated_text(".[{", 100);
+  std::string file = "# " + marks + "\ncommand = ['" + marks + "', \"\\\"" + marks +
+                     "\", \"\"\"\n\"" + marks + "\"\"\"\", '''\n'" + marks + "''']\n";
+  for (int i = 0; i < 100; ++i) file += "env.A" + std::to_string(i) + " = '1'\n";
+  CHECK(parse_job(file, "job.toml"));
+  CHECK_FALSE(jobfile::json_of_value("[" + repeated_text("1.5, {a.b = [2]}, ", 100) + "]").empty());
+}
 
 TEST_CASE("a file without stages is a job of one stage", "[jobfile][job_file]") {
   auto job = parse_job(R"(
