@@ -38,8 +38,8 @@ class AgentDiskTest(ClusterTest):
         except FileNotFoundError:
             return 0
 
-    def run_job(self, name, shell):
-        return self.cluster("run", "--attempts", "1", "--", "sh", "-c",
+    def run_job(self, name, shell, *options):
+        return self.cluster("run", "--attempts", "1", *options, "--", "sh", "-c",
                             f"echo ran >> {self.cluster.base}/{name}; {shell}", timeout=60)
 
     def test_a_task_that_fills_the_disk_runs_once_and_its_exit_code_is_known(self):
@@ -53,13 +53,16 @@ class AgentDiskTest(ClusterTest):
 
     def test_output_that_did_not_fit_leaves_a_gap_and_the_task_goes_on(self):
         self.start_agent()
-        done = self.run_job("gap", "echo begun; head -c 40000000 /dev/zero > big; "
-                                   "head -c 1000000 /dev/zero | tr '\\0' x; rm big; echo; echo ended")
-        self.assertEqual(done.returncode, 1, done.stderr)
+        shell = ("echo begun; head -c 40000000 /dev/zero > big; "
+                 "head -c 1000000 /dev/zero | tr '\\0' x; rm big; echo; echo ended")
+        done = self.run_job("gap", shell)
+        self.assertEqual(done.returncode, 0, done.stderr)  # The reference promises the command's code.
         self.assertEqual(done.stdout.splitlines()[0], "begun")
         self.assertEqual(done.stdout.splitlines()[-1], "ended")
         self.assertFalse("\0" in done.stdout, "zeros in place of what is missing")
         self.assertIn("is not complete", done.stderr)
+        strict = self.run_job("strict", shell, "--fail-on-gap")
+        self.assertEqual((strict.returncode, strict.stdout.splitlines()[-1]), (1, "ended"), strict.stderr)
 
     def test_an_agent_whose_disk_is_full_at_its_first_task_runs_it_when_there_is_room(self):
         self.start_agent()

@@ -38,6 +38,7 @@ struct RunOptions {
   ScheduleSettings schedule;
   bool has_input = false;
   bool has_terminal = false;
+  bool fails_on_gap = false;
 
   bool is_connected() const { return has_input || has_terminal; }
 };
@@ -208,7 +209,7 @@ int cmd_run(const RunOptions& options) {
   const int code = (*end)->exit_code.value_or(1);
   warn_of_oom_kills(**client, **end, job->stages.front().settings);
   if (code != 0) explain(**client, **end);
-  return code == 0 && session.has_lost_output() ? 1 : code;
+  return code == 0 && options.fails_on_gap && session.has_lost_output() ? 1 : code;
 }
 
 }  // namespace
@@ -248,10 +249,14 @@ void add_run(CliCommand program) {
   command.flag("-i,--interactive", options->has_input,
                "Connect the command to standard input; otherwise its input is empty");
   command.flag("-t,--tty", options->has_terminal, "Give the command a terminal; implies -i");
+  const CliOption fail_on_gap =
+      command.flag("--fail-on-gap", options->fails_on_gap,
+                   "Exit with 1 if the command succeeds but its output is not complete");
   command
       .option("--schedule", options->schedule.times,
               "Create a schedule instead of running now: \"0 2 * * *\", @daily")
-      .not_empty();
+      .not_empty()
+      .excludes(fail_on_gap);
   command.option("--time-zone", options->schedule.time_zone,
                  "The time zone of the schedule and the deadline; default: UTC");
   command
