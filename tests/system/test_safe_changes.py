@@ -58,6 +58,29 @@ class ServicesTest(ChangesTest):
         self.assertEqual(self.web.post("services?check=0", service("web", mem=40)), {"name": "web", "version": 2})
         self.assertEqual(len(self.cluster.json("versions", "web")), 2)
 
+    def test_an_option_in_the_query_is_obeyed_or_refused(self):
+        self.deploy("db", ordered=True, instances=4, cpus=0.01)
+        agent = self.cluster.json("agents")[0]["id"]
+        before = self.changes()
+        self.assertIn("no parameter 'deadline'", self.web.post(f"agents/{agent}/drain?deadline=1h", status=400)["error"])
+        self.assertIn("--force", self.web.post("services/db/scale?force=0", '{"instances": 1}', 400)["error"])
+        foreign = (("DELETE", "/v2/apps/none"), ("DELETE", "/v1/scheduler/job/none"), ("DELETE", "/quota/none"))
+        for method, path in (("POST", "/cluster/v1/services/none/remove"), *(foreign if HAS_ADAPTERS else ())):
+            with self.subTest(path):
+                refused = self.web.request(method, path + "?keep-volumes", None, CHANGE)
+                self.assertEqual((refused.status, "no parameter 'keep-volumes'" in refused.text), (400, True))
+                plain = self.web.request(method, path, None, CHANGE)
+                warned = self.web.request(method, path + "?_=1&a%0D%0Ab%22", None, CHANGE)
+                self.assertEqual((warned.status, warned.text, plain.header("Warning")), (plain.status, plain.text, ""))
+                self.assertEqual(warned.header("Warning"), "299 cluster \"unknown parameters are ignored: _, a''b'\"")
+        self.assertEqual(self.changes(), before)
+
+        scaled = self.web.request("POST", "/cluster/v1/services/db/scale?force=1&colour=red", '{"instances": 1}', CHANGE)
+
+        self.assertEqual(scaled.status, 200, scaled.text)
+        self.assertEqual(scaled.header("Warning"), '299 cluster "unknown parameters are ignored: colour"')
+        self.assertEqual(self.web.get("services/db")["instances"], 1)
+
     def test_a_version_that_cannot_fit_stops_no_instance(self):
         stateful = {"ordered": True, "volumes": ["data:data:10MiB"]}
         self.deploy("db", **stateful)

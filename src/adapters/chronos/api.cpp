@@ -8,6 +8,7 @@
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
+#include "runtime/http/warning.hpp"
 
 namespace cluster::chronos {
 namespace {
@@ -131,6 +132,8 @@ void ChronosApi::read(const std::shared_ptr<Call>& call) {
 }
 
 void ChronosApi::change(const std::shared_ptr<Call>& call) {
+  call->reply = http::with_warning(
+      std::move(call->reply), http::warning_of_parameters(call->request, parameters_of_changes()));
   Plan plan =
       plan_request(parts_.registry.state(), call->request, call->path, parts_.host.wall_now());
   if (auto* response = std::get_if<HttpResponse>(&plan)) {

@@ -7,7 +7,7 @@
 #include "adapters/chronos/reading.hpp"
 #include "adapters/marathon/routes.hpp"
 #include "master/controllers/schedules/changes.hpp"
-#include "runtime/http/parameters.hpp"
+#include "node/gateway/option_names.hpp"
 
 namespace cluster::chronos {
 namespace {
@@ -100,9 +100,13 @@ std::string schedule_of_request(const HttpRequest& request, const RequestPath& p
   return name.is_string() ? schedule_name(name.get<std::string>()) : "";
 }
 
+http::KnownParameters parameters_of_changes() {
+  return {.strings = {"arguments"}, .is_option = gateway::is_option_name};
+}
+
 Plan plan_request(const ClusterState& state, const HttpRequest& request, const RequestPath& path,
                   WallTime now) {
-  const std::string problem = http::problem_of_parameters(request, {.strings = {"arguments"}});
+  const std::string problem = http::problem_of_parameters(request, parameters_of_changes());
   if (!problem.empty()) return refusal(400, problem);
   if (is_definition(request, path)) {
     return plan_definition(state, request.body, path.kind == "dependency", now);

@@ -10,6 +10,7 @@
 #include "adapters/marathon/answer.hpp"
 #include "api/wire/admin_body.hpp"
 #include "master/state/cluster_state.hpp"
+#include "runtime/http/parameters.hpp"
 
 namespace cluster::chronos {
 
@@ -24,6 +25,8 @@ using Plan = std::variant<Changes, gateway::HttpResponse>;
 // Returns the schedule that a request concerns, for the question who may change it; "" if it does
 // not say so.
 std::string schedule_of_request(const gateway::HttpRequest&, const RequestPath&);
+
+http::KnownParameters parameters_of_changes();
 
 Plan plan_request(const ClusterState&, const gateway::HttpRequest&, const RequestPath&,
                   WallTime now);

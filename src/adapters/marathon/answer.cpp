@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/http/warning.hpp"
+
 namespace cluster::marathon {
 namespace {
 
@@ -34,14 +36,6 @@ std::string marathon_path(std::string_view pointer) {
     pointer.remove_prefix(end);
   }
   return path.empty() ? "/" : path;
-}
-
-// Headers contain visible ASCII characters only.
-std::string header_text(std::string text) {
-  for (char& c : text) {
-    if (c < ' ' || c > '~' || c == '"' || c == '\\') c = '\'';
-  }
-  return text;
 }
 
 }  // namespace
@@ -87,9 +81,7 @@ HttpResponse invalid(const Findings& findings) {
 void add_warnings(const Findings& findings, HttpResponse& response) {
   for (const Finding& finding : findings) {
     if (finding.is_refusal) continue;
-    response.headers.emplace_back(
-        "Warning",
-        "299 cluster \"" + header_text(marathon_path(finding.place) + " " + finding.what) + "\"");
+    http::add_warning(marathon_path(finding.place) + " " + finding.what, response);
   }
 }
 

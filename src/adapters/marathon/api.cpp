@@ -16,6 +16,7 @@
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
 #include "runtime/http/parameters.hpp"
+#include "runtime/http/warning.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -86,6 +87,8 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
   if (auto refused = refusal_of_route(call->request, call->path)) {
     return call->reply->respond(*std::move(refused));
   }
+  call->reply = http::with_warning(
+      std::move(call->reply), http::warning_of_parameters(call->request, parameters_of_changes()));
   if (kind == "leader") {
     if (!refuse_without(Right::members, {})) abdicate(call);
     return;

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "adapters/marathon/answer.hpp"
-#include "runtime/http/parameters.hpp"
+#include "node/gateway/option_names.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -58,6 +58,13 @@ gateway::HttpResponse method_refusal(const HttpRequest& request, const std::stri
   return response;
 }
 
+// Clients send Marathon's parameters also to routes for which they mean nothing.
+http::KnownParameters parameters_of_changes() {
+  return {.flags = {"force", "dryRun", "scale", "wipe", "partialUpdate"},
+          .strings = {"host", "callbackUrl", "embed", "_timestamp"},
+          .is_option = gateway::is_option_name};
+}
+
 std::optional<gateway::HttpResponse> refusal_of_route(const HttpRequest& request,
                                                       const RequestPath& path) {
   const auto route = std::ranges::find(change_routes(), shape_of_path(path), &ChangeRoute::shape);
@@ -69,11 +76,8 @@ std::optional<gateway::HttpResponse> refusal_of_route(const HttpRequest& request
       allowed.append(allowed.empty() ? "" : ", ").append(method);
     return method_refusal(request, allowed);
   }
-  // Clients send Marathon's parameters also to routes for which they mean nothing.
-  const http::KnownParameters known{.flags = {"force", "dryRun", "scale", "wipe", "partialUpdate"},
-                                    .strings = {"host", "callbackUrl", "embed", "_timestamp"}};
-  if (const std::string problem = http::problem_of_parameters(request, known); !problem.empty())
-    return refusal(400, problem);
+  const std::string problem = http::problem_of_parameters(request, parameters_of_changes());
+  if (!problem.empty()) return refusal(400, problem);
   if (!is_set(request, "dryRun") || route->has_dry_run) return std::nullopt;
   return refusal(400, request.method + " " + request.path + " has no dry run; nothing was changed");
 }

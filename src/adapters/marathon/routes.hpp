@@ -4,8 +4,11 @@
 #include <optional>
 
 #include "adapters/marathon/request_path.hpp"
+#include "runtime/http/parameters.hpp"
 
 namespace cluster::marathon {
+
+http::KnownParameters parameters_of_changes();
 
 // For other methods than GET and HEAD. Returns a response with status 400, 404 or 405 unless the
 // request has a route, and that route obeys all its parameters.

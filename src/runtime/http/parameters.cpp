@@ -42,14 +42,23 @@ std::string accepted_parameters(const KnownParameters& known) {
   return text.empty() ? "none" : text;
 }
 
+bool takes_parameter(const KnownParameters& known, const std::string& name) {
+  const auto matches = [&](std::string_view one) {
+    return one.ends_with('.') ? name.starts_with(one) : name == one;
+  };
+  return std::ranges::any_of(known.flags, matches) || std::ranges::any_of(known.strings, matches);
+}
+
+bool may_ignore_parameter(const KnownParameters& known, const std::string& name) {
+  return !suggests_guard(name) && std::ranges::count(known.misplaced, name) == 0 &&
+         (known.is_option == nullptr || !known.is_option(name));
+}
+
 std::string problem_of_parameter(const HttpRequest& request, const KnownParameters& known,
                                  const std::string& name, const std::string& value) {
   const bool is_flag = std::ranges::find(known.flags, name) != known.flags.end();
-  const bool is_string = std::ranges::any_of(known.strings, [&](std::string_view one) {
-    return one.ends_with('.') ? name.starts_with(one) : name == one;
-  });
-  if (!is_flag && !is_string) {
-    if (!suggests_guard(name) && std::ranges::count(known.misplaced, name) == 0) return {};
+  if (!takes_parameter(known, name)) {
+    if (may_ignore_parameter(known, name)) return {};
     return request.method + " " + request.path + " has no parameter '" + name + "'; it takes " +
            accepted_parameters(known);
   }
@@ -90,6 +99,20 @@ std::string problem_of_parameters(const HttpRequest& request, const KnownParamet
     query.remove_prefix(end);
   }
   return {};
+}
+
+std::string warning_of_parameters(const HttpRequest& request, const KnownParameters& known) {
+  constexpr std::size_t names_size_max = 200;  // Proxies refuse responses with long headers.
+  std::string names;
+  for (const auto& [name, value] : request.parameters) {
+    if (name.empty() || takes_parameter(known, name) || !may_ignore_parameter(known, name))
+      continue;
+    names.append(names.empty() ? "" : ", ").append(name);
+    if (names.size() <= names_size_max) continue;
+    names.replace(names_size_max, names.npos, "...");
+    break;
+  }
+  return names.empty() ? "" : "unknown parameters are ignored: " + names;
 }
 
 }  // namespace cluster::http

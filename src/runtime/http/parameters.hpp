@@ -21,10 +21,15 @@ struct KnownParameters {
   std::vector<std::string_view> strings{};  // A name that ends in a dot is a prefix.
   // These narrow a request elsewhere, such as in its body, so they must not be ignored.
   std::vector<std::string_view> misplaced{};
+  // Says whether a name is an option of other requests. Whoever sends it expects an effect.
+  bool (*is_option)(std::string_view name) = nullptr;
 };
 
 // Returns an error message for the first parameter that has two different values or should be a
-// boolean; otherwise "". An unknown one is ignored, unless it suggests a dry run or a precondition.
+// boolean; otherwise "". An unknown one is ignored, unless it is misplaced, is an option, or
+// suggests a dry run or a precondition.
 std::string problem_of_parameters(const HttpRequest&, const KnownParameters&);
+// Returns a text that names the ignored parameters, or "" if there are none.
+std::string warning_of_parameters(const HttpRequest&, const KnownParameters&);
 
 }  // namespace cluster::http

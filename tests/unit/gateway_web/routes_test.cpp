@@ -122,6 +122,39 @@ TEST_CASE("an unknown parameter is ignored, unless it would have limited a chang
   CHECK_THAT(arguments_for("POST", "jobs/a/retry?stage=b"), Catch::Contains("no parameter"));
 }
 
+TEST_CASE("a change obeys or refuses the options of all calls", "[gateway][routes]") {
+  std::set<std::string> names{"deadline", "keep-volumes", "keepVolumes",
+                              "Force",    "wait",         "param.a"};
+  for (const ApiMethod& method : api_description().methods) {
+    for (const ApiParameter& parameter : method.parameters) names.insert(parameter.name);
+  }
+  for (const std::string& name : names) {
+    CHECK_THAT(arguments_for("POST", ("agents/a/drain?" + name + "=1").c_str()),
+               Catch::Contains("has no parameter '" + name + "'"));
+  }
+  for (const WebRoute& route : web_routes()) {
+    if (route.method == "GET") continue;
+    CAPTURE(route.id);
+    const std::string target = std::string(route.path) + "?job=a&grace=1h";
+    CHECK_THAT(arguments_for(std::string(route.method).c_str(), target.c_str()),
+               Catch::Contains("has no parameter") || Catch::Contains("needs the parameter"));
+  }
+}
+
+TEST_CASE("a warning names the ignored parameters", "[gateway][routes]") {
+  const auto warning_for = [](const std::string& query) {
+    WebCall call{.path = {"services", "web", "scale"}};
+    call.request = {.method = "POST", .target = "services/web/scale?" + query};
+    http::split_target(call.request);
+    std::string warning;
+    REQUIRE(find_route(call, &warning));
+    return warning;
+  };
+  CHECK(warning_for("force&&check=1").empty());
+  CHECK(warning_for("force&t=1&_wait") == "unknown parameters are ignored: _wait, t");
+  CHECK(warning_for(std::string(5000, 'x')).size() < 300);
+}
+
 TEST_CASE("a route rejects what it would ignore", "[gateway][routes]") {
   using Catch::Contains;
   CHECK(arguments_for("GET", "services/web/wait?version=2") == "goal is required");

@@ -13,8 +13,10 @@
 #include "adapters/operator_api/paths.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/json_writer.hpp"
+#include "node/gateway/option_names.hpp"
 #include "runtime/http/parameters.hpp"
 #include "runtime/http/target.hpp"
+#include "runtime/http/warning.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -140,9 +142,11 @@ void MasterEndpoints::handle_old(std::string_view endpoint, HttpRequest& request
       endpoint == "/teardown" ||
       std::ranges::find(changes_by_post, endpoint, &Change::endpoint) != changes_by_post.end();
   if (is_change && may_change) {
-    const std::string problem = http::problem_of_parameters(request, {.strings = {"jsonp"}});
+    const http::KnownParameters known{.strings = {"jsonp"}, .is_option = is_option_name};
+    const std::string problem = http::problem_of_parameters(request, known);
     if (!problem.empty()) return reply->respond(refusal(400, problem));
-    return handle_change(endpoint, request, reply);
+    return handle_change(endpoint, request,
+                         http::with_warning(reply, http::warning_of_parameters(request, known)));
   }
   // A page in response to DELETE would look like a successful change.
   const bool has_page =

@@ -23,6 +23,7 @@
 #include "node/gateway/web/metrics_page.hpp"
 #include "node/gateway/web/site.hpp"
 #include "runtime/http/target.hpp"
+#include "runtime/http/warning.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -105,7 +106,9 @@ WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<Lea
 void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   WebCall call{.path = parts_below_root(request), .reply = std::move(reply)};
   call.request = std::move(request);
-  const auto found = find_route(call);
+  std::string warning;
+  const auto found = find_route(call, &warning);
+  call.reply = http::with_warning(std::move(call.reply), std::move(warning));
   const bool is_login =
       found && ((*found)->handler == WebHandler::session || (*found)->handler == WebHandler::login);
   auto caller = sessions_.identify(call.request);

@@ -156,9 +156,11 @@ Result<WebChange> scale_of_service(const WebCall& call) {
   const auto body = read_body<ScaleBody>(call);
   if (!body) return body.error();
   if (body->instances == not_given) return invalid(R"(write {"instances": 3})");
-  return WebChange{.request = wire::ChangeServiceRequest{.name = call.path[1],
-                                                         .action = wire::ServiceAction::scale,
-                                                         .number = body->instances}};
+  return WebChange{
+      .request = wire::ChangeServiceRequest{.name = call.path[1],
+                                            .action = wire::ServiceAction::scale,
+                                            .number = body->instances,
+                                            .is_forced = http::flag_of(call.request, "force")}};
 }
 
 Result<WebChange> rollback_of_service(const WebCall& call) {

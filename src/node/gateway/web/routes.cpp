@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/field_json.hpp"
+#include "node/gateway/option_names.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/routes/route_table.hpp"
 
@@ -38,10 +39,11 @@ std::vector<WebRoute> make_routes() {
   return routes;
 }
 
-Result<void> check_parameters(const WebRoute& route, const WebCall& call) {
+Result<void> check_parameters(const WebRoute& route, const WebCall& call, std::string* warning) {
   // Lists check theirs against their columns, and the UI's other queries ignore unknown ones.
   if (call.is_get() && !route.uses_client()) return {};
   http::KnownParameters known{.misplaced = {project_parameter.name}};
+  if (!call.is_get()) known.is_option = is_option_name;
   for (const RouteParameter& one : route.parameters) {
     (one.type == "boolean" ? known.flags : known.strings).push_back(one.name);
     if (const std::string name(one.name); one.is_required && call.parameter(name).empty()) {
@@ -58,8 +60,9 @@ Result<void> check_parameters(const WebRoute& route, const WebCall& call) {
       route.body != nullptr ? fields::names_of(*route.body) : std::vector<std::string>();
   known.misplaced.insert(known.misplaced.end(), members.begin(), members.end());
   std::string problem = http::problem_of_parameters(call.request, known);
-  if (problem.empty()) return {};
-  return Error{Errc::invalid_argument, std::move(problem)};
+  if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
+  if (warning != nullptr) *warning = http::warning_of_parameters(call.request, known);
+  return {};
 }
 
 // A guard that is ignored would turn a conditional change into an unconditional one.
@@ -133,11 +136,12 @@ std::span<const WebRoute> web_routes() {
   return routes;
 }
 
-Result<const WebRoute*> find_route(const WebCall& call) {
+Result<const WebRoute*> find_route(const WebCall& call, std::string* warning) {
   const std::string method = call.is_get() ? "GET" : call.request.method;
   for (const WebRoute& route : web_routes()) {
     if (route.method != method || !matches_path(route.path, call.path)) continue;
-    if (auto checked = check_parameters(route, call); !checked) return std::move(checked).error();
+    if (auto checked = check_parameters(route, call, warning); !checked)
+      return std::move(checked).error();
     if (auto checked = check_guards(route, call); !checked) return std::move(checked).error();
     return &route;
   }

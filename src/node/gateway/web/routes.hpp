@@ -117,8 +117,8 @@ std::vector<std::string> route_words(std::string_view text, char separator = ' '
 std::span<const WebRoute> web_routes();
 
 // Fails with `not_found` if no route has this method and path, and with `invalid_argument` if the
-// route does not accept the parameters or headers.
-Result<const WebRoute*> find_route(const WebCall&);
+// route does not accept the parameters or headers. Sets `warning` if it ignores parameters.
+Result<const WebRoute*> find_route(const WebCall&, std::string* warning = nullptr);
 // Returns the response for an error of `find_route`: 400, 404, or 405 with the header Allow.
 HttpResponse route_refusal(const WebCall&, const Error&);
 

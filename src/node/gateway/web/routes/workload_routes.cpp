@@ -76,7 +76,8 @@ void add_deployment_routes(RouteTable& table) {
   };
   change("services/{name}/scale", "scale", "Set the number of instances")
       .changes(scale_of_service)
-      .body(shape_of<ScaleBody>(), "instances");
+      .body(shape_of<ScaleBody>(), "instances")
+      .takes({"force", "boolean", "Lets an ordered service lose most of its instances at once."});
   change("services/{name}/rollback", "rollback", "Return to an earlier version")
       .note("The default is the version before the current one.")
       .changes(rollback_of_service)
