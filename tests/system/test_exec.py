@@ -43,6 +43,7 @@ class ExecTest(ClusterTest):
         self.assertEqual((done.returncode, done.stdout, done.stderr),
                          (7, f"typed\ninside\n{self.task}\n", "no\n"))
         self.assertEqual(self.exec(self.task, "--", "sh", "-c", "kill -9 $$").returncode, 137)
+        self.assertEqual(self.exec(self.task, "--", "echo", "[0-9]", "[]", "[a,b]").stdout, "[0-9] [] [a,b]\n")
         missing = self.exec(self.task, "--", "/no/such")
         self.assertEqual(missing.returncode, 127)
         self.assertIn("could not run '/no/such'", missing.stderr)

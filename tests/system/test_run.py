@@ -3,7 +3,7 @@ import signal
 import subprocess
 import unittest
 
-from harness import PROGRAM, SLOWNESS, ClusterTest, until
+from harness import PROGRAM, SLOWNESS, ClusterTest, program, until
 
 
 class RunTest(ClusterTest):
@@ -14,6 +14,16 @@ class RunTest(ClusterTest):
         self.assertEqual((done.returncode, done.stdout, done.stderr), (7, "", ""))
         self.assertEqual(self.cluster("run", "--", "true").returncode, 0)
         self.assertEqual(self.cluster("run", "--", "sh", "-c", "kill -9 $$").returncode, 137)
+
+    def test_arguments_arrive_unchanged(self):
+        words = ["[0-9]", '["a","b"]', "[]", "[[aa]]", "{}", "", "++", "--", "--a="]
+        done = self.cluster("run", "-e", "A=[1,2]", "--", "sh", "-c", '[ -d / ] && printf "<%s>" "$A" "$@" && [ -d / ]',
+                            "sh", *words, check=True)
+        self.assertEqual(done.stdout, "".join(f"<{word}>" for word in ["[1,2]", *words]))
+        # A subcommand gets the options that precede it.
+        for arguments in (("jobs", "--dir", "[a,b]", "list"), ("jobs", "list", "--dir", "[a,b]")):
+            self.assertRegex(program(*arguments).stderr, r"\[a,b\][^\x1f]")
+        self.assertIn("'[b]' is one argument too many", program("status", "[b]").stderr)
 
     def test_both_streams_arrive_whole_and_apart(self):
         script = "seq 1 20000; echo wrong >&2; echo $COLOUR $CLUSTER_INDEX/$CLUSTER_INSTANCES"

@@ -54,7 +54,70 @@ Result<WaitOption> parse_wait(const std::string& text) {
                     .limit = std::min(*limit, DurationLimits{}.most)};
 }
 
+// CLI11 has no setting that turns its own notations off: it reads "[a,b]" as a list, drops "++",
+// and gives `--name=` the next word. So such words pass through it with this mark at their end.
+constexpr char literal_mark = '\x1f';
+
+std::string marked(std::string word) {
+  const bool has_empty_value = word.starts_with("--") && word.find('=') == word.size() - 1;
+  if (word.ends_with(']') || word == "++" || has_empty_value || word.ends_with(literal_mark))
+    word += literal_mark;
+  return word;
+}
+
+std::string unmarked(std::string word) {
+  if (word.ends_with(literal_mark)) word.pop_back();
+  return word;
+}
+
+// Each option removes the mark before it checks or converts a value.
+void remove_marks_in(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    const bool is_flag = option->get_items_expected_max() == 0;
+    option->transform([is_flag](std::string value) {
+      value = unmarked(std::move(value));
+      return is_flag && value.empty() ? "true" : value;
+    });
+  }
+  for (CLI::App* inner : command.get_subcommands([](CLI::App*) { return true; }))
+    remove_marks_in(*inner);
+}
+
+// From version 2.2 on, CLI11 has a notation for lists that begin with "{}". Its conversion is
+// therefore not used.
+CLI::Option* add_list(CLI::App& command, const std::string& name,
+                      std::function<void(const std::vector<std::string>&)> take,
+                      const std::string& help) {
+  const auto self = std::make_shared<CLI::Option*>();
+  *self = command.add_option_function<std::vector<std::string>>(
+      name, [self, take = std::move(take)](const auto&) { take((*self)->results()); }, help);
+  return *self;
+}
+
 }  // namespace
+
+void CliNode::parse_literally(std::vector<std::string> words) {
+  for (std::string& word : words) word = marked(std::move(word));
+  if (std::ranges::any_of(words, [](const auto& word) { return word.ends_with(literal_mark); }))
+    remove_marks_in(*this);
+  std::ranges::reverse(words);  // CLI11 takes the last one first.
+  parse(std::move(words));
+}
+
+std::vector<std::string> CliNode::unused_words() const {
+  std::vector<std::string> words = remaining(true);
+  for (std::string& word : words) word = unmarked(std::move(word));
+  return words;
+}
+
+void CliNode::copy_values(const CLI::Option& from, CLI::Option& to) {
+  for (const std::string& value : from.results()) {
+    // Only a value that has come with a mark needs one again.
+    const bool needs_mark = value.ends_with(']') || value.ends_with(literal_mark);
+    to.add_result(needs_mark ? value + literal_mark : value);
+  }
+  to.run_callback();
+}
 
 CliOption CliOption::required() const { return CliOption(node_, option_->required()); }
 CliOption CliOption::needs(CliOption other) const {
@@ -153,7 +216,12 @@ void CliCommand::group(const std::string& heading, bool names_only) const {
 
 template <class Text>
 CliOption CliCommand::option(const std::string& name, Text& value, const std::string& help) const {
-  return CliOption(node_, node_->add_option(name, value, help));
+  if constexpr (std::is_same_v<Text, std::vector<std::string>>) {
+    const auto store = [&value](const Text& given) { value = given; };
+    return CliOption(node_, add_list(*node_, name, store, help));
+  } else {
+    return CliOption(node_, node_->add_option(name, value, help));
+  }
 }
 
 template <class Number>
@@ -216,10 +284,7 @@ CliOption CliCommand::each(const std::string& name, std::function<void(const std
   const auto take_all = [take = std::move(take)](const std::vector<std::string>& values) {
     std::ranges::for_each(values, take);
   };
-  return CliOption(
-             node_,
-             node_->add_option_function<std::vector<std::string>>(name, take_all, help)->take_all())
-      .one_at_a_time();
+  return CliOption(node_, add_list(*node_, name, take_all, help)->take_all()).one_at_a_time();
 }
 
 CliOption CliCommand::flag(const std::string& name, bool& value, const std::string& help) const {
@@ -270,11 +335,12 @@ Result<void> parse_options(std::vector<std::string> words,
                            const std::function<void(CliCommand)>& describe) {
   CliNode node("", "");
   describe(CliCommand(&node));
-  std::ranges::reverse(words);
   try {
-    node.parse(std::move(words));
+    node.parse_literally(std::move(words));
   } catch (const CLI::ParseError& error) {
-    return Error{Errc::invalid_argument, error.what()};
+    std::string problem = error.what();
+    std::erase(problem, literal_mark);
+    return Error{Errc::invalid_argument, std::move(problem)};
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "command_tree.hpp"
 
@@ -21,6 +22,12 @@ class CliNode : public CLI::App {
     if (parent->get_parent() != nullptr) group("Subcommands");
     footer("");
   }
+
+  // Like `App::parse`, but each value reaches its option as it is written. Call it only once.
+  void parse_literally(std::vector<std::string> words);
+  std::vector<std::string> unused_words() const;  // Those that no option or argument has taken.
+  // After parsing, gives the values of another command's option to one of this program.
+  static void copy_values(const CLI::Option& from, CLI::Option& to);
 
   std::function<int()> run;
   std::function<std::string()> prepare;  // See `CliCommand::before_run`.

@@ -123,7 +123,7 @@ std::string words_of(const CLI::App& program, const CLI::ParseError& error) {
   const bool is_mismatch = dynamic_cast<const CLI::ArgumentMismatch*>(&error) != nullptr;
   const bool lacks_value = is_mismatch && words.ends_with(" missing");
   if (lacks_value) return words.substr(0, words.find(':')) + " needs a value";
-  const auto rest = program.remaining(true);
+  const auto rest = node_of(program).unused_words();
   const CLI::App& command = innermost(program);
   // CLI11 reports a misspelt command as a missing one.
   const bool is_about_rest =
@@ -162,7 +162,7 @@ std::string pass_options_on(const CLI::App& command) {
       if (same == nullptr)
         return fmt::format("`{}` does not take {}", inner->get_name(), given->get_name());
       if (same->count() == 0) {
-        same->add_result(given->results())->run_callback();
+        CliNode::copy_values(*given, *same);
       } else if (same->results() != given->results() && same->check_lname("project")) {
         return "--project is given twice with different values";
       }
@@ -173,8 +173,7 @@ std::string pass_options_on(const CLI::App& command) {
 }
 
 void parse_words(CliNode& program, std::vector<std::string> words) {
-  std::ranges::reverse(words);  // CLI11 takes the last one first.
-  program.parse(std::move(words));
+  program.parse_literally(std::move(words));
   std::string problem = pass_options_on(program);
   if (const auto& prepare = node_of(innermost(program)).prepare; prepare && problem.empty())
     problem = prepare();

@@ -6,6 +6,7 @@
 
 #include "cli.hpp"
 #include "completion/candidates.hpp"
+#include "node/gateway/option_names.hpp"
 #include "tests/catch.hpp"
 #include "text.hpp"
 
@@ -181,6 +182,78 @@ TEST_CASE("arguments complete the objects that they name", "[app][grammar]") {
   CHECK(completing("up --log-level=w").words.contains("warning"));
   CHECK(completing("help sca").words.contains("scale"));
   CHECK(completing("run -- ls --").words.empty());
+}
+
+TEST_CASE("the HTTP API knows the option names of all commands", "[app][grammar]") {
+  std::set<std::string> missing;
+  for (const auto& [path, command] : all_commands()) {
+    for (const OptionInfo& option : command->options) {
+      for (const std::string& name : option.names) {
+        if (name.starts_with("--") && !gateway::is_option_name(name.substr(2)))
+          missing.insert(name);
+      }
+    }
+  }
+  INFO("add these to src/node/gateway/option_names.cpp");
+  CHECK(missing == std::set<std::string>());
+}
+
+TEST_CASE("values and arguments arrive as they are written", "[app][grammar]") {
+  using Words = std::vector<std::string>;
+  const Words values{"[0-9]", "[]",  "[a,b]",  R"(["a","b"])", "[[aabb]]", "[[]]",
+                     "[::1]", "[,]", "{}",     "%%",           "++",       "",
+                     "'a'",   "a,b", "a]\x1f", "\x1f",         "[ -d / ]"};
+  for (const std::string& value : values) {
+    CAPTURE(value);
+    std::string text, argument;
+    std::optional<std::string> optional;
+    Words list, pair, repeated, rest;
+    bool flag = false;
+    const auto describe = [&](CliCommand command) {
+      command.option("--text", text, "");
+      command.option("--optional", optional, "");
+      command.option("--list", list, "");
+      command.option("--pair", pair, "").count(2, 2);
+      command.each(
+          "-e", [&](const std::string& one) { repeated.push_back(one); }, "");
+      command.flag("--flag", flag, "");
+      command.option("argument", argument, "");
+      command.option("rest", rest, "");
+    };
+
+    const auto parsed = parse_options(
+        {"--text=" + value, "--optional", value, "--list", value, value, "--pair", "{}", value,
+         "-e", value, "--flag=", value, "--", value, "--a=", "--", value},
+        describe);
+
+    REQUIRE(parsed);
+    CHECK(text == value);
+    CHECK(optional == value);
+    CHECK(list == Words{value, value});
+    CHECK(pair == Words{"{}", value});
+    CHECK(repeated == Words{value});
+    CHECK(flag);
+    CHECK(argument == value);
+    CHECK(rest == Words{value, "--a=", "--", value});
+  }
+}
+
+TEST_CASE("checks and errors have a value as it is written", "[app][grammar]") {
+  std::string text;
+  std::uint32_t number = 0;
+  const auto problem_of = [&](std::vector<std::string> words) {
+    const auto parsed = parse_options(std::move(words), [&](CliCommand command) {
+      command.option("-t,--text", text, "").not_empty().one_of({"[a]"});
+      command.number("--number", number, "");
+    });
+    return parsed ? "" : parsed.error().context;
+  };
+
+  CHECK(problem_of({"-t[a]"}).empty());
+  CHECK(text == "[a]");
+  CHECK_THAT(problem_of({"--text=", "--number=1"}), Catch::Contains("is empty"));
+  CHECK_THAT(problem_of({"--number", "[1]"}), Catch::Contains("'[1]'"));
+  CHECK_THAT(problem_of({"[b]"}), Catch::EndsWith("[b]"));
 }
 
 TEST_CASE("completion reads quotes, wherever the line is cut", "[app][grammar]") {
