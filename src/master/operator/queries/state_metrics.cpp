@@ -1,10 +1,12 @@
 #include "master/operator/queries/state_metrics.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "api/lists/lists.hpp"
 #include "api/model/holdings.hpp"
@@ -56,9 +58,16 @@ RolesByName roles_with_totals(const ClusterState& state) {
   return roles_of(state.tables(), held);
 }
 
+// The core also counts launches that are not committed yet, so it may have reclaimed more.
+double without_reclaimed(double held, const Metrics& of_core, std::string_view name) {
+  const auto reclaimed = std::ranges::find(of_core, name, &Metric::name);
+  if (reclaimed == of_core.end()) return held;
+  return std::max(0.0, std::round((held - reclaimed->value) * 1000) / 1000);
+}
+
 }  // namespace
 
-Metrics state_metrics(const ClusterState& state) {
+Metrics state_metrics(const ClusterState& state, const Metrics& of_core) {
   constexpr double mebibyte = 1 << 20;
   const AgentSums sums = sums_of_agents(state);
   Metrics metrics;
@@ -76,13 +85,15 @@ Metrics state_metrics(const ClusterState& state) {
   metrics.push_back(gauge("cluster_master_tasks_waiting",
                           "Tasks of active jobs that are not launched.", waiting));
   metrics.push_back(gauge("cluster_master_cpus", "Processors of registered agents.", sums.cpus));
-  metrics.push_back(gauge("cluster_master_cpus_used",
-                          "Processors of registered agents that tasks hold.", sums.cpus_used));
+  metrics.push_back(
+      gauge("cluster_master_cpus_used", "Processors of registered agents that tasks reserve.",
+            without_reclaimed(sums.cpus_used, of_core, "cluster_master_cpus_reclaimed")));
   metrics.push_back(
       gauge("cluster_master_memory_bytes", "Memory of registered agents.", sums.memory * mebibyte));
   metrics.push_back(gauge("cluster_master_memory_used_bytes",
-                          "Memory of registered agents that tasks hold.",
-                          sums.memory_used * mebibyte));
+                          "Memory of registered agents that tasks reserve.",
+                          without_reclaimed(sums.memory_used * mebibyte, of_core,
+                                            "cluster_master_memory_reclaimed_bytes")));
   for (const Metric& metric : project_metrics(state)) metrics.push_back(metric);
   for (const Metric& metric : registry::size_metrics(state)) metrics.push_back(metric);
   std::size_t listed = 0;

@@ -7,6 +7,8 @@
 
 namespace cluster::operators {
 
-Metrics state_metrics(const ClusterState&);
+// The state does not know which of the tasks' resources are reclaimed. The metrics of the master's
+// core say so.
+Metrics state_metrics(const ClusterState&, const Metrics& of_core = {});
 
 }  // namespace cluster::operators
