@@ -115,6 +115,18 @@ std::string name_in_graph(std::string name) {
   return name;
 }
 
+// Spreadsheets run a cell that begins like a formula, and some also begin a cell after a semicolon.
+std::string name_in_csv(const std::string& name) {
+  std::string cell;
+  bool is_at_start = true;
+  for (const char c : name_in_graph(name)) {
+    if (is_at_start && (c == '=' || c == '+' || c == '-' || c == '@')) cell += '\'';
+    cell += c;
+    is_at_start = c == ';' || (is_at_start && c == ' ');
+  }
+  return cell;
+}
+
 // Calls `use(parent, child)` with their places in the list. Jobs that it lacks have no links.
 void each_link(const std::vector<ListedJob>& jobs, auto use) {
   std::map<std::string_view, std::size_t> places;
@@ -197,11 +209,10 @@ Json summary_page(const std::vector<ListedJob>& jobs) {
 std::string graph_text(const std::vector<ListedJob>& jobs) {
   std::string text;
   for (const ListedJob& job : jobs) {
-    text += "node," + name_in_graph(job.name) + "," + status_of(job) + "," + state_of(job) + "\n";
+    text += "node," + name_in_csv(job.name) + "," + status_of(job) + "," + state_of(job) + "\n";
   }
   each_link(jobs, [&](std::size_t parent, std::size_t child) {
-    text +=
-        "link," + name_in_graph(jobs[parent].name) + "," + name_in_graph(jobs[child].name) + "\n";
+    text += "link," + name_in_csv(jobs[parent].name) + "," + name_in_csv(jobs[child].name) + "\n";
   });
   return text;
 }

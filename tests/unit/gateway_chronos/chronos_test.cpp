@@ -250,6 +250,21 @@ TEST_CASE("a name adds no lines and columns to the graph", "[gateway][chronos]")
   CHECK(graph_text(world.jobs()) == "node,a_b_node_c,fresh,idle\n");
 }
 
+TEST_CASE("a name is no formula in the graph", "[gateway][chronos]") {
+  for (const auto& [name, cell] : std::map<std::string, std::string>{{"=1+1", "'=1+1"},
+                                                                     {"+A1", "'+A1"},
+                                                                     {"-2+3", "'-2+3"},
+                                                                     {"@SUM(A1)", "'@SUM(A1)"},
+                                                                     {"a; =1", "a; '=1"},
+                                                                     {"a-b", "a-b"}}) {
+    std::vector<ListedJob> jobs(1);
+    jobs[0].name = name;
+    jobs[0].parents = {name};
+    CHECK(graph_text(jobs) == "node," + cell + ",fresh,idle\nlink," + cell + "," + cell + "\n");
+    CHECK_THAT(graph_in_dot(jobs), Contains("label=\"" + name + "\""));
+  }
+}
+
 TEST_CASE("jobs are found by their names and commands", "[gateway][chronos]") {
   ChronosWorld world;
   REQUIRE(world.create(nightly) == 204);
