@@ -61,6 +61,19 @@ class ImageTest(DockerApiTest):
                 self.transfer("POST", "/images/load", file.read())
         self.assertEqual(self.output_of(self.create("cat /www/index.html", Image="theirs:1")), "copied\n")
 
+    def test_the_newest_image_is_listed_first_and_one_with_two_names_needs_force(self):
+        ids = []
+        for number in range(5):
+            self.transfer("POST", f"/images/create?fromSrc=-&repo=aged&tag={number}", bytes(1024))
+            ids.insert(0, self.call("GET", f"/images/aged:{number}/json")["Id"])
+        for rows in self.call("GET", "/images/json"), self.call("GET", "/system/df")["Images"]:
+            self.assertEqual([one["Id"] for one in rows if one["Id"] in ids], ids)
+        self.call("POST", "/images/aged:4/tag?repo=aged&tag=release", status=201)
+        self.assertIn("must be forced", self.call("DELETE", "/images/" + ids[0], status=409)["message"])
+        self.call("GET", "/images/aged:release/json")
+        for path in ids[0] + "?force=1", *ids[1:]:
+            self.assertIn("Deleted", self.call("DELETE", "/images/" + path)[-1])
+
     def test_images_are_stable_and_stay_while_containers_use_them(self):
         used, unused = (self.pull(tag, Labels={"old": ""}) for tag in ("used", "unused"))
         before = self.call("GET", f"/images/{used}/json")

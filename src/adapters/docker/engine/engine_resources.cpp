@@ -1,6 +1,7 @@
 #include "adapters/docker/engine/engine_resources.hpp"
 
 #include <algorithm>
+#include <functional>
 
 #include "adapters/docker/engine/container_json.hpp"
 #include "adapters/docker/engine/container_store.hpp"
@@ -34,8 +35,9 @@ std::map<std::string, std::uint64_t> volume_sizes(const Scope& scope) {
 }
 
 Result<Reply> get_disk_usage(Request& request) {
-  const auto containers = list_containers(request);
+  auto containers = list_containers(request);
   if (!containers) return containers.error();
+  std::ranges::sort(*containers, std::greater(), &Container::created);
   const auto images = stored_images(request);
   if (!images) return images.error();
   const auto volumes = list_objects(request, "volume");
@@ -51,9 +53,9 @@ Result<Reply> get_disk_usage(Request& request) {
     ++users[one.image_id];
     for (const VolumeMount& mount : one.mounts) ++users[mount.source];
   }
-  for (const auto& [digest, names] : *images) {
+  for (const std::vector<Json>& names : newest_images_first(*images)) {
     Json& row = usage["Images"].emplace_back(image_summary(names));
-    row.update({{"Containers", users[digest]}, {"SharedSize", 0}});
+    row.update({{"Containers", users[text_at(row, "Id")]}, {"SharedSize", 0}});
     usage["LayersSize"] = number_at(usage, "LayersSize") + number_at(row, "Size");
   }
   for (const StoredObject& one : *volumes) {

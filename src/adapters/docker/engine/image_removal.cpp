@@ -1,5 +1,6 @@
 // Removes the records of images. Agents delete unused layers by themselves.
 #include <algorithm>
+#include <set>
 
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/engine/images.hpp"
@@ -9,6 +10,19 @@ namespace cluster::docker {
 namespace {
 
 bool is_named_record(const Json& image) { return text_at(image, "name") != untagged_name(image); }
+
+// As in Docker, a tag and the digest in the same repository count as one name.
+bool has_several_names(const std::vector<Json>& names) {
+  std::set<std::string> repositories;
+  std::size_t tags = 0;
+  for (const Json& one : names) {
+    if (!is_named_record(one)) continue;
+    const std::string name = text_at(one, "name");
+    repositories.insert(repository_of(name));
+    if (name.find('@') == name.npos) ++tags;
+  }
+  return tags > 1 || repositories.size() > 1;
+}
 
 Result<void> untag_image(const Scope& scope, const Json& image, Json& report) {
   const std::string name = text_at(image, "name");
@@ -70,6 +84,10 @@ Result<Reply> delete_image(Request& request) {
     if (auto done = untag_image(request, *image, report); !done) return done.error();
     return json_reply(report);
   }
+  if (has_several_names(names) && !query_flag(request.query, "force"))
+    return Error{Errc::conflict,
+                 "conflict: unable to delete " + request.name +
+                     " (must be forced) - image is referenced in multiple repositories"};
   const auto services = services_by_held_image(request);
   if (!services) return services.error();
   if (services->contains(digest))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -18,12 +19,6 @@ namespace {
 bool is_native_image(std::string_view name) {
   return name.starts_with("oci:/") || name.starts_with("docker-archive:/") ||
          name.starts_with("cluster://");
-}
-
-std::string repository_of(std::string name) {
-  name.resize(std::min(name.find('@'), name.size()));
-  const std::size_t mark = name.find_last_of(":/");
-  return mark != name.npos && name[mark] == ':' ? name.substr(0, mark) : name;
 }
 
 // A job pulls it, so credentials, permissions and quotas apply as for any task.
@@ -99,10 +94,10 @@ bool matches_reference(const std::string& wanted, const std::string& name) {
 Result<Reply> get_images(Request& request) {
   const auto filters = Filters::parse(request.query, {"reference", "dangling", "label"});
   if (!filters) return filters.error();
-  auto images = stored_images(request);
+  const auto images = stored_images(request);
   if (!images) return images.error();
   Json rows = Json::array();
-  for (auto& [digest, names] : *images) {
+  for (std::vector<Json>& names : newest_images_first(*images)) {
     std::erase_if(names, [&](const Json& one) {
       return !filters->any("reference", [&](const std::string& wanted) {
         return matches_reference(wanted, text_at(one, "name"));
@@ -177,6 +172,12 @@ Result<Reply> tag_image(Request& request) {
 
 }  // namespace
 
+std::string repository_of(std::string name) {
+  name.resize(std::min(name.find('@'), name.size()));
+  const std::size_t mark = name.find_last_of(":/");
+  return mark != name.npos && name[mark] == ':' ? name.substr(0, mark) : name;
+}
+
 std::string image_name_in(const Query& query, const std::string& parameter) {
   const std::string name = query_text(query, parameter);
   const std::string tag = query_text(query, "tag");
@@ -214,6 +215,17 @@ Result<ImagesByDigest> stored_images(const Scope& scope) {
       images[text_at(*image, "digest")].push_back(*image);
   }
   return images;
+}
+
+std::vector<std::vector<Json>> newest_images_first(const ImagesByDigest& images) {
+  // Reproducible builds all have one time, so the time of arrival decides among them.
+  std::multimap<std::pair<WallTime, std::int64_t>, const std::vector<Json>*, std::greater<>> by_age;
+  for (const auto& [digest, names] : images)
+    by_age.emplace(std::pair(creation_of(names.back()), number_at(names.back(), "pulled")), &names);
+  std::vector<std::vector<Json>> sorted;
+  sorted.reserve(images.size());
+  for (const auto& [age, names] : by_age) sorted.push_back(*names);
+  return sorted;
 }
 
 Json image_summary(const std::vector<Json>& names) {
@@ -275,9 +287,13 @@ Result<Json> find_image(const Scope& scope, const std::string& name) {
   if (!id.starts_with("sha256:")) id.insert(0, "sha256:");
   const auto found = images->lower_bound(id);
   constexpr std::size_t id_size_min = 13;  // Shorter ones, such as "db", are more likely names.
-  if (id.size() >= id_size_min && found != images->end() && found->first.starts_with(id))
-    return found->second.front();
-  return Error{Errc::not_found, "No such image: " + familiar_image_name(name)};
+  const auto fits = [&](auto at) { return at != images->end() && at->first.starts_with(id); };
+  if (id.size() < id_size_min || !fits(found))
+    return Error{Errc::not_found, "No such image: " + familiar_image_name(name)};
+  if (fits(std::next(found)))
+    return Error{Errc::invalid_argument,
+                 "several images have the prefix " + name + "; use more of the id"};
+  return found->second.front();
 }
 
 Result<Json> find_held_image(const Scope& scope, const std::string& name) {

@@ -25,7 +25,10 @@ inline constexpr const char* image_records = "images/";
 
 using ImagesByDigest = std::map<std::string, std::vector<Json>>;  // Each name has a record.
 Result<ImagesByDigest> stored_images(const Scope&);
+// Returns the records of each image, in the order of Docker's lists. Scripts delete by position.
+std::vector<std::vector<Json>> newest_images_first(const ImagesByDigest&);
 Json image_summary(const std::vector<Json>& names);
+std::string repository_of(std::string name);  // Removes the tag and the digest.
 
 std::string image_name_in(const Query&,
                           const std::string& parameter);  // It adds the parameter tag.
