@@ -105,6 +105,28 @@ class VolumeNamesTest(DockerApiTest):
         self.call("GET", "/volumes/served", status=404)
         self.assertEqual([len(self.holders(name)) for name in ("served", "computed", "own")], [1, 1, 0])
 
+    def test_only_volumes_that_were_created_without_a_name_are_anonymous(self):
+        created, mounted, earlier, native = (letter * 64 for letter in "abcd")
+        self.native("touch d/file", native)
+        for name in created, native:
+            self.assertEqual({}, self.call("POST", "/volumes/create", {"Name": name}, 201)["Labels"])
+        # Earlier versions gave this label to every volume with such a name.
+        self.call("POST", "/volumes/create", {"Name": earlier, "Labels": {"com.docker.volume.anonymous": ""}}, 201)
+        unnamed = self.call("POST", "/volumes/create", {}, 201)["Name"]
+        first = self.container("true", mounted + ":/a", "/b")
+        inherited = self.call("GET", first + "/json")["Mounts"][1]["Name"]
+        heir = self.create("true", {"VolumesFrom": [first.split("/")[2]]})
+        left = self.container("true", "/c")
+        unused = self.call("GET", left + "/json")["Mounts"][0]["Name"]
+        for path in first, left, heir + "?v=1":
+            self.call("DELETE", path, status=204)
+
+        self.call("GET", "/volumes/" + inherited, status=404)
+        self.assertLessEqual({unnamed, unused}, set(self.call("POST", "/volumes/prune")["VolumesDeleted"]))
+        self.call("DELETE", "/volumes/" + native, status=403)
+        for name in created, mounted, earlier:
+            self.call("DELETE", "/volumes/" + name, status=204)
+
     def test_volumes_of_earlier_versions_have_an_owner_although_they_name_no_creator(self):
         self.native("touch d/file", "earlier-native")
         self.output_of(self.container("true", "earlier-native:/a", "earlier-docker:/b"))

@@ -224,6 +224,9 @@ Result<ContainerConfig> read_container_body(const Json& given, const std::string
   read_container_networks(in, host, config);
   config.volumes = read_mounts(host, id, stage.settings);
   read_anonymous_volumes(in, id, stage.settings);
+  for (const VolumeMount& mount : stage.settings.volumes) {
+    if (is_own_volume(id, mount)) config.volumes[mount.source]["Status"] = {{"Anonymous", true}};
+  }
   apply_container_options(in, host, is_earlier, stage);
   host.skip({"ConsoleSize", "ContainerIDFile"});
   host.finish();

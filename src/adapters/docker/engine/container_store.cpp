@@ -71,7 +71,17 @@ Result<std::vector<VolumeMount>> unnamed_volumes_of(const Scope& scope,
   if (!stored) return stored.error();
   const std::string host = marathon::printed(json_at(json_at(*stored, "body"), "HostConfig"));
   std::erase_if(mounts, [&](const VolumeMount& one) { return host.find(one.source) != host.npos; });
-  return mounts;
+  std::vector<VolumeMount> unnamed;
+  for (const VolumeMount& mount : mounts) {
+    // The container from which it is inherited may have named it.
+    if (!is_own_volume(container.id, mount)) {
+      const auto volume = object_named(scope, "volume", mount.source);
+      if (!volume && volume.error().code != Errc::not_found) return volume.error();
+      if (!volume || !is_anonymous_volume(*volume)) continue;
+    }
+    unnamed.push_back(mount);
+  }
+  return unnamed;
 }
 
 bool is_removal_due(const Container& container) {

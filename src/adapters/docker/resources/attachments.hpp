@@ -37,6 +37,8 @@ using VolumeDefinitions = std::map<std::string, Json>;
 VolumeDefinitions read_mounts(ObjectReader&, const std::string& owner_id, TaskSettings&);
 // Mounts an anonymous volume, unless another mount has this target.
 void add_anonymous_volume(const std::string& owner_id, const std::string& target, TaskSettings&);
+// True if this anonymous volume was made for the owner, and is neither named nor inherited.
+bool is_own_volume(const std::string& owner_id, const VolumeMount&);
 // Adds a volume or bind mount of another container. It replaces only an own anonymous volume.
 void add_inherited_mount(const std::string& owner_id, const VolumeMount&, TaskSettings&);
 // Applies the Driver and the Options of a volume to one of its mounts.

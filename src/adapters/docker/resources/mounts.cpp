@@ -187,6 +187,12 @@ void add_anonymous_volume(const std::string& owner_id, const std::string& target
   if (mount.target != "/") insert_mount(std::move(mount), settings.volumes);
 }
 
+bool is_own_volume(const std::string& owner_id, const VolumeMount& mount) {
+  VolumeMount own{.target = mount.target};
+  make_volume_mount(own, "", owner_id);
+  return mount.kind == VolumeKind::persistent && mount.source == own.source;
+}
+
 void add_inherited_mount(const std::string& owner_id, const VolumeMount& mount,
                          TaskSettings& settings) {
   if (mount.kind != VolumeKind::persistent && mount.kind != VolumeKind::host) return;

@@ -19,12 +19,17 @@ Routes volume_routes();
 Result<std::vector<StoredObject>> list_networks(const Scope&);
 Result<NetworkAttachment> find_network(const Scope&, const std::string& name);
 
+// True if the name has the form of a generated one. Users choose such names too, so this never
+// justifies a deletion.
 bool is_anonymous_name(const std::string& volume);
+// True if the volume is known to have been created without a name. Docker's label does not prove
+// it, because earlier versions gave that to every volume with such a name.
+bool is_anonymous_volume(const StoredObject&);
 // Creates the missing volumes, and applies their options to the mounts. Tasks with volumes join the
 // co-location group, so that they see the same data; without one, each agent has its own volumes.
 Result<void> create_mounted_volumes(const Scope&, TaskSettings&, const VolumeDefinitions&,
                                     const std::string& group = {});
-// Removes the anonymous ones among the mounted volumes, unless something else uses them.
+// Removes the anonymous volumes that a container has left, unless something else uses them.
 Result<void> remove_anonymous_volumes(const Scope&, const TaskSettings&);
 
 // True if agents let the scope's client list and delete volumes.

@@ -29,7 +29,7 @@ std::string other_owner_of(const VolumeInfo& copy, const StoredObject& volume, b
   if (!copy.snapshot_of.empty() && (is_older || is_delegated))
     return "is a snapshot of " + copy.snapshot_of;
   const std::string creator(unqualified_name(copy.creator));
-  const bool is_own = is_anonymous_name(volume.name) ||
+  const bool is_own = is_anonymous_volume(volume) ||
                       TextPattern("docker-[0-9a-f]{12}-.*").matches(creator) ||
                       json_at(json_at(volume.json, "Status"), "Service") == creator;
   if (is_own || !is_older || copy.created_at == WallTime()) return {};
@@ -38,7 +38,7 @@ std::string other_owner_of(const VolumeInfo& copy, const StoredObject& volume, b
 
 // Services with shared mounts are not among the users that `Client::volumes` names.
 Result<std::string> other_user_of(const Scope& scope, const StoredObject& volume) {
-  if (is_anonymous_name(volume.name)) return std::string();
+  if (is_anonymous_volume(volume)) return std::string();
   const auto services = scope.client.services().get();
   if (!services) return services.error();
   for (const ServiceInfo& service : *services) {

@@ -26,8 +26,12 @@ Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
                                {"Scope", "local"},
                                {"Labels", labels_at(definition, "Labels")},
                                {"Options", labels_at(definition, "DriverOpts")}}};
-  if (is_anonymous_name(name)) volume.json["Labels"][anonymous_volume_label] = "";
   if (definition.contains("Status")) volume.json["Status"] = definition["Status"];
+  if (is_anonymous_volume(volume)) {
+    volume.json["Labels"][anonymous_volume_label] = "";
+  } else if (is_anonymous_name(name)) {
+    volume.json["Status"]["Anonymous"] = false;
+  }
   VolumeMount trial;
   auto done = apply_volume_driver(volume.json, trial);
   if (done) done = store_object(scope, volume);
@@ -63,9 +67,10 @@ Result<Reply> create_volume(Request& request) {
   Findings findings;
   ObjectReader in(request.body, "", findings);
   const std::string name = in.text("Name");
-  const Json definition = {{"Driver", in.text("Driver")},
-                           {"DriverOpts", in.map("DriverOpts")},
-                           {"Labels", in.map("Labels")}};
+  Json definition = {{"Driver", in.text("Driver")},
+                     {"DriverOpts", in.map("DriverOpts")},
+                     {"Labels", in.map("Labels")}};
+  if (name.empty()) definition["Status"] = {{"Anonymous", true}};
   in.finish();
   if (const auto checked = warnings_of(request.body, findings); !checked) return checked.error();
   const auto volume = ensure_volume(request, name.empty() ? random_id() : name, definition);
@@ -98,7 +103,7 @@ Result<Reply> prune_volumes(Request& request) {
   if (!users) return users.error();
   std::vector<StoredObject> unused;
   for (const StoredObject& one : *volumes) {
-    if (!includes_named && !is_anonymous_name(one.name)) continue;
+    if (!includes_named && !is_anonymous_volume(one)) continue;
     if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")))
       continue;
     unused.push_back(one);
@@ -112,6 +117,10 @@ Result<Reply> prune_volumes(Request& request) {
 
 bool is_anonymous_name(const std::string& name) {
   return name.size() == 64 && name.find_first_not_of("0123456789abcdef") == name.npos;
+}
+
+bool is_anonymous_volume(const StoredObject& volume) {
+  return json_at(json_at(volume.json, "Status"), "Anonymous") == true;
 }
 
 Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
@@ -148,9 +157,10 @@ Result<void> remove_anonymous_volumes(const Scope& scope, const TaskSettings& se
   for (const VolumeMount& mount : settings.volumes) {
     if (!is_anonymous_name(mount.source)) continue;
     const auto volume = object_named(scope, "volume", mount.source);
+    // A master of an earlier version also releases named volumes.
+    if (!volume || json_at(json_at(volume->json, "Status"), "Anonymous") == false) continue;
     // As in Docker, a volume that cannot be deleted stays listed, and fails no removal.
-    if (volume && check_unused(users, *volume))
-      static_cast<void>(destroy_volumes(scope, {*volume}, false));
+    if (check_unused(users, *volume)) static_cast<void>(destroy_volumes(scope, {*volume}, false));
   }
   return {};
 }
