@@ -109,7 +109,7 @@ TEST_CASE("a small file of Docker Compose is a service", "[import]") {
   const Converted once = convert(
       "services:\n  a:\n    image: \"b:${X}1\"\n    restart: \"no\"\n    nonsense: "
       "1\n");
-  CHECK(once.file("a").job.kind == JobKind::service);
+  CHECK(once.file("a").job.kind == JobKind::batch);
   CHECK(once.says("uses the variable X, which has no value"));
   CHECK(once.says("nonsense is not known"));
 }
@@ -146,7 +146,8 @@ TEST_CASE("empty entrypoints, unlimited limits and anonymous volumes are convert
 
 TEST_CASE("a service of Docker Compose has the restart policy of its file", "[import][compose]") {
   const auto policy = [](const std::string& field) {
-    const Converted one = convert("services: {a: {image: x, command: y, " + field + "}}");
+    const Converted one =
+        convert("services: {a: {image: x, command: y, expose: [80], " + field + "}}");
     CHECK(one.file("a").job.kind == JobKind::service);
     return std::pair(one.only().settings.restart_when, one.only().settings.restart_limit);
   };
@@ -157,6 +158,41 @@ TEST_CASE("a service of Docker Compose has the restart policy of its file", "[im
   CHECK(policy("restart: 'on-failure:3'") == std::pair(on_failure, 3u));
   CHECK(policy("restart: no, deploy: {restart_policy: {condition: any, max_attempts: 2}}") ==
         std::pair(always, 2u));
+}
+
+TEST_CASE("a one-time command becomes the job file of a batch, unless it serves others",
+          "[import][compose]") {
+  const auto kind = [](const std::string& fields, const std::string& other = "user: b") {
+    const std::string text =
+        "services: {a: {image: x, " + fields + "}, b: {image: x, " + other + "}}";
+    INFO(text);
+    // In an application it keeps its name and the volumes of its image.
+    CHECK(import_files({.files = {{.name = "", .bytes = text}}}, true).jobs.at(0).job.kind ==
+          JobKind::service);
+    return convert(text).file("a").job.kind;
+  };
+  for (const char* fields :
+       {"restart: 'no', command: y", "restart: no", "restart: on-failure, command: y",
+        "deploy: {restart_policy: {condition: none}}",
+        "restart: no, ports: [], healthcheck: {disable: true}"}) {
+    CAPTURE(fields);
+    CHECK(kind(fields) == JobKind::batch);
+  }
+  for (const char* fields :
+       {"command: y", "restart: on-failure", "restart: always, command: y",
+        "restart: no, ports: ['80:80']", "restart: no, network_mode: host, expose: [80]",
+        "restart: no, healthcheck: {test: 'true'}"}) {
+    CAPTURE(fields);
+    CHECK(kind(fields) == JobKind::service);
+  }
+  for (const char* client : {"depends_on: [a]", "links: [a]", "environment: [DB_HOST=a]",
+                             "environment: ['URL=http://a/']", "command: 'ping a:80'"}) {
+    CAPTURE(client);
+    CHECK(kind("restart: no", client) == JobKind::service);
+  }
+  CHECK(convert("services: {a: {image: x, command: y, restart: 'on-failure:2'}}")
+            .only()
+            .attempts_max == 3);
 }
 
 TEST_CASE("names that reach less than under Docker get a warning", "[import][compose]") {

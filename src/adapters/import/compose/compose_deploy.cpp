@@ -47,6 +47,19 @@ Restarts read_restarts(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
   return restarts;
 }
 
+// The network of the machine leaves no ports in the settings.
+bool has_ports(ServiceFields& in) {
+  const auto has_items = [](const Json* list) { return list != nullptr && !list->empty(); };
+  return has_items(in.take("ports")) || has_items(in.take("expose"));
+}
+
+bool has_own_check(ServiceFields& in) {
+  const Json* check = in.take("healthcheck");
+  if (check == nullptr || scalar_text(field_of(*check, "disable")) == "true") return false;
+  const Json& test = field_of(*check, "test");
+  return !test.is_array() || test.empty() || test.front() != "NONE";
+}
+
 class DeploymentReader {
  public:
   DeploymentReader(const std::string& name, Project& project, ImportedJob& job)
@@ -124,12 +137,24 @@ class DeploymentReader {
     });
   }
 
+  // Docker Compose does not say whether a program shall end.
+  bool is_one_time_command(ServiceFields& in, const Restarts& restarts) {
+    const ServiceReferences& references = project_.references[name_];
+    if (references.must_complete) return true;
+    const bool is_server =
+        has_ports(in) || job_.settings.expose || has_own_check(in) || references.has_clients;
+    if (is_server || job_.settings.every_agent) return false;
+    // A stock image with its own command is most likely a server whose ports are not declared.
+    return restarts.condition == RestartCondition::never ||
+           (restarts.condition == RestartCondition::on_failure && !stage().command.argv.empty());
+  }
+
   void read_kind(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
     const Restarts restarts = read_restarts(in, deploy);
     if (job_.settings.expose) deploy.skip({"labels"});  // They may declare the routes.
     const bool must_complete = project_.references[name_].must_complete;
     // Users of separate job files wait for a completion with `cluster submit`.
-    if (is_batch_ || (must_complete && !project_.is_application))
+    if (is_batch_ || (!project_.is_application && is_one_time_command(in, restarts)))
       return make_batch(in, deploy, restarts);
     job_.job.kind = JobKind::service;
     settings().image_volumes = settings().keep_files = !settings().image.empty();

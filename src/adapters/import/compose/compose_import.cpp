@@ -104,10 +104,15 @@ class ProjectReader {
   void collect_references(const Json& service) {
     const Json dependencies = dependencies_of(service);
     for (const auto& [name, dependency] : dependencies.items()) {
-      if (field_of(dependency, "condition") == "service_completed_successfully")
-        project_.references[name].must_complete = true;
-      if (field_of(dependency, "condition") == "service_healthy")
-        project_.references[name].must_be_healthy = true;
+      ServiceReferences& other = project_.references[name];
+      const Json& condition = field_of(dependency, "condition");
+      (condition == "service_completed_successfully" ? other.must_complete : other.has_clients) =
+          true;
+      if (condition == "service_healthy") other.must_be_healthy = true;
+    }
+    for (const auto& [variable, value] : field_of(service, "environment").items()) {
+      if (variable.find("HOST") != std::string::npos)
+        project_.references[scalar_text(value)].has_clients = true;
     }
     for (const Json& link : field_of(service, "links")) {
       const std::vector<std::string> names = split_at(scalar_text(link), ':');
@@ -135,7 +140,10 @@ class ProjectReader {
       std::uint16_t port = 0;
       if (text.substr(end).starts_with(':'))
         std::from_chars(text.data() + end + 1, text.data() + text.size(), port);
-      if (port != 0) project_.references[word].ports.insert(port);
+      ServiceReferences& other = project_.references[word];
+      if (port != 0) other.ports.insert(port);
+      if (port != 0 || text.substr(0, at).ends_with("//") || text.substr(0, at).ends_with('@'))
+        other.has_clients = true;
     }
   }
 

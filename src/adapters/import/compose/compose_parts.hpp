@@ -32,7 +32,8 @@ std::string compose_project_name(std::string_view);
 struct ServiceReferences {
   bool must_complete = false;
   bool must_be_healthy = false;
-  std::string replica{};  // The name of one of its containers: "shop-web-2".
+  bool has_clients = false;  // Another one depends on it while it runs, or names it as a host.
+  std::string replica{};     // The name of one of its containers: "shop-web-2".
   std::set<std::uint16_t> ports{};
   std::set<std::string> aliases{};
 };
