@@ -106,6 +106,22 @@ class ImageServicesTest(ImageServicesCase):
         self.assertNotIn("/store", self.cluster("plan", "-", input=json.dumps(job), check=True).stdout)
         self.assertIn("image_volumes is only for", self.cluster("submit", "-", input=json.dumps(job | {"kind": "batch"})).stderr)
 
+    def test_imported_services_and_commands_can_be_submitted(self):
+        def imported(name, **service):
+            text = json.dumps({"services": {name: service}})
+            return program("import", "--project", "default", "-", input=text, check=True).stdout
+
+        once = imported("once", image=self.image("bare"), command=["sh", "-c", "exit 7"], restart="no")
+        self.assertNotEqual(0, self.cluster("submit", "--wait", "-", input=once).returncode)
+        self.assertEqual(["failed"], [job["state"] for job in self.cluster.json("jobs") if job["name"] == "once"])
+
+        server = imported("given", image=self.image("first", "/store/"), restart="always")
+        [job] = {self.cluster("submit", "--idempotency-key", "given", "-", input=server, check=True).stdout.strip()
+                 for _ in range(2)}
+        self.addCleanup(self.cluster, "kill", job)
+        until(lambda: self.running(job), 30, "it runs")
+        self.assertIn("given-store-", self.cluster("volumes", check=True).stdout)
+
     def test_a_volume_that_the_deployment_could_not_look_up_is_added_before_the_first_start(self):
         image = self.image("late", "/store")
         manifest = self.registry.contents.pop("late")

@@ -40,6 +40,8 @@ struct GetJob {
 };
 struct SubmitJobRequest {
   JobSpec job;
+  // As in `DeployRequest`. It is not encoded, because only the leader sets it for itself.
+  std::string image_volumes{};
   CLUSTER_FIELDS(job)
   friend bool operator==(const SubmitJobRequest&, const SubmitJobRequest&) = default;
 };
@@ -168,12 +170,16 @@ inline RequestDescriptor descriptor_of(const GetJob& request) {
 }
 
 inline RequestDescriptor descriptor_of(const SubmitJobRequest& request) {
+  const bool needs_lookup =
+      !request.job.stages.empty() && request.job.stages.front().settings.image_volumes;
   return {.permission = for_object(Right::run),
           .format = project_of(request.job).empty() ? 0U : 10U,
           .leader_format = format_for(request.job),
-          .row = {RowTable::jobs, request.job.id.value()}};
+          .row = {RowTable::jobs, request.job.id.value()},
+          .work_max = std::chrono::seconds(needs_lookup ? 6 : 0)};
 }
 inline void normalize_for_receipt(SubmitJobRequest& request) {
+  request.image_volumes.clear();
   clear_admission_fields(request.job);
   request.job.settings.deadline.clear();
 }

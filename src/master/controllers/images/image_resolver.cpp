@@ -1,10 +1,12 @@
 #include "master/controllers/images/image_resolver.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/model/format.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "api/wire/task_messages.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/core.hpp"
 #include "master/parts/secrets.hpp"
@@ -24,6 +26,29 @@ auto* deployment_in(Body& body) {
   auto* plan = body.template get_if<wire::PlanRequest>();
   return plan != nullptr && plan->deploy ? &*plan->deploy
                                          : body.template get_if<wire::DeployRequest>();
+}
+
+// A submitted job pins nothing, but needs the volumes of its image like a deployed one.
+std::optional<wire::DeployRequest> lookup_for(const wire::AdminBody& body) {
+  if (const wire::DeployRequest* deploy = deployment_in(body)) return *deploy;
+  const auto* submit = body.get_if<wire::SubmitJobRequest>();
+  if (submit == nullptr || submit->job.kind != JobKind::service) return std::nullopt;
+  wire::DeployRequest request{
+      .job = submit->job, .settings = {}, .image_volumes = submit->image_volumes};
+  request.settings.pin_images = false;
+  return request;
+}
+
+void add_found(const VersionImages& found, wire::AdminBody& body) {
+  if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
+    submit->image_volumes = found.volumes;
+    return;
+  }
+  wire::DeployRequest& deploy = *deployment_in(body);
+  deploy.images.insert(found.pins.begin(), found.pins.end());
+  deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
+  deploy.image_problem = found.problem;
+  if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
 }
 
 bool resolves_images(const AgentId& agent, const master::Core& core) {
@@ -60,8 +85,8 @@ ImageResolver::~ImageResolver() {
 }
 
 bool ImageResolver::is_needed(const wire::AdminBody& body) const {
-  const wire::DeployRequest* deploy = deployment_in(body);
-  return deploy != nullptr && state_.format() >= registry::format_of_image_pins &&
+  const auto deploy = lookup_for(body);
+  return deploy && state_.format() >= registry::format_of_image_pins &&
          deploy->job.kind == JobKind::service && deploy->job.stages.size() == 1 &&
          (!images_to_pin(*deploy).empty() || !image_with_volumes(*deploy).empty()) &&
          problem_of(deploy->job.stages.front().settings).empty();
@@ -69,7 +94,7 @@ bool ImageResolver::is_needed(const wire::AdminBody& body) const {
 
 void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
                             std::function<void(wire::AdminBody)> done) {
-  const wire::DeployRequest& wanted = *deployment_in(body);
+  const wire::DeployRequest wanted = *lookup_for(body);
   const auto images = images_to_pin(wanted);
   const std::string with_volumes = image_with_volumes(wanted);
   const auto sources = sources_for(wanted.job.name, core);
@@ -82,11 +107,7 @@ void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
     ask(images, with_volumes, sources, [this, key](const VersionImages& found) {
       const auto all = waiting_.extract(key);
       for (Waiting& one : all.mapped()) {
-        wire::DeployRequest& deploy = *deployment_in(one.body);
-        deploy.images.insert(found.pins.begin(), found.pins.end());
-        deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
-        deploy.image_problem = found.problem;
-        if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
+        add_found(found, one.body);
         one.done(std::move(one.body));
       }
     });

@@ -23,7 +23,7 @@ class ImageResolver final : public master::Controller {
   explicit ImageResolver(master::ControllerContext&);
   ~ImageResolver() override;
 
-  // True if the request deploys or plans a service with images that must be looked up.
+  // True if the request deploys, plans or submits a service with images that must be looked up.
   bool is_needed(const wire::AdminBody&) const;
   // Calls `done` later with a request for which `is_needed` is false, or with the same request if
   // the term ends first.

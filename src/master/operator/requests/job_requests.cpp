@@ -7,11 +7,13 @@
 #include "api/model/job_settings.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "api/wire/task_messages.hpp"
+#include "master/controllers/services/image_mounts.hpp"
 #include "master/controllers/services/requests/service_requests.hpp"
 #include "master/controllers/services/route_claims.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/task_inputs.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -47,9 +49,24 @@ RequestNeeds needs_for(const Context& context, const wire::SubmitJobRequest& sub
   return all;
 }
 
+// Returns the valid job that the request stores. If its image could not be looked up and has a
+// VOLUME, agents refuse its tasks rather than lose their data.
+Result<JobSpec> job_to_store(const ClusterState& state, const wire::SubmitJobRequest& submit) {
+  const auto checked = [](Result<JobSpec> job) -> Result<JobSpec> {
+    const std::string problem = job ? problem_of(*job) : "";
+    return problem.empty() ? std::move(job) : Error{Errc::invalid_argument, problem};
+  };
+  auto job = checked(with_inherited_hook(submit.job));
+  if (!job || !job->stages.front().settings.image_volumes) return job;
+  return checked(services::with_image_mounts(
+      {.job = *job, .settings = {}, .image_volumes = submit.image_volumes},
+      registry::find_service_volumes(state, job->name), nullptr));
+}
+
 void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
-  const JobSpec spec = with_inherited_hook(submit.job);
-  if (!call.is_valid(problem_of(spec))) return;
+  const auto job = job_to_store(call.state, submit);
+  if (!job) return call.reply(wire::Failure{job.error()});
+  const JobSpec& spec = *job;
   if (const JobRecord* known = call.state.find(spec.id)) {
     return call.reply(known->spec == spec || known->spec == submit.job ? wire::Done{}
                                                                        : other_job(spec.id));
@@ -63,8 +80,6 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.fail(Errc::invalid_argument,
                      "an ordered service has versions; use `cluster deploy`");
   }
-  if (spec.stages.front().settings.image_volumes)
-    return call.fail(Errc::invalid_argument, "image_volumes needs versions; use `cluster deploy`");
   if (const std::string taken = services::problem_of_job_claims(call.state, spec); !taken.empty())
     return call.fail(Errc::already_exists, taken);
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
