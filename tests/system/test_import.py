@@ -102,6 +102,16 @@ class ImportTest(unittest.TestCase):
                       "  cluster submit --wait jobs/migrate.toml\n"
                       "  cluster deploy jobs/api.toml\n", done.stderr)
 
+    def test_a_kustomization_stands_for_the_files_that_it_lists(self):
+        os.mkdir(self.folder + "/overlay")
+        for name, text in (("k8s/Kustomization", "resources: [web.yaml, base/more.yml]"), ("k8s/reset.yaml", "{{ a }}"),
+                           ("overlay/kustomization.yaml", "resources: [../k8s]")):
+            with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
+                file.write(text)
+        for paths in ["k8s"], ["overlay"], ["overlay/kustomization.yaml", self.folder + "/k8s/web.yaml"]:
+            checked = program("deploy", "--check", "--project", "shop", *paths, cwd=self.folder, check=True)
+            self.assertEqual("project shop is valid: web\n", checked.stdout)
+
     def test_a_script_of_slurm_becomes_a_batch(self):
         done = self.run_import("simulation.sh", check=True)
         self.assertIn('array = "1-10"', done.stdout)

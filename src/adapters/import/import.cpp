@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "adapters/import/kubernetes/kustomization_files.hpp"
 #include "adapters/import/nomad/hcl.hpp"
 #include "adapters/import/nomad/nomad_parts.hpp"
 #include "adapters/import/valid_job.hpp"
@@ -93,7 +94,8 @@ class Importer {
 
   Imported run() {
     read_variable_files();
-    for (const InputFile& file : request_.files) read(file);
+    const auto files = kubernetes::select_kustomized_files(request_, result_.remarks);
+    for (const InputFile& file : files) read(file);
     std::vector<Source*> manifests;
     for (Source& source : sources_) {
       const Format format = source.format;
@@ -108,14 +110,14 @@ class Importer {
       if (format == Format::aurora) import_aurora(source, result_.jobs);
     }
     nomad::resolve_template_services(result_);
-    for (const auto& files : compose_projects_)
-      import_compose(files, request_, is_application_, result_);
+    for (const auto& project : compose_projects_)
+      import_compose(project, request_, is_application_, result_);
     if (!manifests.empty()) import_kubernetes(manifests, is_application_, result_.jobs);
     for (const Source& source : sources_) add_remarks(source);
     choose_project();
     finish_jobs();
     std::map<std::string, std::size_t> order;
-    for (const InputFile& file : request_.files) order.emplace(file.name, order.size());
+    for (const InputFile& file : files) order.emplace(file.name, order.size());
     for (const Remark& remark : result_.remarks) order.emplace(remark.file, order.size());
     std::ranges::stable_sort(result_.remarks, {}, [&](const Remark& remark) {
       return std::pair(order.at(remark.file), remark.line);
@@ -244,6 +246,7 @@ class Importer {
 
   Format format_in(const InputFile& file, const Json& value) const {
     if (request_.format != Format::unknown) return request_.format;
+    if (kubernetes::has_kustomization_name(file.name)) return Format::kubernetes;
     const Format format = format_of(value);
     // An override file need not have services.
     const bool is_override = !file.is_found && !compose_projects_.empty() &&

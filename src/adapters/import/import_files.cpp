@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "adapters/import/kubernetes/kustomization_files.hpp"
 #include "cluster/import.hpp"
 
 namespace cluster {
@@ -50,6 +51,7 @@ bool may_describe_jobs(const fs::path& file) {
   constexpr std::array endings = {".yaml", ".yml",    ".json",  ".nomad",
                                   ".hcl",  ".sbatch", ".slurm", ".toml"};
   if (std::ranges::count(endings, file.extension().string()) > 0) return true;
+  if (importing::kubernetes::has_kustomization_name(file.string())) return true;
   // Cron ignores backups of editors and package managers.
   return file.filename().string().find_first_of(".~") == std::string::npos &&
          directory_of_file(file).ends_with("/cron.d");

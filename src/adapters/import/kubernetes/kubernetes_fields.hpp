@@ -36,11 +36,12 @@ inline constexpr FieldTable secret_fields{
 inline constexpr std::string_view by_kustomize = "deploy the output of `kubectl kustomize`";
 inline constexpr FieldTable kustomization_fields{
     "Kustomization",
-    {{{converted, "apiVersion kind metadata namespace secretGenerator configMapGenerator"},
-      {without_effect, "resources generatorOptions labels commonLabels commonAnnotations",
-       "all given files are converted as they are"},
+    {{{converted,
+       "apiVersion kind metadata namespace resources bases secretGenerator configMapGenerator"},
+      {without_effect, "generatorOptions labels commonLabels commonAnnotations",
+       "the listed files are converted as they are"},
       {unsupported,
-       "bases components patches patchesStrategicMerge patchesJson6902 images replicas "
+       "components patches patchesStrategicMerge patchesJson6902 images replicas "
        "replacements vars namePrefix nameSuffix helmCharts",
        by_kustomize, true}}}};
 inline constexpr FieldTable generator_fields{

@@ -7,6 +7,7 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/helm_hooks.hpp"
 #include "adapters/import/kubernetes/kubernetes_storage.hpp"
+#include "adapters/import/kubernetes/kustomization_files.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/lower_case.hpp"
 
@@ -69,7 +70,8 @@ void Objects::add(const Json& value, const std::string& place, Source& source) {
   }
   Object object{
       .value = &value, .place = place, .source = &source, .findings = &findings, .kind = name};
-  if (name.empty() && (value.contains("secretGenerator") || value.contains("configMapGenerator")))
+  if (name.empty() && (has_kustomization_name(source.file) || value.contains("secretGenerator") ||
+                       value.contains("configMapGenerator")))
     object.kind = "Kustomization";
   if (value.contains("metadata")) {
     FieldReader<metadata_fields> in(value["metadata"], pointer(place, "metadata"), findings);
@@ -124,6 +126,10 @@ void Objects::add_generated_values(const Object& object) {
   FieldReader<kustomization_fields> in(*object.value, object.place, *object.findings);
   for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
   object.source->project = in.text("namespace");
+  for (const char* field : {"resources", "bases"}) {
+    if (!in.ObjectReader::texts(field).empty() && !has_kustomization_name(object.source->file))
+      in.refuse(field, "selects files only in a file with the name kustomization.yaml");
+  }
   const auto into = [&](std::map<std::string, Texts>& all) {
     return [&](const Json& item, const std::string& at) {
       FieldReader<generator_fields> one(item, at, *object.findings);

@@ -1,0 +1,17 @@
+// Finds the files that a kustomization stands for.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "adapters/import/import.hpp"
+
+namespace cluster::importing::kubernetes {
+
+bool has_kustomization_name(std::string_view path);
+
+// Returns the request's files without those that were found in the folder of a kustomization and
+// that it does not list, followed by the listed ones that the request lacks.
+std::vector<InputFile> select_kustomized_files(const ImportRequest&, std::vector<Remark>&);
+
+}  // namespace cluster::importing::kubernetes
