@@ -115,6 +115,29 @@ class PodTest(ClusterTest):
         deploy("data", subPath="db")
         self.assertEqual(["kept"], self.inside("old~db.0", "cat /rows/f"))
 
+    def test_a_claim_template_wins_but_earlier_data_in_the_pods_claim_is_not_left_silently(self):
+        def deploy(replicas, templates=({"metadata": {"name": "claim"}},), check=True):
+            spec = {"serviceName": "db", "replicas": replicas, "volumeClaimTemplates": templates,
+                    "podManagementPolicy": "Parallel"}
+            main = self.script("main", "exec sleep 999", mount("claim", "/rows"))
+            return self.deploy("both", workload("StatefulSet", "db", main, spec, volumes=[CLAIM]), check=check).stderr
+
+        deploy(1, templates=())  # Earlier versions made this service in spite of the template.
+        self.inside("both~db.0", "echo >/rows/old")
+        self.assertIn("keeps its data in both~data", deploy(1))
+        self.assertEqual(["old"], self.inside("both~db.0", "ls /rows"))
+        advice = "`cluster volumes copy both~data both~db.0.claim`"
+        self.assertIn(advice, deploy(2, check=False))
+        self.cluster("projects", "remove", "both", check=True)
+        self.assertIn(advice, deploy(2, check=False))
+        self.assertEqual([], self.cluster.json("services", "--project", "both"))
+
+        self.cluster(*advice.strip("`").split()[1:], check=True)
+        deploy(2)
+
+        self.assertEqual([["old"], []], [self.inside(f"both~db.{i}", "ls /rows") for i in (0, 1)])
+        self.cluster("projects", "remove", "both", check=True)
+
     def test_a_pod_keeps_the_machines_name_if_it_has_stored_data_under_it(self):
         line = "echo row >>/v/$HOSTNAME; exec sleep 999"
         self.cluster("projects", "create", "named", check=True)

@@ -74,6 +74,9 @@ void report_urls(const ApplicationRun&, const JobSpec& service, const std::strin
 
 // earlier_deployments.cpp
 
+// Deals with data that an earlier version has stored in a volume which a claim template replaces.
+// A single instance keeps that volume. With several, it fails unless the deployment is forced.
+Result<void> keep_replaced_volumes(ApplicationRun&);
 // Replaces a `sub_path` by the separate volume in which an earlier version has stored its data.
 Result<void> keep_separate_volumes(ApplicationRun&);
 // Lets a single instance keep the host name under which it has stored its data.

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "api/model/colocation.hpp"
+#include "api/model/replaced_volumes.hpp"
 #include "client/applications/application_run.hpp"
 
 namespace cluster::calls {
@@ -19,6 +21,42 @@ constexpr const char* machine_name_note = "application.machine_name.";
 
 // With "JOB/VOLUME", it says that this external volume was created with `sub_path`s.
 constexpr const char* sub_paths_note = "volume.sub_paths.";
+
+// Asks the agents for the project's volumes when they are first needed.
+class StoredVolumes {
+ public:
+  // `question` completes the warning "could not check whether".
+  StoredVolumes(ApplicationRun& run, const char* question) : run_(run), question_(question) {}
+
+  const VolumeInfo* find(const std::string& name) {
+    const auto found = std::ranges::find(all(), run_.key(name), &VolumeInfo::name);
+    return found == all().end() ? nullptr : &*found;
+  }
+
+  bool has_instance_volume(const std::string& job, const std::string& name) {
+    return std::ranges::any_of(all(), [&](const VolumeInfo& one) {
+      return one.name.starts_with(run_.key(job) + ".") && one.name.ends_with("." + name);
+    });
+  }
+
+ private:
+  const std::vector<VolumeInfo>& all() {
+    if (volumes_) return *volumes_;
+    const auto list = run_.client.volumes().get();
+    volumes_ = list ? list->volumes : std::vector<VolumeInfo>();
+    if (!list || !list->skipped.empty()) {
+      run_.report(
+          {.kind = ApplicationEventKind::warning,
+           .text = fmt::format("could not check whether {}: {}", question_,
+                               list ? "some agents did not respond" : list.error().context)});
+    }
+    return *volumes_;
+  }
+
+  ApplicationRun& run_;
+  const char* question_;
+  std::optional<std::vector<VolumeInfo>> volumes_;
+};
 
 // Earlier versions made a separate volume for each `subPath` of a Kubernetes claim, and mounted an
 // external volume whole. Data that was stored so keeps its layout.
@@ -71,25 +109,112 @@ class SubPathLayouts {
   }
 
   bool exists(const std::string& job, const std::string& name) {
-    if (!volumes_) list_volumes();
-    return std::ranges::any_of(*volumes_, [&](const VolumeInfo& one) {
-      return one.name == run_.key(name) ||
-             (one.name.starts_with(run_.key(job) + ".") && one.name.ends_with("." + name));
-    });
-  }
-
-  void list_volumes() {
-    const auto list = run_.client.volumes().get();
-    volumes_ = list ? list->volumes : std::vector<VolumeInfo>();
-    if (list && list->skipped.empty()) return;
-    run_.report(
-        {.kind = ApplicationEventKind::warning,
-         .text = "could not check whether a subPath has earlier data in a separate volume: " +
-                 (list ? "some agents did not respond" : list.error().context)});
+    return volumes_.find(name) != nullptr || volumes_.has_instance_volume(job, name);
   }
 
   ApplicationRun& run_;
-  std::optional<std::vector<VolumeInfo>> volumes_;
+  StoredVolumes volumes_{run_, "a subPath has earlier data in a separate volume"};
+};
+
+// See `replaced_volume_note`.
+class ReplacedVolume {
+ public:
+  ReplacedVolume(ApplicationRun& run, JobSpec& job, std::string own, std::string earlier)
+      : run_(run), job_(job), own_(std::move(own)), earlier_(std::move(earlier)) {}
+
+  Result<void> settle(StoredVolumes& stored) {
+    const auto service = run_.client.service_spec(job_.name).get();
+    if (!service && service.error().code != Errc::not_found) return service.error();
+    if (service && !is_mounted(service->stages.front().settings)) return {};
+    const bool has_own = stored.has_instance_volume(job_.name, own_);
+    bool is_certain = service.has_value();
+    if (!service) {
+      const VolumeInfo* left = has_own ? nullptr : find_earlier(stored);
+      if (left == nullptr) return {};
+      // Another job may have a claim with this name.
+      is_certain = left->creator.empty() || unqualified_name(left->creator) == job_.name;
+    }
+    if (is_certain && !has_own) {
+      if (job_.stages.front().instances == 1 && job_.service_settings.scaling.rules.empty())
+        return keep();
+      if (!run_.options.force)
+        return Error{
+            Errc::conflict,
+            fmt::format("{} has data in {}, but each instance now gets a volume of its own; "
+                        "{}, or deploy with --force to start with empty ones",
+                        job_.name, shown(), remedy())};
+    }
+    run_.warn(job_.name,
+              fmt::format("uses a volume {} for each instance; its earlier data stays in {}", own_,
+                          shown()));
+    return {};
+  }
+
+ private:
+  bool is_path() const { return earlier_.starts_with('/'); }
+  std::string shown() const { return is_path() ? earlier_ : run_.key(earlier_); }
+  std::string remedy() const {
+    const std::string first = run_.key(job_.name) + ".0." + own_;
+    return is_path() ? "save its files and remove it from the pod's `volumes`"
+                     : fmt::format("give it to the first with `cluster volumes copy {} {}`",
+                                   shown(), first);
+  }
+  bool is_own(const VolumeMount& mount) const {
+    return mount.kind == VolumeKind::persistent && !mount.shared && mount.source == own_;
+  }
+
+  // Each `subPath` may have a separate volume.
+  std::set<std::string> earlier_names() const {
+    std::set<std::string> names{earlier_};
+    for (const VolumeMount& mount : job_.stages.front().settings.volumes) {
+      if (!is_own(mount) || mount.sub_path.empty()) continue;
+      const std::string path = earlier_ + "/" + mount.sub_path;
+      names.insert(is_path() ? path : volume_named_after(path));
+    }
+    return names;
+  }
+
+  bool is_mounted(const TaskSettings& deployed) const {
+    const std::set<std::string> names = earlier_names();
+    bool has_earlier = false;
+    for (VolumeMount mount : deployed.volumes) {
+      const bool is_host = mount.kind == VolumeKind::host;
+      if (!is_host) mount.source = std::string(unqualified_name(mount.source));
+      if (is_own(mount)) return false;
+      has_earlier = has_earlier || ((is_host || mount.shared) && names.contains(mount.source));
+    }
+    return has_earlier;
+  }
+
+  const VolumeInfo* find_earlier(StoredVolumes& stored) const {
+    for (const std::string& name : earlier_names()) {
+      if (const VolumeInfo* volume = stored.find(name)) return volume;
+    }
+    return nullptr;
+  }
+
+  Result<void> keep() {
+    for (VolumeMount& mount : job_.stages.front().settings.volumes) {
+      if (!is_own(mount)) continue;
+      mount.source = earlier_;
+      mount.csi = {};
+      mount.size_max = 0;
+      mount.shared = !is_path();
+      if (!is_path()) continue;
+      mount.kind = VolumeKind::host;
+      mount.map_ids = mount.create = true;
+      if (!mount.sub_path.empty()) mount.source += "/" + std::exchange(mount.sub_path, {});
+    }
+    run_.warn(job_.name, fmt::format("keeps its data in {}, which further instances would share; "
+                                     "before you add one, {} and deploy again",
+                                     shown(), remedy()));
+    return {};
+  }
+
+  ApplicationRun& run_;
+  JobSpec& job_;
+  const std::string own_;
+  const std::string earlier_;
 };
 
 // Earlier versions gave pods the host name of their machine.
@@ -105,6 +230,24 @@ Result<void> note_machine_name(ApplicationRun& run, const std::string& job) {
 }
 
 }  // namespace
+
+Result<void> keep_replaced_volumes(ApplicationRun& run) {
+  StoredVolumes stored(run, "a claim that a claim template replaces has earlier data");
+  for (ApplicationJob& job : run.spec.jobs) {
+    auto& notes = job.spec.service_settings.notes;
+    const auto is_replacement = [](const auto& note) {
+      return note.first.starts_with(replaced_volume_note);
+    };
+    for (const auto& note : notes) {
+      if (!is_replacement(note)) continue;
+      ReplacedVolume volume(run, job.spec, note.first.substr(replaced_volume_note.size()),
+                            note.second);
+      if (auto settled = volume.settle(stored); !settled) return settled;
+    }
+    std::erase_if(notes, is_replacement);
+  }
+  return {};
+}
 
 Result<void> keep_separate_volumes(ApplicationRun& run) {
   SubPathLayouts layouts(run);

@@ -1,3 +1,5 @@
+#include <filesystem>
+
 #include "tests/unit/import/imported.hpp"
 
 namespace cluster::importing {
@@ -241,6 +243,80 @@ TEST_CASE("a Job of Kubernetes says which failures are tried again", "[import]")
   CHECK(only.only().attempts_max == 2);
   CHECK(only.only().settings.retry_on == std::vector<std::string>{"exit 75"});
   CHECK_FALSE(only.only().settings.keep_going);
+}
+
+TEST_CASE("a claim template replaces the pod's volume of the same name", "[import]") {
+  const auto [volume, may_have_data] =
+      GENERATE(table<std::string, bool>({{"persistentVolumeClaim: {claimName: old}", true},
+                                         {"hostPath: {path: /old}", true},
+                                         {"emptyDir: {}", false},
+                                         {"configMap: {name: missing}", false},
+                                         {"nfs: {server: a}", false}}));
+  const Converted db = convert(workload(
+      "StatefulSet", "replicas: 2\n  volumeClaimTemplates: [{metadata: {name: data}}]",
+      "volumes: [{name: data, " + volume + "}]", "volumeMounts: [{name: data, mountPath: /data}]"));
+  CHECK(db.only().settings.volumes ==
+        std::vector<VolumeMount>{
+            {.kind = VolumeKind::persistent, .source = "data", .target = "/data"}});
+  CHECK(db.says("the claim template of the same name replaces it"));
+  CHECK(db.says("do not see data in") == may_have_data);
+}
+
+TEST_CASE("a kustomization selects the files of its folder", "[import]") {
+  const auto pod = [](const std::string& name) {
+    return "{kind: Pod, metadata: {name: " + name + "}, spec: {containers: [{name: c, image: x}]}}";
+  };
+  std::map<std::string, std::string> disk{
+      {"k/db.yaml", "---\n" + pod("db")},
+      {"k/chart/a.yaml", "{{ template }}"},
+      {"k/tools/reset.yaml", "---\n" + pod("reset")},
+      {"k/tools/kustomization.yaml", "resources: [reset.yaml]"},
+      {"k/web/Kustomization", "resources: [web.yaml, ../db.yaml, ..]"},
+      {"k/web/web.yaml", "---\n" + pod("web")},
+      {"k/web/old.yaml", "---\n" + pod("old")},
+      {"base/kustomization.yml", "resources: [queue.yaml]"},
+      {"base/queue.yaml", "---\n" + pod("queue")}};
+  ImportRequest request{
+      .read_file = [&](const std::string& file, const std::string& path) -> Result<std::string> {
+        const auto found =
+            disk.find((std::filesystem::path(file).parent_path() / path).lexically_normal());
+        if (found == disk.end()) return Error{Errc::not_found, path};
+        return found->second;
+      }};
+  const auto import_folder = [&](const std::string& kustomization) {
+    disk["k/kustomization.yaml"] = kustomization;
+    ImportRequest all = request;
+    for (const auto& [name, bytes] : disk) {
+      if (name.starts_with("k/"))
+        all.files.push_back({.name = name, .bytes = bytes, .is_found = true});
+    }
+    return convert(all);
+  };
+  const auto names = [](const Converted& result) {
+    CHECK(result.imported.errors.empty());
+    Lines all;
+    for (const ImportedJob& job : result.imported.jobs) all.push_back(job.job.name);
+    return all;
+  };
+  const auto is_refused = [](const Converted& result) {
+    return std::ranges::any_of(result.imported.remarks, &Remark::is_fatal);
+  };
+
+  const Converted db = import_folder("kind: Kustomization\nresources: [./db.yaml]");
+  CHECK(names(db) == Lines{"db"});
+  CHECK(db.says("does not list k/chart/a.yaml, k/tools/kustomization.yaml, k/tools/reset.yaml"));
+  CHECK_FALSE(is_refused(db));
+  CHECK(names(import_folder("resources: [web/, db.yaml]\nbases: [../base]")) ==
+        Lines{"db", "web", "queue"});
+  CHECK(names(import_folder("kind: Kustomization")).empty());
+  for (const char* text :
+       {"resources: [missing.yaml]", "resources: [chart]", "resources: ['https://example.org/a']",
+        "resources: [db.yaml]\npatches: [{path: web/old.yaml}]"}) {
+    CAPTURE(text);
+    CHECK(is_refused(import_folder(text)));
+  }
+  request.files = {{.name = "k/tools/reset.yaml", .bytes = disk["k/tools/reset.yaml"]}};
+  CHECK(names(import_folder("resources: [db.yaml]")) == Lines{"reset", "db"});
 }
 
 TEST_CASE("instances of a StatefulSet have volumes of their own", "[import]") {

@@ -5,6 +5,7 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
 #include "api/model/colocation.hpp"
+#include "api/model/replaced_volumes.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/setting_checks.hpp"
 
@@ -69,6 +70,27 @@ void read_files(FieldReader<value_files_fields>& in, bool is_secret, PodVolume& 
            missing});
 }
 
+std::string volume_of_claim(const std::string& claim, const PodContext& pod) {
+  return job_name(pod.objects.has_namespaces() ? pod.space() + "-" + claim : claim);
+}
+
+// Reports a volume of the pod that gives way to the claim template with the volume `own`.
+void replace_volume(const Json& item, const std::string& place, const std::string& own,
+                    PodContext& pod) {
+  Findings ignored;
+  ObjectReader in(item, place, ignored);
+  const std::string claim = ObjectReader(in, "persistentVolumeClaim").text("claimName");
+  const std::string earlier =
+      claim.empty() ? ObjectReader(in, "hostPath").text("path") : volume_of_claim(claim, pod);
+  const std::string what = "has no effect: the claim template of the same name replaces it";
+  if (earlier.empty()) return pod.findings.push_back({place, what, false});
+  if (pod.is_application)
+    pod.workload.job.settings.notes[std::string(replaced_volume_note) + own] = earlier;
+  // Only a deployment can look for data, and only in volumes.
+  pod.findings.push_back({place, what + ", so the instances do not see data in " + earlier,
+                          !pod.is_application || claim.empty()});
+}
+
 void read_volume(const Json& item, const std::string& place, PodContext& pod) {
   FieldReader<volume_fields> in(item, place, pod.findings);
   const std::string name = in.text("name");
@@ -97,11 +119,10 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
     // Other volumes of an ordered service belong to all of its instances.
     const bool is_shared =
         pod.objects.is_shared_claim(pod.space(), source) || pod.stage.settings.ordered;
-    known.mount = {
-        .kind = VolumeKind::persistent,
-        .source = job_name(pod.objects.has_namespaces() ? pod.space() + "-" + source : source),
-        .read_only = claim.truth("readOnly", false),
-        .shared = is_shared};
+    known.mount = {.kind = VolumeKind::persistent,
+                   .source = volume_of_claim(source, pod),
+                   .read_only = claim.truth("readOnly", false),
+                   .shared = is_shared};
     if (pod.stage.settings.ordered) {
       claim.refuse("claimName",
                    "became a volume of each machine; add a placement rule for one machine, so that "
@@ -188,10 +209,16 @@ std::set<std::string> mounted_volume_names(FieldReader<pod_fields>& pod) {
 
 void read_volumes(FieldReader<pod_fields>& in, PodContext& pod) {
   const std::set<std::string> mounted = mounted_volume_names(in);
+  const std::map<std::string, PodVolume> templates = pod.volumes;
   in.each("volumes", [&](const Json& item, const std::string& at) {
-    if (mounted.contains(ObjectReader(item, at, pod.findings).text("name")))
-      return read_volume(item, at, pod);
-    pod.findings.push_back({at, "has no effect: no container mounts it", false});
+    const std::string name = ObjectReader(item, at, pod.findings).text("name");
+    if (!mounted.contains(name)) {
+      pod.findings.push_back({at, "has no effect: no container mounts it", false});
+    } else if (const auto own = templates.find(name); own != templates.end()) {
+      replace_volume(item, at, own->second.mount.source, pod);
+    } else {
+      read_volume(item, at, pod);
+    }
   });
 }
 
