@@ -6,6 +6,7 @@
 #include <sched.h>
 #include <seccomp.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -127,23 +128,29 @@ Result<void> set_seccomp_architectures(scmp_filter_ctx filter, std::uint32_t arc
 
 Result<void> add_seccomp_rules(scmp_filter_ctx filter, std::uint64_t capabilities) {
   Result<void> result;
-  const auto refuse = [&](const char* name, std::uint32_t error, std::uint64_t flag = 0) {
-    const scmp_arg_cmp has_flag{
-        .arg = 0, .op = SCMP_CMP_MASKED_EQ, .datum_a = flag, .datum_b = flag};
+  const auto refuse = [&](const char* name, std::uint32_t error, std::uint64_t mask = 0,
+                          std::uint64_t value = 0) {
+    const scmp_arg_cmp first_argument{
+        .arg = 0, .op = SCMP_CMP_MASKED_EQ, .datum_a = mask, .datum_b = value};
     const int code =
         seccomp_rule_add_array(filter, SCMP_ACT_ERRNO(error), seccomp_syscall_resolve_name(name),
-                               flag == 0 ? 0 : 1, &has_flag);
+                               mask == 0 ? 0 : 1, &first_argument);
     if (code != 0) result = seccomp_failure(std::string("add a rule for ") + name, code);
   };
   for (const RefusedCall& call : refused_calls) {
     if ((capabilities & call.capability_mask()) == 0) refuse(call.name, EPERM);
   }
+  // AF_VSOCK leads to the hypervisor, past all address filters, and AF_ALG to the kernel's crypto
+  // code. The kernel ignores the upper half of the argument. For 32-bit x86, libseccomp also
+  // refuses socketcall(SYS_SOCKET) as a whole, because there the family is in memory.
+  for (const int family : {AF_ALG, AF_VSOCK})
+    refuse("socket", EPERM, UINT32_MAX, static_cast<std::uint64_t>(family));
   if ((capabilities >> CAP_SYS_ADMIN & 1) != 0) return result;
   // The flags of clone3 are in memory, which a filter can't read. The C library then uses clone.
   refuse("clone3", ENOSYS);
   for (const int flag : {CLONE_NEWNS, CLONE_NEWCGROUP, CLONE_NEWUTS, CLONE_NEWIPC, CLONE_NEWUSER,
                          CLONE_NEWPID, CLONE_NEWNET})
-    refuse("clone", EPERM, static_cast<std::uint64_t>(flag));
+    refuse("clone", EPERM, static_cast<std::uint64_t>(flag), static_cast<std::uint64_t>(flag));
   return result;
 }
 

@@ -5,7 +5,9 @@
 #include <linux/audit.h>
 #include <linux/capability.h>
 #include <linux/filter.h>
+#include <linux/net.h>
 #include <linux/seccomp.h>
+#include <sys/socket.h>
 
 #include <array>
 #include <cerrno>
@@ -142,6 +144,33 @@ TEST_CASE("the seccomp filter refuses exactly the listed calls", "[container][se
               (processor == AUDIT_ARCH_ARM ? 0 : ENOSYS));
     REQUIRE(filter_decision(program, filtered_processors[index ^ 2], 1) == ENOSYS);
   }
+}
+
+TEST_CASE("the seccomp filter refuses every way to a socket of AF_VSOCK or AF_ALG",
+          "[container][seccomp]") {
+  constexpr std::array socket_numbers{41, 359, 198, 281};
+  constexpr int socketcall = 102;
+  const std::size_t index = GENERATE(0U, 1U, 2U, 3U);
+  const std::uint64_t capabilities = GENERATE(std::uint64_t{0}, UINT64_MAX);
+  const std::uint32_t processor = filtered_processors[index];
+  const std::string program =
+      compile_seccomp_filter(capabilities, filtered_processors[index / 2 * 2]).value();
+  for (std::uint64_t family = 0; family < 64; ++family) {
+    for (const std::uint64_t upper : {0U, 1U, UINT32_MAX}) {
+      CAPTURE(index, capabilities, family, upper);
+      CHECK(filter_decision(program, processor, socket_numbers[index], upper << 32 | family) ==
+            (family == AF_VSOCK || family == AF_ALG ? EPERM : 0));
+    }
+  }
+  CHECK(filter_decision(program, processor, 425) == EPERM);  // io_uring_setup
+  if (processor != AUDIT_ARCH_I386) return;
+  for (std::uint64_t call = SYS_SOCKET; call <= SYS_SENDMMSG; ++call) {
+    CAPTURE(call);
+    CHECK(filter_decision(program, processor, socketcall, call) ==
+          (call == SYS_SOCKET ? EPERM : 0));
+  }
+  CHECK(filter_decision(program, processor, socketcall, std::uint64_t{1} << 32 | SYS_SOCKET) ==
+        EPERM);
 }
 
 TEST_CASE("a cached seccomp filter is not used for other capabilities", "[container][seccomp]") {
