@@ -16,7 +16,9 @@ OidcProvider provider_of(const cluster_web_options& given) {
                         .client_secret = text(given.oidc_client_secret),
                         .scopes = text(given.oidc_scopes),
                         .callback = text(given.oidc_callback),
-                        .authorities_file = text(given.oidc_authorities)};
+                        .authorities_file = text(given.oidc_authorities),
+                        .trusts_email = given.oidc_trusts_email != 0,
+                        .local_users = text(given.oidc_local_users)};
   if (given.oidc_name_claim != nullptr) provider.name_claim = given.oidc_name_claim;
   if (given.oidc_groups_claim != nullptr) provider.groups_claim = given.oidc_groups_claim;
   return provider;

@@ -28,6 +28,8 @@ type OIDCProvider struct {
 	GroupsClaim  string // Empty: "groups".
 	Callback     string // Empty: at the address that the browser used.
 	Authorities  string // A PEM file. Empty: those that the system trusts.
+	TrustsEmail  bool   // Accept an address that comes without the claim email_verified.
+	LocalUsers   string // Local users whose names logins may have: "alice bob", or "*" for all.
 }
 
 // WebURL returns where the web UI listens, "http://127.0.0.1:5050", or "" without NodeOptions.Web.
@@ -56,5 +58,7 @@ func (o *WebOptions) in(memory *arena) *C.cluster_web_options {
 	given.oidc_groups_claim = memory.chars(o.OIDC.GroupsClaim)
 	given.oidc_callback = memory.chars(o.OIDC.Callback)
 	given.oidc_authorities = memory.chars(o.OIDC.Authorities)
+	given.oidc_trusts_email = flag(o.OIDC.TrustsEmail)
+	given.oidc_local_users = memory.chars(o.OIDC.LocalUsers)
 	return given
 }

@@ -889,11 +889,13 @@ typedef struct cluster_web_options {
   const char* oidc_groups_claim;
   const char* oidc_callback;
   const char* oidc_authorities;
+  int32_t oidc_trusts_email;    /* 1: accepts an address without `email_verified`. */
+  const char* oidc_local_users; /* Local users whose names logins may have: "alice bob", or "*". */
 } cluster_web_options;
 #define CLUSTER_WEB_OPTIONS_INIT                                                                   \
   {                                                                                                \
     sizeof(cluster_web_options), NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, NULL, NULL, NULL, NULL, \
-        NULL, NULL, NULL, NULL                                                                     \
+        NULL, NULL, NULL, NULL, 0, NULL                                                            \
   }
 
 /* Creates or joins a cluster that has its own CA: see cluster/enrollment.hpp. Set one of `create`,

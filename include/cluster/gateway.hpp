@@ -47,6 +47,11 @@ struct OidcProvider {
   std::string callback{};
   std::string authorities_file{};  // PEM. Empty: the authorities that the system trusts.
   Duration session = std::chrono::hours(12);
+  // For the claim "email": accepts an address if the provider sends no `email_verified`.
+  bool trusts_email = false;
+  // A login may not have the name of a user with a certificate or token of the cluster, except for
+  // these: "alice bob", or "*" for all.
+  std::string local_users{};
 };
 
 struct GatewayOptions {

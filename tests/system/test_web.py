@@ -66,7 +66,7 @@ def address_of(cluster: Cluster, master: str = "master-1") -> str:
     return arguments[arguments.index("--http") + 1]
 
 
-def restart_master(test: unittest.TestCase, cluster: Cluster, *more: str) -> None:
+def restart_master(test: unittest.TestCase, cluster: Cluster, *more: str) -> subprocess.Popen[bytes]:
     """Starts the only master again, with more options."""
     cluster.kill("master-1")
     arguments = cluster.daemons()["master-1"]["arguments"]
@@ -82,6 +82,7 @@ def restart_master(test: unittest.TestCase, cluster: Cluster, *more: str) -> Non
                 raise AssertionError(f"it exited with {master.returncode}:\n{said.read()[-3000:]}")
         return cluster("status", "--wait", "1s").returncode == 0
     until(leads, 30, "the master leads again")
+    return master
 
 
 class WebTest(ClusterTest):
@@ -210,8 +211,8 @@ class LoginTest(unittest.TestCase):
             file.write(provider.secret + "\n")
         cluster("rights", "grant", "local", "admin", check=True)
         cluster("rights", "grant", "group:all readers", "viewer", check=True)
-        restart_master(self, cluster, "--oidc-issuer", provider.issuer, "--oidc-client", "cluster",
-                       "--oidc-secret-file", secret)
+        oidc = ("--oidc-issuer", provider.issuer, "--oidc-client", "cluster", "--oidc-secret-file", secret)
+        master = restart_master(self, cluster, *oidc)
         address = address_of(cluster)
 
         nobody = Browser(address)
@@ -238,7 +239,7 @@ class LoginTest(unittest.TestCase):
             self.compare_hidden_and_missing(cluster, address)
 
         with self.subTest("a login provider"):
-            provider.claims = {"email": "carol@example.com"}
+            provider.claims = {"email": "carol@example.com", "email_verified": True}
             provider.info = {"groups": ["all readers", "others"]}
             carol = Browser(address)
             carol.cookies["cluster-session"] = "cluster_an_oldone"
@@ -254,6 +255,23 @@ class LoginTest(unittest.TestCase):
             self.assertEqual((session["principal"], session["groups"]),
                              ("carol@example.com", ["all readers", "others"]))
             carol.get("tasks")
+
+        def name_after_login(**claims: object) -> str:
+            provider.claims, browser = claims, Browser(address)
+            back = urllib.parse.urlparse(provider.log_in(browser.request("GET", "/cluster/v1/login").header("Location")))
+            browser.request("GET", f"{back.path}?{back.query}")
+            return browser.get("session")["principal"]
+
+        with self.subTest("a login does not take another user's name"):
+            self.assertEqual(name_after_login(email="local"), "")
+            self.assertEqual(name_after_login(email="carol@example.com"), "")
+            for name in ("builder", "dave"):
+                cluster("tokens", "make", name, check=True)
+            master.kill()
+            master.wait()
+            restart_master(self, cluster, *oidc, "--oidc-name", "nick", "--oidc-local-users", "ann dave")
+            names = [name_after_login(nick=name) for name in ("admin", "local", "builder", "dave", "fay", "fay")]
+            self.assertEqual(names, ["", "", "", "dave", "fay", "fay"])
 
     def compare_hidden_and_missing(self, cluster: Cluster, address: str) -> None:
         cluster("rights", "grant", "eve", "developer", "--job", "eve-*", check=True)

@@ -19,6 +19,12 @@ void add_login(CliCommand command, LoginOptions& options) {
       "Default: those of \"openid email profile groups\" that the provider lists, or all if it has "
       "no list");
   add("--oidc-name", options.name_claim, "The claim with the user's unique name; default: email");
+  command
+      .flag("--oidc-trust-email", options.trusts_email,
+            "Accept an address that comes without the claim email_verified")
+      .needs(issuer);
+  add("--oidc-local-users", options.local_users,
+      "Local users whose names logins may have: \"alice bob\", or \"*\" for all");
   add("--oidc-groups", options.groups_claim, "The claim with the user's groups; default: groups");
   add("--oidc-callback", options.callback,
       "The redirect URL: https://HOST/cluster/v1/login/callback; default: "
@@ -36,7 +42,9 @@ Result<std::optional<OidcProvider>> provider_of(const LoginOptions& options) {
                         .scopes = options.scopes,
                         .callback = options.callback,
                         .authorities_file = options.authorities_file,
-                        .session = options.session};
+                        .session = options.session,
+                        .trusts_email = options.trusts_email,
+                        .local_users = options.local_users};
   if (!options.name_claim.empty()) provider.name_claim = options.name_claim;
   if (!options.groups_claim.empty()) provider.groups_claim = options.groups_claim;
   if (!options.secret_file.empty()) {

@@ -20,6 +20,8 @@ struct LoginOptions {
   std::string callback;
   std::string authorities_file;
   Duration session = std::chrono::hours(12);
+  bool trusts_email = false;
+  std::string local_users;
 };
 
 void add_login(CliCommand, LoginOptions&);

@@ -18,6 +18,8 @@ class OidcProvider:
     groups_claim: str = "groups"
     callback: str | None = None  # None: at the address that the browser used.
     authorities: str | None = None  # A PEM file. None: those that the system trusts.
+    trusts_email: bool = False  # Accepts an address that comes without the claim `email_verified`.
+    local_users: str | None = None  # Local users whose names logins may have: "alice bob", or "*" for all.
 
 
 @dataclass(frozen=True, slots=True)

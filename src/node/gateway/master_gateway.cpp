@@ -144,6 +144,7 @@ class MasterGateway final : public Gateway {
     if (options_.oidc) {
       settings.sessions.lifetime = options_.oidc->session;
       settings.sessions.callback = options_.oidc->callback;
+      settings.sessions.local_users = options_.oidc->local_users;
     }
     return settings;
   }

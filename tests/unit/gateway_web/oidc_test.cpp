@@ -167,9 +167,9 @@ TEST_CASE("a login asks only for scopes that the provider knows", "[gateway][oid
 }
 
 TEST_CASE("UserInfo tells what the ID token does not", "[gateway][oidc]") {
-  const std::string whole = R"({"sub": "1", "email": "a@x", "groups": []})";
+  const std::string whole = R"({"sub": "1", "email": "a@x", "email_verified": true, "groups": []})";
   CHECK_FALSE(lacks_claims(whole, rules));
-  const std::string token = R"({"sub": "1", "email": "a@x"})";
+  const std::string token = R"({"sub": "1", "email": "a@x", "email_verified": true})";
   CHECK(lacks_claims(token, rules));
   CHECK(lacks_claims(R"({"sub": "1", "groups": []})", rules));
 
@@ -187,6 +187,25 @@ TEST_CASE("UserInfo tells what the ID token does not", "[gateway][oidc]") {
   REQUIRE(doubtful);
   CHECK(identity_in(*doubtful, rules).error().context.find("has not verified") !=
         std::string::npos);
+}
+
+TEST_CASE("only a verified address is a name", "[gateway][oidc]") {
+  IdTokenRules trusting = rules;
+  trusting.trusts_email = true;
+  const std::string untold = R"({"sub": "1", "email": "a@x", "groups": []})";
+  CHECK(lacks_claims(untold, rules));
+  CHECK_FALSE(identity_in(untold, rules));
+  CHECK(identity_in(untold, trusting));
+  CHECK_FALSE(identity_in(R"({"email": "a@x", "email_verified": false})", trusting));
+  for (const std::string name : {"admin", "admin@", "@admin"})
+    CHECK_FALSE(identity_in(R"({"email_verified": true, "email": ")" + name + "\"}", trusting));
+
+  const auto with = [](const std::string& token, const char* info) {
+    return identity_in(with_user_info(token, info).value(), rules).has_value();
+  };
+  CHECK(with(untold, R"({"sub": "1", "email": "a@x", "email_verified": true})"));
+  CHECK_FALSE(with(untold, R"({"sub": "1", "email": "other@x", "email_verified": true})"));
+  CHECK_FALSE(with(R"({"sub": "1", "email_verified": true})", R"({"sub": "1", "email": "a@x"})"));
 }
 
 TEST_CASE("a master asks login providers only over TLS, or on its own machine", "[gateway][oidc]") {

@@ -61,6 +61,25 @@ std::string problem_of_claims(const Json& claims, const IdTokenRules& rules) {
   return {};
 }
 
+bool lacks_verification(const Json& claims, const IdTokenRules& rules) {
+  return rules.name_claim == "email" && !rules.trusts_email && !claims.contains("email_verified");
+}
+
+// OpenID Connect Core, 5.7: users may be able to write anything into this claim.
+std::string problem_of_email(const Json& claims, const std::string& email,
+                             const IdTokenRules& rules) {
+  const std::size_t at = email.rfind('@');
+  if (at == std::string::npos || at == 0 || at + 1 == email.size())
+    return "the claim 'email' is " + email + ", which is no address";
+  if (lacks_verification(claims, rules)) {
+    return "the provider does not tell whether it has verified the address " + email +
+           "; if users cannot choose theirs, start the masters with --oidc-trust-email";
+  }
+  const auto verified = claims.find("email_verified");
+  const bool is_doubtful = verified != claims.end() && *verified != true && *verified != "true";
+  return is_doubtful ? "the provider has not verified the address " + email : "";
+}
+
 }  // namespace
 
 std::vector<ProviderKey> read_provider_keys(std::string_view json) {
@@ -111,16 +130,25 @@ Result<std::string> read_claims(std::string_view token, const std::vector<Provid
 
 bool lacks_claims(std::string_view text, const IdTokenRules& rules) {
   const Json claims = parse(text);
-  return text_in(claims, rules.name_claim).empty() || !claims.contains(rules.groups_claim);
+  return text_in(claims, rules.name_claim).empty() || !claims.contains(rules.groups_claim) ||
+         lacks_verification(claims, rules);
 }
 
 // OpenID Connect Core, 5.3.2: both must have the same `sub`.
 Result<std::string> with_user_info(std::string_view text, std::string_view user_info) {
   Json claims = parse(text);
-  const Json more = parse(user_info);
+  Json more = parse(user_info);
   if (!more.is_object()) return refused("the provider's UserInfo is no JSON object");
   if (text_in(more, "sub") != text_in(claims, "sub")) {
     return refused("the provider's UserInfo is about another user");
+  }
+  // `email_verified` is only about the address that came with it.
+  if (!claims.contains("email")) {
+    if (const auto own = claims.find("email_verified");
+        own != claims.end() && (*own == true || *own == "true"))
+      claims.erase(own);
+  } else if (more.contains("email") && text_in(more, "email") != text_in(claims, "email")) {
+    more.erase("email_verified");
   }
   for (const auto& [name, value] : more.items()) {
     if (!claims.contains(name)) claims[name] = value;
@@ -136,11 +164,9 @@ Result<OidcIdentity> identity_in(std::string_view text, const IdTokenRules& rule
   if (identity.name.empty()) {
     return refused("the provider does not tell the claim '" + rules.name_claim + "'");
   }
-  const auto verified = claims.find("email_verified");
-  const bool is_doubtful = verified != claims.end() && *verified != true && *verified != "true";
-  if (rules.name_claim == "email" && is_doubtful) {
-    return refused("the provider has not verified the address " + identity.name);
-  }
+  if (rules.name_claim != "email") return identity;
+  if (std::string problem = problem_of_email(claims, identity.name, rules); !problem.empty())
+    return refused(std::move(problem));
   return identity;
 }
 

@@ -34,6 +34,7 @@ struct IdTokenRules {
   std::string name_claim = "email";
   std::string groups_claim = "groups";
   WallTime now{};
+  bool trusts_email = false;  // See `OidcProvider`.
 };
 
 // Returns the claims of a valid ID token, as JSON. Fails with `not_found` if the token's key is not
@@ -41,12 +42,14 @@ struct IdTokenRules {
 Result<std::string> read_claims(std::string_view token, const std::vector<ProviderKey>& keys,
                                 const IdTokenRules&);
 
-// True if the claims do not tell the user's name or groups. Then the provider's UserInfo may.
+// True if the claims do not tell the user's name or groups, or whether an address that is the name
+// is verified. Then the provider's UserInfo may.
 bool lacks_claims(std::string_view claims, const IdTokenRules&);
 // Adds what only UserInfo tells. Fails if it is about another user.
 Result<std::string> with_user_info(std::string_view claims, std::string_view user_info);
 
-// Says who the claims are about. Fails if they do not tell a name, or if it is not verified.
+// Says who the claims are about. Fails if they do not tell a name, or if the claim "email" is the
+// name and is no verified address.
 Result<OidcIdentity> identity_in(std::string_view claims, const IdTokenRules&);
 
 // Reads a token that tells everything itself.

@@ -199,7 +199,8 @@ Result<OidcIdentity> OidcFlow::finish(const OidcReturn& back) {
                            .nonce = login.nonce,
                            .name_claim = provider_.name_claim,
                            .groups_claim = provider_.groups_claim,
-                           .now = now_()};
+                           .now = now_(),
+                           .trusts_email = provider_.trusts_email};
   auto claims = claims_in(tokens->id, rules);
   if (claims && lacks_claims(*claims, rules)) {
     claims = with_user_info(*std::move(claims), tokens->access);

@@ -14,6 +14,7 @@
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "node/gateway/authentication.hpp"
+#include "node/gateway/web/login/local_users.hpp"
 #include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
@@ -33,7 +34,6 @@ struct SessionResponse {
 namespace {
 
 constexpr std::string_view login_cookie = "cluster-login";
-constexpr const char* session_description = "web UI";
 constexpr Duration login_time_max = std::chrono::minutes(10);
 constexpr std::size_t groups_max = 100;        // A token has at most these.
 constexpr std::string_view place = "{value}";  // In a cookie whose value is not known yet.
@@ -237,6 +237,9 @@ void Sessions::finish_oidc(const WebCall& call) const {
                           .secret = cookie_of(call.request, login_cookie)},
                          [&host = parts_.host, call,
                           open = lifeline_.guard([this, call](const OidcIdentity& identity) {
+                            const auto fits = check_provided_name(
+                                parts_.registry.state(), identity.name, settings_.local_users);
+                            if (!fits) return refuse_login(call, fits.error().context);
                             open_session(call, identity);
                           })](const Result<OidcIdentity>& identity) mutable {
                            if (!identity) return refuse_login(call, identity.error().context);

@@ -23,6 +23,7 @@ struct SessionSettings {
   Duration lifetime = std::chrono::hours(12);  // For sessions that begin with OIDC or a link.
   // The provider sends browsers back to this address. Empty: to the one that the browser used.
   std::string callback{};
+  std::string local_users{};  // See `OidcProvider`.
 };
 
 // Node thread only.
