@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -44,9 +45,21 @@ std::string machine_problem(int error) {
   return {};
 }
 
-ExitRecord failed_launch(const std::string& what, int error, bool is_own_fault = false) {
+// The same for a step that the task's settings decide. Its own mounts and limits cause most of
+// these errors too, as with a mount point in a read-only volume, so the disk must confirm them.
+std::string problem_behind_setting(int error, const std::string& sandbox) {
+  constexpr fsblkcnt_t free_blocks_min = 256;
+  if (error == EIO || error == ENFILE) return machine_problem(error);
+  struct statvfs disk {};
+  if (machine_problem(error) != "disk" || ::statvfs(sandbox.c_str(), &disk) != 0) return {};
+  const bool is_full = (disk.f_blocks != 0 && disk.f_bavail < free_blocks_min) ||
+                       (disk.f_files != 0 && disk.f_favail == 0);
+  return (error == EROFS ? (disk.f_flag & ST_RDONLY) != 0 : is_full) ? "disk" : "";
+}
+
+ExitRecord failed_launch(const std::string& what, int error) {
   std::string problem = machine_problem(error);
-  if (problem.empty() && !is_own_fault) problem = "agent";
+  if (problem.empty()) problem = "agent";
   return {.kind = ExitRecord::Kind::launch_failed,
           .number = error,
           .message = what,
@@ -93,8 +106,10 @@ std::optional<ExitRecord> Member::start(SharedSpaces& shared) {
   }
   ::waitpid(process, nullptr, 0);
   if (container_) container_->disconnect();
-  const bool is_own_fault = failure.step == LaunchStep::exec || failure.step == LaunchStep::setting;
-  return failed_launch(describe(failure, order_), failure.error, is_own_fault);
+  ExitRecord record = failed_launch(describe(failure, order_), failure.error);
+  if (failure.step == LaunchStep::exec || failure.step == LaunchStep::setting)
+    record.agent_problem = problem_behind_setting(failure.error, order_.sandbox);
+  return record;
 }
 
 std::optional<ExitRecord> Member::open_outputs() {

@@ -202,7 +202,9 @@ void Container::run_below_init(const InputFiles& input, const LaunchReport& repo
   ::sigaddset(&ready, init_ready_signal);
   ::sigprocmask(SIG_BLOCK, &ready, nullptr);
   const pid_t task = ::fork();
-  if (task < 0) report.fail(LaunchStep::container, "fork");
+  // The task's limits apply already, and the init process counts.
+  if (task < 0)
+    report.fail(LaunchStep::setting, "start its command within processes_max and its other limits");
   if (task > 0) {
     keep_files_of_init(status_[1]);
     if (hides_memory_) execute_init(task, order_.stop_signal);

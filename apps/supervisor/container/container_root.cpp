@@ -141,7 +141,11 @@ int ContainerRoot::open_source(const MountPlan& mount) const {
           ? open_in_sandbox(mount.source)
           : ::open_tree(AT_FDCWD, mount.source.c_str(), OPEN_TREE_CLOEXEC | AT_SYMLINK_NOFOLLOW);
   if (source < 0 && errno == ENOENT && mount.is_optional) return -1;
-  if (source < 0) report_.fail(LaunchStep::container, "take " + mount.source + " from the machine");
+  if (source < 0) {
+    const bool is_own = mount.source.starts_with(order_.sandbox + "/");
+    report_.fail(is_own ? LaunchStep::setting : LaunchStep::container,
+                 "take " + mount.source + " from the machine");
+  }
   return mount.sub_path.empty() ? clone_source(source, mount) : source;
 }
 
@@ -195,7 +199,7 @@ void ContainerRoot::make_links() const {
         find_place(link.target.substr(0, name), PathKind::directory, plan_.has_empty_root);
     if (place && ::symlink(link.leads_to.c_str(), (*place + link.target.substr(name)).c_str()) == 0)
       continue;
-    if (errno != EEXIST) report_.fail(LaunchStep::container, "make the link " + link.target);
+    if (errno != EEXIST) report_.fail(LaunchStep::setting, "make the link " + link.target);
   }
 }
 
@@ -393,7 +397,9 @@ void ContainerRoot::mask(const std::string& path) const {
     return;
   }
   const int tree = ::open_tree(AT_FDCWD, "/dev/null", clone_tree);
-  if (tree < 0) report_.fail(LaunchStep::container, "hide " + path);
+  // A volume of the task may have replaced /dev.
+  if (tree < 0)
+    report_.fail(errno == ENOENT ? LaunchStep::setting : LaunchStep::container, "hide " + path);
   attach(tree, path);
 }
 

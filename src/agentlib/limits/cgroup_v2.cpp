@@ -195,8 +195,9 @@ class CgroupsV2 final : public Cgroups {
                           const std::string& value) {
     int error = write_control(directory, file, value);
     if (error == 0) return {};
-    return Error{Errc::failed, "cannot set " + directory + "/" + file + " to " + value + ": " +
-                                   std::strerror(error)};
+    return Error{
+        error == EINVAL || error == ERANGE ? Errc::invalid_argument : Errc::failed,
+        "cannot set " + directory + "/" + file + " to " + value + ": " + std::strerror(error)};
   }
 
   std::vector<std::string> roots_;

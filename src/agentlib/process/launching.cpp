@@ -209,7 +209,8 @@ void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& req
     order.life = *life;
   }
   if (auto limited = limit(key, run, spec, order); !limited) {
-    return fail(key, run, "agent", limited.error().context);
+    const bool is_wrong = limited.error().code == Errc::invalid_argument;
+    return fail(key, run, is_wrong ? "launch_failed" : "agent", limited.error().context);
   }
   const auto secrets = secrets_of(key, spec);
   if (!secrets) {

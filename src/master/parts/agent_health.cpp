@@ -25,13 +25,19 @@ bool AgentHealth::says_blocked() const {
   return std::ranges::any_of(reported_, &wire::AgentProblem::blocks_launches);
 }
 
-void AgentHealth::launch_failed(const TaskStatus& status, Time now) {
+void AgentHealth::launch_failed(const TaskStatus& status, const std::string& owner, Time now) {
   why_ = status.message.empty() ? status.reason : status.message;
   if (status.reason == wire::dropped_source) {  // Other agents may reach the server.
     failures_ = std::max(failures_, 1u);
     return;
   }
   if (is_paused(now)) return;
+  if (!owner.empty() && (suspect_.empty() || suspect_ == owner)) {
+    suspect_ = owner;
+    failures_ = std::max(failures_, 1u);
+    return;
+  }
+  suspect_.clear();
   const Duration longest = status.reason == wire::dropped_unclear ? unclear_pause_max : pause_max;
   Duration pause = pause_first;
   for (std::uint32_t i = 0; i < failures_ && pause < longest; ++i) pause *= 2;

@@ -4,7 +4,8 @@
 // When a launch fails, the agent gets no offers for a second, and for twice as long after each
 // further failure, up to five minutes. The limit is ten seconds if the task itself may be at fault,
 // because such a task could otherwise block one agent after another for everybody. There is no
-// pause if a server did not answer that has the task's files. The first task that starts ends the
+// pause if a server did not answer that has the task's files, or while only the jobs of one owner
+// fail: those have their own backoff, and prefer other agents. The first task that starts ends the
 // pause. None of this is stored: a new leader gets the agent's reports again and learns the rest
 // from new launches.
 #pragma once
@@ -26,9 +27,12 @@ class AgentHealth {
   void report(std::vector<wire::AgentProblem> problems, Time now);
 
   // Records that the agent `dropped` a task. Launches that were already in progress when the pause
-  // began do not extend it.
-  void launch_failed(const TaskStatus&, Time now);
-  void task_started() { failures_ = 0; }
+  // began do not extend it. `owner` is the project, service or job; empty for a framework's task.
+  void launch_failed(const TaskStatus&, const std::string& owner, Time now);
+  void task_started() {
+    failures_ = 0;
+    suspect_.clear();
+  }
   // Ends a pause because the agent has registered again and may be repaired; the next launch will
   // show.
   void end_pause(Time now) { paused_until_ = now; }
@@ -47,7 +51,8 @@ class AgentHealth {
   std::vector<wire::AgentProblem> reported_;
   // Number of failures since the last task that started; those during a pause count once.
   std::uint32_t failures_ = 0;
-  std::string why_;  // Reason of the last failure.
+  std::string why_;      // Reason of the last failure.
+  std::string suspect_;  // Only this owner's launches have failed since the last pause or start.
   Time paused_until_{};
 };
 

@@ -8,6 +8,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/pool.hpp"
+#include "api/model/project_scope.hpp"
 #include "base/check.hpp"
 #include "master/allocator_input.hpp"
 #include "master/parts/absent_tasks.hpp"
@@ -75,6 +76,16 @@ bool has_joined_too_late(const ClusterState& state, const AgentRecord& agent) {
   const auto machine = documents::pool_machines.find(state, tag->second);
   return machine && machine->info.state == PoolMachineState::deleting &&
          machine->info.agent.empty() && machine.revision() > registry::restored_at(state);
+}
+
+// See `AgentHealth::launch_failed`.
+std::string owner_of_launch(const ClusterState& state, const TaskKey& key) {
+  const TaskRecord* task = state.find(key);
+  const JobRecord* job = task != nullptr && task->job ? state.find(task->job->job) : nullptr;
+  if (job == nullptr) return {};
+  if (const std::string project = project_of(job->spec); !project.empty())
+    return "project " + project;
+  return job->spec.service.empty() ? job->spec.id.value() : job->spec.service;
 }
 
 }  // namespace
@@ -322,12 +333,12 @@ void Agents::on_stray(Timestamp at, const AgentId& id, const TaskKey& key, bool 
 // Evaluates a task's status for its agent's health. `dropped` is the agent's fault. A command that
 // cannot be executed, for example, is `failed` without an exit status, and says nothing about the
 // agent.
-void Agents::on_launch_news(Timestamp at, const AgentId& id, const TaskStatus& status,
-                            Effects& effects) {
+void Agents::on_launch_news(Timestamp at, const AgentId& id, const TaskKey& key,
+                            const TaskStatus& status, Effects& effects) {
   AgentHealth& health = agents_.at(id).health;
   if (status.state == TaskState::dropped) {
     parts_.logger.warning("launch failed", "agent", id, "task", status.task, "why", status.message);
-    health.launch_failed(status, at.now);
+    health.launch_failed(status, owner_of_launch(parts_.state, key), at.now);
     parts_.activity.on_agent(id);
     health_changed(at, id, effects);
   } else if (status.state == TaskState::running || status.exit) {

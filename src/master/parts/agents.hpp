@@ -33,7 +33,7 @@ class Agents {
   // others: they would share its resources, and write to the same volumes.
   void on_stray(Timestamp, const AgentId&, const TaskKey&, bool is_running, Effects&);
   // Evaluates a task's status for its agent's health.
-  void on_launch_news(Timestamp, const AgentId&, const TaskStatus&, Effects&);
+  void on_launch_news(Timestamp, const AgentId&, const TaskKey&, const TaskStatus&, Effects&);
 
   // These functions handle the events of applied commands.
   void on_registered(Timestamp, const AgentId&, Effects&);

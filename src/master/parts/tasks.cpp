@@ -170,7 +170,7 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     task.end_sequence = std::max(task.end_sequence, said.sequence);
     // The agent gets its acknowledgement when the end is committed.
     if (std::exchange(task.end_proposed, true)) return;
-    parts_.agents.on_launch_news(at, agent, status, effects);
+    parts_.agents.on_launch_news(at, agent, task.key, status, effects);
     // An acknowledgement needs a sequence number, which starts at 1.
     status.sequence = std::max<std::uint64_t>(status.sequence, 1);
     if (status.at == WallTime{}) status.at = at.wall;
@@ -253,7 +253,7 @@ TaskStatus Tasks::normalized(const LivingTask& task, TaskStatus status) const {
 void Tasks::on_progress(Timestamp at, LivingTask& task, TaskStatus status, Effects& effects) {
   if (task.end_proposed || (task.latest && task.latest->sequence >= status.sequence)) return;
   const TaskKey key = task.key;
-  parts_.agents.on_launch_news(at, task.agent, status, effects);
+  parts_.agents.on_launch_news(at, task.agent, key, status, effects);
   add_step(task, status);
   if (task.latest) record_restart(parts_.state, key, *task.latest, status, effects);
   record_oom_kills(parts_.state, key, task.latest, status, effects);

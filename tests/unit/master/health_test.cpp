@@ -1,4 +1,5 @@
 // Tests that agents that cannot run tasks are not offered while the problem lasts.
+#include "master/parts/agent_health.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {
@@ -185,6 +186,24 @@ TEST_CASE("a task that can be launched nowhere keeps no agent from others for lo
     pass(world, agent, 11s);
   }
   CHECK(offered(world, framework) == std::set<std::string>{"a"});
+}
+
+TEST_CASE("the failed launches of one owner pause no agent", "[master][health]") {
+  AgentHealth health;
+  TaskStatus status = World::status("t", TaskState::dropped, 1);
+  status.reason = GENERATE("disk", "agent");
+  Time now{};
+  for (int round = 0; round < 3; ++round, now += 1h) {
+    for (int i = 0; i < 5; ++i) health.launch_failed(status, "blog", now);
+    CHECK_FALSE(health.is_blocked(now));
+    CHECK_FALSE(health.caution().empty());
+    health.launch_failed(status, "shop", now);
+    CHECK(health.is_blocked(now));
+  }
+  health.launch_failed(status, "blog", now);
+  health.task_started();
+  health.launch_failed(status, "shop", now);
+  CHECK_FALSE(health.is_blocked(now));
 }
 
 TEST_CASE("launches that fail together make one pause", "[master][health]") {
