@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "agentlib/limits/machine.hpp"
+#include "base/bytes/sha256.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/start.hpp"
 #include "node/acme_secrets.hpp"
@@ -13,11 +15,19 @@
 namespace cluster::node {
 namespace {
 
+constexpr Duration ingress_report_interval = std::chrono::seconds(2);
+
 bool is_fixed_address(const Endpoint& endpoint) {
   in6_addr address{};
   const char* host = endpoint.host.c_str();
   return endpoint.port != 0 &&
          (::inet_pton(AF_INET, host, &address) == 1 || ::inet_pton(AF_INET6, host, &address) == 1);
+}
+
+// The next report replaces one that is lost.
+Op<void> send_ingress_report(calls::Call call, wire::AdminBody request) {
+  auto response = call.ask<void>(std::move(request), ingress_report_interval);
+  co_return co_await response;
 }
 
 }  // namespace
@@ -98,18 +108,47 @@ Result<void> IngressRunner::prepare() {
 }
 
 void IngressRunner::follow() {
-  subscription_.emplace(client_, wire::GetInstances{.exposed = true, .routes = true},
-                        [this](const wire::InstanceRows& rows) { return apply(rows); });
+  subscription_.emplace(
+      client_, wire::GetInstances{.exposed = true, .routes = true},
+      [this](const wire::InstanceRows& rows) { return apply(rows); }, [this] { report(); });
+}
+
+void IngressRunner::report() {
+  if (!has_routes_) return;
+  const std::string machine = agentlib::system_hostname();
+  wire::IngressReport report{.id = sha256_hex(machine + ":" + settings_.directory).substr(0, 16),
+                             .name = machine + ":" + std::to_string(settings_.places.http.port),
+                             .groups = settings_.places.groups};
+  for (const Endpoint& place : proxy::fixed_listeners(settings_.places))
+    report.ports.push_back(place.port);
+  if (routes_) {
+    routes_->add_problems(report);
+  } else {
+    report.problem = logged_problem_;
+  }
+  const auto now = std::chrono::steady_clock::now();
+  if (report == reported_ && now < reported_at_ + ingress_report_interval) return;
+  reported_ = report;
+  reported_at_ = now;
+  // Earlier masters list routes instead; no service has this name.
+  const wire::GetInstances request{
+      .service = "/", .exposed = true, .routes = true, .ingress = std::move(report)};
+  send_ingress_report(ClientAccess::call_of(client_).detached(), request)
+      .then([](const Result<void>&) {});
 }
 
 bool IngressRunner::apply(const wire::InstanceRows& rows) {
+  // Its ports should be reserved by the time it listens.
+  if (!std::exchange(has_routes_, true) && routes_) report();
   if (const auto ready = prepare(); !ready) {
     const std::string& why = ready.error().context;
     if (std::exchange(logged_problem_, why) != why)
       logger_.error("the ingress cannot start, and keeps trying", "why", why);
+    report();
     return false;
   }
   const bool is_done = routes_->apply(rows);
+  report();
   if (on_listening_ && routes_->is_listening()) std::exchange(on_listening_, nullptr)();
   return is_done;
 }

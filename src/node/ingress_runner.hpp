@@ -1,6 +1,7 @@
 // Feeds an ingress with the routes of a cluster, for `Ingress` and for `Node`.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -31,12 +32,16 @@ class IngressRunner {
 
  private:
   bool apply(const wire::InstanceRows&);
+  void report();  // Tells the leader of changes, and regularly that the ingress runs.
 
   const Client client_;
   const proxy::IngressSettings settings_;
   const Logger logger_;
   std::function<void()> on_listening_;
   std::string logged_problem_;
+  bool has_routes_ = false;  // The masters accept its requests.
+  wire::IngressReport reported_;
+  std::chrono::steady_clock::time_point reported_at_{};
   std::unique_ptr<proxy::Ingress> routes_;
   std::optional<InstanceSubscription> subscription_;
 };

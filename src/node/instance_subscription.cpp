@@ -16,13 +16,14 @@ Op<wire::AdminBody> ask_for_instances(calls::Call call, wire::AdminBody request,
 }  // namespace
 
 InstanceSubscription::InstanceSubscription(Client client, wire::GetInstances which,
-                                           proxy::InstanceWorker::Apply apply)
+                                           proxy::InstanceWorker::Apply apply,
+                                           proxy::InstanceWorker::Tick tick)
     : client_(std::move(client)),
       call_(ClientAccess::call_of(client_).detached().until(stop_.get_token())),
       hold_(ClientAccess::host_of(client_).hold()) {
   runtime::run_on_node(call_.host(), [&] {
     worker_.emplace(call_.host(), std::bind_front(ask_for_instances, call_), std::move(which),
-                    std::move(apply));
+                    std::move(apply), std::move(tick));
   });
 }
 

@@ -13,8 +13,10 @@ namespace cluster::node {
 
 class InstanceSubscription {
  public:
-  // `apply` runs on a thread of its own. The client's deadline and cancellation do not apply.
-  InstanceSubscription(Client, wire::GetInstances which, proxy::InstanceWorker::Apply apply);
+  // `apply` and `tick` run on a thread of their own. The client's deadline and cancellation do not
+  // apply.
+  InstanceSubscription(Client, wire::GetInstances which, proxy::InstanceWorker::Apply apply,
+                       proxy::InstanceWorker::Tick tick = {});
   InstanceSubscription(const InstanceSubscription&) = delete;
   InstanceSubscription& operator=(const InstanceSubscription&) = delete;
   ~InstanceSubscription();  // Waits for `apply`.

@@ -34,6 +34,18 @@ void append(Metrics& all, Metrics more) {
   all.insert(all.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
 }
 
+std::vector<PublishedPort> ports_of_ingress(const std::optional<IngressOptions>& ingress) {
+  std::vector<PublishedPort> ports;
+  if (!ingress) return ports;
+  for (const auto& place : {std::optional(ingress->http), ingress->https, ingress->metrics}) {
+    if (!place) continue;
+    PublishedPort& port = ports.emplace_back();
+    port.port = place->port;
+    if (place->host != "0.0.0.0" && place->host != "::") port.address = place->host;
+  }
+  return ports;
+}
+
 std::vector<Endpoint> absent_members_of(MasterNode* master) {
   std::vector<Endpoint> absent;
   if (master == nullptr) return absent;
@@ -249,7 +261,8 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
                                               .addresses = *block,
                                               .rack = attribute("rack"),
                                               .zone = attribute("zone"),
-                                              .rootless = rootless},
+                                              .rootless = rootless,
+                                              .ingress_ports = ports_of_ingress(options.ingress)},
                                      .masters = with.masters,
                                      .token = options.token,
                                      .network = network.get(),

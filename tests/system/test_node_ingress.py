@@ -11,6 +11,12 @@ from acme_server import HAS_ACME, AcmeServer
 from docker_api import Registry
 from harness import HAS_ADAPTERS, PROGRAM, until
 
+DOOR = """name = "door"
+kind = "service"
+command = ["busybox", "httpd", "-f", "-p", "8000"]
+network.ports = ["http=8000"]
+"""
+
 
 def status(port, host="shop.test"):
     connection = http.client.HTTPConnection("127.0.0.1", port, 10)
@@ -75,6 +81,24 @@ class NodeIngress(team_cluster.TeamTest):
         self.assertEqual([event["kind"] for event in self.deploy(kept)], ["unchanged", "url"])
         moved = self.alice("job", "web", "--file").stdout.replace("SHOP.test", "new.test")
         self.assertIn("removes the route shop.test/", self.alice("deploy", "-", input=moved).stderr)
+
+    def test_the_ports_of_an_ingress_are_reserved_and_its_failures_are_shown(self):
+        def shows(text):
+            return all(text in self.admin(command, check=False).stdout for command in ("routes", "doctor"))
+
+        self.deploy({"host": "shop.test", "groups": ["side"]}, {"tcp": 7001, "groups": ["side"]})
+        with socket.create_server(("127.0.0.1", 7001)):
+            node, _ = self.join("side", self.ingress_token(), "--ingress-http", ":8080", "--ingress-group", "side")
+            until(lambda: shows("another program listens at port 7001"), 30, "the closed port is shown")
+        node.terminate()
+        node.wait()
+        for line, user in (('network.publish = ["8080:8000"]', "an ingress"), ("expose.tcp = 8080", "an ingress"),
+                           ("expose.tcp = 5050", "a master")):
+            self.assertIn(f"reserved for {user}", self.bob.refused("deploy", "-", input=DOOR + line))
+
+        with socket.create_server(("127.0.0.1", 8080)):
+            self.start("side", "node", "--dir", self.base / "side")
+            until(lambda: shows(":8080 is down: cannot listen"), 30, "the ingress is shown as down")
 
     def test_an_invited_agent_serves_across_restarts_and_may_do_nothing_else(self):
         node, _ = self.join("edge", self.ingress_token(), "--ingress-http", ":81")
@@ -142,6 +166,23 @@ class NodeIngress(team_cluster.TeamTest):
         self.admin("leave", "--yes", "--dir", self.base / "secure")
         until(lambda: status(84) == 0, 30, "leaving has ended the proxy")
         until(lambda: "ingress" not in self.admin("rights").stdout, 30, "its grant is removed")
+
+
+@unittest.skipUnless(all(map(shutil.which, ("haproxy", "busybox"))), "needs haproxy and busybox")
+class PublishedBefore(team_cluster.TeamTest):
+    def test_the_ingress_gets_its_port_from_a_service_that_had_it_first(self):
+        self.bob("deploy", "--wait", "-", input=DOOR + 'network.publish = ["8090:8000"]')
+        until(lambda: status(8090) == 404, 30, "the service has the port")
+        self.node.terminate()
+        self.node.wait()
+        with (self.base / "node/options").open("a") as options:
+            options.write("--ingress-http=:8090\n")
+
+        node = self.enterContext(subprocess.Popen([PROGRAM, "node", "--dir", self.base / "node"], stderr=subprocess.DEVNULL))
+        self.addCleanup(node.terminate)
+        self.addCleanup(self.admin, "leave", "--yes", "--force", "--dir", self.base / "node", check=False)
+
+        until(lambda: "reserved for the ingress" in self.bob("why", "door", check=False).stdout, 30, "the agent has closed it")
 
 
 if __name__ == "__main__":

@@ -50,7 +50,7 @@ LocalServices::LocalServices(const LocalServicesOptions& options, Logger logger)
                .rack = options.rack,
                .zone = options.zone,
                .is_vouched = guard_.is_possible()}),
-      published_(directory_, logger_),
+      published_(directory_, options.ingress_ports, logger_),
       haproxy_(services_directory(directory_)),
       is_kernel_able_(is_root_) {
   if (!is_root_) rootless_.emplace(directory_, options.rootless, traffic_);

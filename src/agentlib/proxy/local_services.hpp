@@ -41,6 +41,8 @@ struct LocalServicesOptions {
   std::string rack{};                       // Attributes of the agent.
   std::string zone{};
   RootlessNetworkOptions rootless{};  // Not used by root.
+  std::vector<PublishedPort>
+      ingress_ports{};  // The node's ingress needs these, so no service gets them.
 };
 
 class LocalServices {

@@ -130,6 +130,20 @@ struct ServiceRows {
   friend bool operator==(const ServiceRows&, const ServiceRows&) = default;
 };
 
+// An ingress tells the leader this about itself every few seconds.
+struct IngressReport {
+  std::string id{};    // Stays the same when it restarts.
+  std::string name{};  // For people: "edge-1:80".
+  std::vector<std::string> groups{};
+  std::vector<std::uint16_t> ports{};  // For HTTP, HTTPS and metrics.
+  std::string problem{};               // Says why it serves nothing.
+  // Says why it does not open these ports of `expose.tcp`, which are in decimal.
+  std::map<std::string, std::string> closed_ports{};
+  bool is_silent = false;  // The leader sets it, with a `problem`, when the reports have stopped.
+  CLUSTER_FIELDS(id, name, groups, ports, problem, closed_ports, is_silent)
+  friend bool operator==(const IngressReport&, const IngressReport&) = default;
+};
+
 // Asks for the addresses of services. The response is InstanceRows.
 struct GetInstances {
   std::string service{};   // Empty: all services and all jobs of kind `service`.
@@ -145,7 +159,10 @@ struct GetInstances {
   std::string agent{};
   std::string known{};  // The digests of what the agent has.
   bool urgent = false;  // The response does not wait for a change.
-  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes, agent, known, urgent)
+  // With `routes`: the leader only notes this, and responds with an empty list.
+  std::optional<IngressReport> ingress{};
+  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes, agent, known, urgent,
+                 ingress)
   friend bool operator==(const GetInstances&, const GetInstances&) = default;
 };
 struct InstancePort {
@@ -239,7 +256,9 @@ struct InstanceRows {
   // Only for `changes`. With `is_change`, these are the rows that have changed.
   std::vector<NetworkRow> network{};
   std::string cluster{};  // Only for `changes`: tells clusters on one machine apart.
-  CLUSTER_FIELDS(cursor, rows, exposed, is_change, changed, network, cluster)
+  // Only for `routes`: those that have reported to this leader. The cursor does not cover them.
+  std::vector<IngressReport> ingresses{};
+  CLUSTER_FIELDS(cursor, rows, exposed, is_change, changed, network, cluster, ingresses)
   friend bool operator==(const InstanceRows&, const InstanceRows&) = default;
 };
 

@@ -13,6 +13,7 @@
 #include "client/doctor/backup_findings.hpp"
 #include "client/doctor/directories.hpp"
 #include "client/doctor/disk_findings.hpp"
+#include "client/doctor/ingress_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
 #include "client/doctor/trouble_findings.hpp"
@@ -35,7 +36,7 @@ using ClusterCheck = Op<std::vector<Finding>> (*)(Call);
 constexpr ClusterCheck cluster_checks[] = {
     check_acme_orders, check_migrations,        advise_host_enforcement, advise_sizes,
     check_pools,       check_full_disks,        check_volume_backups,    check_recent_trouble,
-    check_long_waits,  check_failing_schedules,
+    check_long_waits,  check_failing_schedules, check_ingresses,
 };
 
 // True if this member reports that it reaches too few voters.

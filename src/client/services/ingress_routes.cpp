@@ -56,7 +56,8 @@ std::vector<IngressRouteInfo> route_infos(const wire::InstanceRows& response) {
            .needs_password = !route.auth.empty(),
            .allow_addresses = route.allow_addresses,
            .ready = static_cast<std::uint32_t>(one.targets.size() + ready[one.service]),
-           .problem = one.problem,
+           .problem =
+               one.problem.empty() ? problem_of_ingresses(route, response.ingresses) : one.problem,
            .certificate_problem = one.failed_orders.contains(lower_case(host))
                                       ? "ordering its certificate fails; see `cluster doctor`"
                                       : ""});
@@ -83,6 +84,21 @@ std::set<std::string> routed_addresses(std::vector<ExposeSettings> routes) {
 }
 
 }  // namespace
+
+std::string problem_of_ingresses(const ExposeSettings& route,
+                                 const std::vector<wire::IngressReport>& ingresses) {
+  std::string problem;
+  for (const wire::IngressReport& ingress : ingresses) {
+    if (!have_common_group(route.groups, ingress.groups)) continue;
+    const auto closed = ingress.closed_ports.find(std::to_string(route.tcp));
+    if (ingress.problem.empty() && closed == ingress.closed_ports.end()) return {};
+    if (!problem.empty() && ingress.is_silent) continue;  // The others know more.
+    problem = "the ingress " + ingress.name +
+              (ingress.problem.empty() ? " does not open the port: " + closed->second
+                                       : " is down: " + ingress.problem);
+  }
+  return for_terminal(std::move(problem));
+}
 
 std::vector<std::string> dropped_route_warnings(const ServiceRecord& service,
                                                 const ServiceSettings& next) {

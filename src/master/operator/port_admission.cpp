@@ -17,25 +17,39 @@ namespace {
 constexpr std::uint16_t ssh_port = 22;
 constexpr std::uint16_t unprivileged_port_min = 1024;
 
-std::vector<PublishedPort> ports_to_publish(const Request& request, const ClusterState& state) {
-  std::vector<PublishedPort> ports;
+struct WantedPorts {
+  std::vector<PublishedPort> published;
+  std::vector<std::uint16_t> routed;  // Ingresses open these.
+};
+
+WantedPorts ports_to_open(const Request& request, const ClusterState& state) {
+  WantedPorts ports;
+  const auto add_routes = [&](const ServiceSettings& settings) {
+    for (const ExposeSettings& route : ingress_routes(settings)) {
+      if (route.tcp != 0) ports.routed.push_back(route.tcp);
+    }
+  };
   const auto add = [&](const std::string& service, const JobSpec& job) {
     for (const StageSpec& stage : job.stages) {
       const auto its = published_ports_of(service, stage.settings.network);
-      ports.insert(ports.end(), its.begin(), its.end());
+      ports.published.insert(ports.published.end(), its.begin(), its.end());
     }
   };
+  const auto add_service = [&](const auto& service) {
+    add(service.job.name, service.job);
+    add_routes(service.settings);
+  };
   const wire::AdminBody& body = request.body;
-  if (const auto* deploy = body.get_if<wire::DeployRequest>()) add(deploy->job.name, deploy->job);
+  if (const auto* deploy = body.get_if<wire::DeployRequest>()) add_service(*deploy);
   if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
     add(submit->job.name, submit->job);
   if (const auto* plan = body.get_if<wire::PlanRequest>(); plan != nullptr && plan->deploy)
-    add(plan->deploy->job.name, plan->deploy->job);
+    add_service(*plan->deploy);
   const auto add_project = [&](const auto* migration) {
     if (migration == nullptr) return;
     const auto workloads = decode_workloads(migration->project, migration->contents);
     if (!workloads) return;
-    for (const Workload& one : workloads->all) add(one.job.name, one.job);
+    for (const Workload& one : workloads->all) add_service(one);
   };
   add_project(body.get_if<wire::PlanMigration>());
   add_project(body.get_if<wire::ChangeMigration>());
@@ -44,8 +58,11 @@ std::vector<PublishedPort> ports_to_publish(const Request& request, const Cluste
   const auto service = services::find_service(state, change->name);
   if (!service) return ports;
   const auto changed = services::change(state, service->record, *change, {});
-  if (const JobSpec* job = changed ? services::target_job(state, *changed) : nullptr)
-    add(change->name, *job);
+  const JobSpec* job = changed ? services::target_job(state, *changed) : nullptr;
+  if (job == nullptr) return ports;
+  add(change->name, *job);
+  if (const ServiceVersion* version = find_version(changed->record, job->version))
+    add_routes(version->settings);
   return ports;
 }
 
@@ -58,10 +75,11 @@ constexpr TableIndex<AgentRecord> agents_by_port{"agents by port", agent_port_te
 
 // Returns an empty text if the port is not reserved.
 std::string reserved_port_user(const PublishedPort& port, const ClusterState& state,
-                               const std::vector<Endpoint>& masters) {
+                               const OwnListeners& own) {
   const bool is_tcp = port.protocol == "tcp";
   if (is_tcp && port.port == ssh_port) return "SSH";
-  if (is_tcp && std::ranges::count(masters, port.port, &Endpoint::port) > 0) return "a master";
+  if (is_tcp && std::ranges::count(own.masters, port.port, &Endpoint::port) > 0) return "a master";
+  if (is_tcp && std::ranges::count(own.ingress_ports, port.port) > 0) return "an ingress";
   const auto& used = state.agents().terms(agents_by_port);
   const std::string number = number_term(port.port);
   if (is_tcp && used.contains("tcp" + number)) return "an agent";
@@ -73,14 +91,22 @@ std::string reserved_port_user(const PublishedPort& port, const ClusterState& st
 }  // namespace
 
 Result<void> check_published_ports(const Request& request, const ClusterState& state,
-                                   const std::function<std::vector<Endpoint>()>& masters) {
-  const std::vector<PublishedPort> ports = ports_to_publish(request, state);
-  if (ports.empty()) return {};
-  const std::vector<Endpoint> endpoints = masters();
+                                   const std::function<OwnListeners()>& listeners) {
+  const WantedPorts ports = ports_to_open(request, state);
+  if (ports.published.empty() && ports.routed.empty()) return {};
+  const OwnListeners own = listeners();
+  for (const std::uint16_t port : ports.routed) {
+    // An ingress opens low ports only if its operator allows it, as for a Git server.
+    const std::string user = port == ssh_port ? "" : reserved_port_user({.port = port}, state, own);
+    if (user.empty()) continue;
+    return Error{Errc::invalid_argument, "expose.tcp is " + std::to_string(port) +
+                                             ", which is reserved for " + user +
+                                             "; choose another port"};
+  }
   const registry::AccessControl access(state);
-  for (const PublishedPort& port : ports) {
+  for (const PublishedPort& port : ports.published) {
     const std::string text = "cannot publish " + published_port_text(port) + ": ";
-    if (const std::string user = reserved_port_user(port, state, endpoints); !user.empty()) {
+    if (const std::string user = reserved_port_user(port, state, own); !user.empty()) {
       return Error{Errc::invalid_argument,
                    text + "it is reserved for " + user + "; choose another port"};
     }

@@ -1,9 +1,11 @@
-// Keeps published ports from taking the clients of a machine's own programs. Pure.
+// Keeps published ports and those of `expose.tcp` from taking the clients of a machine's own
+// programs. Pure.
 //
 // An agent only notices a program that is listening, and a published port would keep one that is
 // down from starting again.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <vector>
 
@@ -14,9 +16,14 @@
 
 namespace cluster::operators {
 
+struct OwnListeners {
+  std::vector<Endpoint> masters{};
+  std::vector<std::uint16_t> ingress_ports{};
+};
+
 // Fails with `invalid_argument` for a reserved port, and with `permission` for a privileged one
-// that the identified caller may not publish. `masters` returns where the masters listen.
+// that the identified caller may not publish.
 Result<void> check_published_ports(const Request&, const ClusterState&,
-                                   const std::function<std::vector<Endpoint>()>& masters);
+                                   const std::function<OwnListeners()>& listeners);
 
 }  // namespace cluster::operators

@@ -161,8 +161,10 @@ void Service::handle(Request request, Reply reply) {
         if (auto fits = check_own_certificates(host_, request.body); !fits)
           return reply(wire::Failure{fits.error()});
         const auto ports = check_published_ports(request, parts_.registry.state(), [this] {
-          return master_listeners(*this, parts_.master.members(),
-                                  apis_ ? apis_() : std::vector<wire::ApiListener>());
+          return OwnListeners{
+              .masters = master_listeners(*this, parts_.master.members(),
+                                          apis_ ? apis_() : std::vector<wire::ApiListener>()),
+              .ingress_ports = instances_.ingresses().reserved_ports(host_.now())};
         });
         if (!ports && ports.error().code == Errc::permission)
           return refuse(request, ports.error(), reply);

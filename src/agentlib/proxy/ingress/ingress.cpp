@@ -128,6 +128,7 @@ bool Ingress::may_open(const IngressService& service) {
   const int reason = why_not_free(place.host, place.port);
   if (reason == 0) return true;
   complain("a route is not fully served", service.name, listen_problem(reason, place.port));
+  closed_ports_[std::to_string(place.port)] = listen_problem(reason, place.port);
   return false;
 }
 
@@ -243,6 +244,7 @@ void Ingress::publish() {
   }
   for (const auto& [service, why] : wanted_->refused)
     complain("a route is not fully served", service, why);
+  closed_ports_ = wanted_->closed_ports;
   std::vector<IngressService> services = wanted_->published;
   std::erase_if(services, [this](const IngressService& service) { return !may_open(service); });
   std::erase_if(rejected_,
@@ -259,6 +261,10 @@ void Ingress::publish() {
                   absent_hosts(services));
     return;
   }
+  // HAProxy's own words may quote the routes of any team.
+  const auto free = check_listeners();
+  failure_ =
+      free ? "HAProxy does not start; the log of the ingress says why" : free.error().context;
   complain("a change of the published services fails", "haproxy", done.error().context);
   // Services that were published before go on, with the instances of now.
   if (is_configured_) static_cast<void>(haproxy_.command(plan_.change_known(services)));
@@ -278,6 +284,12 @@ bool Ingress::apply(const wire::InstanceRows& instances) {
 bool Ingress::is_listening() {
   const std::lock_guard lock(mutex_);
   return is_configured_;
+}
+
+void Ingress::add_problems(wire::IngressReport& report) {
+  const std::lock_guard lock(mutex_);
+  if (!is_configured_) report.problem = failure_;
+  report.closed_ports = closed_ports_;
 }
 
 void Ingress::supervise(const std::stop_token& stop) {

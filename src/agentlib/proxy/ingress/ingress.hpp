@@ -4,6 +4,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -48,6 +49,7 @@ class Ingress {
   // seconds: certificates change, and ports become free.
   bool apply(const wire::InstanceRows&);
   bool is_listening();
+  void add_problems(wire::IngressReport&);
   void stop();  // Ends HAProxy with its connections.
 
  private:
@@ -85,6 +87,8 @@ class Ingress {
   // The problems of this call of `publish` and of the one before: the log has each once.
   std::set<std::string> problems_;
   std::set<std::string> last_problems_;
+  std::string failure_;  // Says why HAProxy did not take the last configuration.
+  std::map<std::string, std::string> closed_ports_;  // See `wire::IngressReport`.
   std::jthread supervisor_;
 };
 

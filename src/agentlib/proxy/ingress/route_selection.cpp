@@ -90,8 +90,11 @@ IngressServices choose_services(const wire::InstanceRows& instances, const Ingre
       present.insert(route.name);
       if (drop_expensive_users(route.expose)) refuse(route.name, problem_of(one.expose));
       problem = problem_of(route.expose);
-      if (problem.empty() && route.expose.tcp != 0)
+      if (problem.empty() && route.expose.tcp != 0) {
         problem = problem_of_tcp_route(route, places, owners);
+        if (!owners.contains(route.expose.tcp))
+          result.closed_ports[std::to_string(route.expose.tcp)] = problem;
+      }
       if (!problem.empty()) refuse(route.name, problem);
     }
     if (!is_in_group || !problem.empty())

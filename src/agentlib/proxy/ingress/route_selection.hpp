@@ -46,7 +46,8 @@ struct IngressService {
 
 struct IngressServices {
   std::vector<IngressService> published{};
-  std::map<std::string, std::string> refused{};  // Says for each service what was left out.
+  std::map<std::string, std::string> refused{};       // Says for each service what was left out.
+  std::map<std::string, std::string> closed_ports{};  // See `wire::IngressReport`.
 };
 
 IngressServices choose_services(const wire::InstanceRows&, const IngressPlaces&);

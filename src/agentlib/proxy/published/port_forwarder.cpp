@@ -76,9 +76,11 @@ bool has_listener_at(const std::set<std::string>& places, const PublishedPort& p
 
 }  // namespace
 
-PortForwarder::PortForwarder(const std::string& directory, std::string table, Logger logger)
+PortForwarder::PortForwarder(const std::string& directory, std::string table,
+                             std::vector<PublishedPort> ingress_ports, Logger logger)
     : directory_(directory),
       table_(std::move(table)),
+      ingress_ports_(std::move(ingress_ports)),
       logger_(std::move(logger)),
       is_root_(::geteuid() == 0),
       haproxy_(directory),
@@ -101,7 +103,10 @@ std::vector<std::string> PortForwarder::apply(const std::vector<PublishedRoute>&
     const PublishedRoute* owner = find_overlap(held, port);
     if (owner == nullptr) owner = find_overlap(open_, port);
     if (owner == nullptr && is_root_ && !mapped) mapped = ports_mapped_by_cni();
-    if (owner != nullptr && owner->service != route.service) {
+    if (std::ranges::any_of(ingress_ports_,
+                            [&](const auto& one) { return ports_overlap(one, port); })) {
+      problem = "it is reserved for the ingress of this node";
+    } else if (owner != nullptr && owner->service != route.service) {
       problem = owner->service + " publishes it already";
     } else if (owner == nullptr && mapped &&
                mapped->contains(std::to_string(port.port) + "/" + port.protocol)) {

@@ -21,7 +21,9 @@ namespace cluster::proxy {
 class PortForwarder {
  public:
   // It takes over a HAProxy that runs in `directory`. `table` is the name for its nftables table.
-  PortForwarder(const std::string& directory, std::string table, Logger);
+  // It never opens `ingress_ports`, even while they are free.
+  PortForwarder(const std::string& directory, std::string table,
+                std::vector<PublishedPort> ingress_ports, Logger);
 
   // Opens these ports, closes all others, and repairs what is missing. Returns for each route why
   // it is not open, or an empty text. A port for an address of another machine is skipped.
@@ -38,6 +40,7 @@ class PortForwarder {
 
   const std::string directory_;
   const std::string table_;
+  const std::vector<PublishedPort> ingress_ports_;
   const Logger logger_;
   const bool is_root_;
   Haproxy haproxy_;

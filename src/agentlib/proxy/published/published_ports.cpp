@@ -72,9 +72,11 @@ std::string state_key(const PublishedRoute& route) {
 
 }  // namespace
 
-PublishedPorts::PublishedPorts(std::string agent_directory, Logger logger)
+PublishedPorts::PublishedPorts(std::string agent_directory,
+                               std::vector<PublishedPort> ingress_ports, Logger logger)
     : agent_directory_(std::move(agent_directory)),
       own_directory_(ports_directory(agent_directory_)),
+      ingress_ports_(std::move(ingress_ports)),
       logger_(std::move(logger)),
       cluster_(agentlib::read_file(own_directory_ + "/cluster").value_or("")) {}
 
@@ -109,7 +111,8 @@ bool PublishedPorts::take_over() {
     logger_.warning("other agents cannot take over published ports", "lock",
                     ports_lock_path(cluster_));
   }
-  forwarder_ = std::make_unique<PortForwarder>(directory_, ports_table(cluster_), logger_);
+  forwarder_ =
+      std::make_unique<PortForwarder>(directory_, ports_table(cluster_), ingress_ports_, logger_);
   return true;
 }
 

@@ -20,7 +20,7 @@ namespace cluster::proxy {
 
 class PublishedPorts {
  public:
-  PublishedPorts(std::string agent_directory, Logger);
+  PublishedPorts(std::string agent_directory, std::vector<PublishedPort> ingress_ports, Logger);
 
   // Call it after each change and about once a second. Tasks and `cluster why` learn of the ports
   // that cannot be opened. Returns true if flows may have become stale.
@@ -37,6 +37,7 @@ class PublishedPorts {
 
   const std::string agent_directory_;
   const std::string own_directory_;
+  const std::vector<PublishedPort> ingress_ports_;
   const Logger logger_;
   std::string cluster_;  // Empty: it has never published a port.
   std::vector<PublishedRoute> routes_;

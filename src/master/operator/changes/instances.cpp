@@ -79,6 +79,7 @@ Instances::Instances(runtime::Host& host, registry::RegistryDriver& registry,
 void Instances::lead(bool leading) {
   if (auto last = std::exchange(waits_, nullptr)) last->stop(master_.leader());
   addresses_.clear();
+  ingresses_ = {};
   if (leading)
     waits_ = std::make_unique<InstanceWaits>(registry_.state(), host_.now(), InstanceLimits(),
                                              system_random());
@@ -87,7 +88,20 @@ void Instances::lead(bool leading) {
 
 void Instances::on(Request request, Reply reply) {
   if (!waits_) return reply(wire::AdminRedirect{master_.leader()});
-  const bool is_from_agent = !request.body.get<wire::GetInstances>().agent.empty();
+  const auto& get = request.body.get<wire::GetInstances>();
+  if (get.ingress) {
+    // Whoever may only view services must not reserve ports.
+    if (is_for_ingress(registry_.state(), request.caller, get))
+      ingresses_.on(host_.now(), *get.ingress);
+    return reply(wire::InstanceRows{});
+  }
+  if (get.routes && get.wait == Duration::zero()) {
+    reply = [reply = std::move(reply), all = ingresses_.list(host_.now())](wire::AdminBody body) {
+      if (body.is<wire::InstanceRows>()) body.get<wire::InstanceRows>().ingresses = all;
+      reply(std::move(body));
+    };
+  }
+  const bool is_from_agent = !get.agent.empty();
   waits_->on(host_.now(), std::move(request), std::move(reply));
   if (is_from_agent) return set_alarm();  // Thousands may arrive in one turn.
   answer_due();

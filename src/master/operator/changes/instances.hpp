@@ -8,6 +8,7 @@
 
 #include "master/driver.hpp"
 #include "master/operator/changes/instance_waits.hpp"
+#include "master/operator/known_ingresses.hpp"
 #include "master/operator/queries/query_thread.hpp"
 #include "master/operator/request.hpp"
 #include "master/parts/activity.hpp"
@@ -29,6 +30,7 @@ class Instances {
   void on_live(const master::LiveChange&);
 
   std::size_t waiting() const { return waits_ ? waits_->waiting() : 0; }
+  const KnownIngresses& ingresses() const { return ingresses_; }
 
  private:
   void lead(bool leading);
@@ -42,6 +44,7 @@ class Instances {
   std::unique_ptr<InstanceWaits> waits_;  // Set while this master leads.
   // The addresses of agents whose endpoint has none, as their connections showed them.
   std::map<AgentId, std::string> addresses_;
+  KnownIngresses ingresses_;
   std::unique_ptr<runtime::Alarm> alarm_;
   bool is_sending_ = false;  // The thread is busy.
   runtime::Lifeline lifeline_;
