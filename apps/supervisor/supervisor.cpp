@@ -19,6 +19,7 @@
 #include "agentlib/volumes/task_pause.hpp"
 #include "exec_secrets.hpp"
 #include "memory_cause.hpp"
+#include "network/executor_relay.hpp"
 #include "task_process.hpp"
 #include "task_totals.hpp"
 
@@ -91,6 +92,11 @@ Supervisor::Supervisor(std::string run, LaunchOrder order, const SecretTexts& se
   ::sigemptyset(&signals_);
   for (const int number : {SIGCHLD, terminate_signal, destroy_signal, shutdown_signal}) {
     ::sigaddset(&signals_, number);
+  }
+  if (std::string problem = start_relay_on_machine(order_, run_); !problem.empty()) {
+    result_ = ExitRecord{.kind = ExitRecord::Kind::launch_failed,
+                         .message = std::move(problem),
+                         .agent_problem = "agent"};
   }
   if (!add_members(secrets)) {
     result_ = ExitRecord{.kind = ExitRecord::Kind::launch_failed,

@@ -90,6 +90,7 @@ std::shared_ptr<Gateway> web_gateway(GatewayOptions options = {});
 // Returns where the gateway listens while its node is open, with the port that 0 has selected.
 Endpoint gateway_endpoint(const Gateway&);
 // For `NodeOptions::agent_gateway` of one node with an agent. Mesos' clients expect port 5051.
+// With `.listen = {}` it opens no port, and serves only the executors of this agent.
 std::shared_ptr<AgentGateway> mesos_agent_gateway(GatewayOptions options);
 
 // Returns the OpenAPI 3.1 document that a master's gateway serves at /cluster/v1/openapi.json.

@@ -82,6 +82,10 @@ std::string Tasks::fill_variables(const TaskKey& key, TaskSpec& spec) const {
   variables["id"] = agent_.value();
   variables["sandbox"] =
       spec.settings.image.empty() ? sandbox_directory(directory_, key) : sandbox_in_image;
+  // A network of its own need not lead to the agent's port.
+  if (const auto relay = variables.extract("http_relay");
+      relay && (!variables.contains("http") || spec.settings.network.mode != NetworkMode::host))
+    variables["http"] = relay.mapped();
   return replace_variables(spec.command.environment, variables);
 }
 

@@ -3,16 +3,20 @@
 A stand-in plays the metadata service, at documentation addresses in this file's own network namespace.
 """
 import ctypes
+import http.client
 import http.server
 import json
+import os
 import socket
+import ssl
 import threading
 import unittest
 from pathlib import Path
 
+import executor_probe
 import ordinary_user
 import team_cluster
-from harness import Cluster, until
+from harness import SLOWNESS, Cluster, until
 from namespaces import command
 from probe_image import write_probe_image
 from team_cluster import ADDRESS
@@ -194,6 +198,22 @@ class ConfinedTasks(team_cluster.TeamTest):
         for options in (("--user", "root"), ("--image", "probe:1", '--set=add_capabilities=["NET_ADMIN"]')):
             with self.subTest(options=options):
                 self.assertIn("confined", self.admin.refused("run", "--set=confined=true", *options, "--", "true"))
+
+    @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "the program has no API of Mesos")
+    def test_an_executor_of_mesos_reaches_its_agent_only_as_itself(self):
+        def connect():
+            return http.client.HTTPSConnection(ADDRESS, 5050, timeout=30 * SLOWNESS,
+                                               context=ssl.create_default_context(cafile=self.admin.authority))
+
+        for user in (self.admin, self.invite("frank", "developer", "--role", "web")):
+            token = {"Authorization": "Bearer " + user("tokens", "make").stdout.strip()}
+            reports = executor_probe.launch_two(self, connect, "web", token)
+            for seen in reports:
+                self.assertEqual((seen["as_other"], seen["other_paths"]), (403, [404]))
+                self.assertEqual(seen["network"] == os.readlink("/proc/self/ns/net"), user is self.admin)
+            with self.assertRaises(ConnectionError):  # This process is no part of the executor.
+                executor_probe.call_agent(reports[0]["endpoint"], reports[0]["framework"], "a", {"type": "SUBSCRIBE", "subscribe": {}})
+            self.doCleanups()
 
     def test_malformed_options_are_refused(self):
         for option, value in (("--blocked-range", "198.51.100.0/33"), ("--confined-path", "/")):

@@ -73,7 +73,7 @@ int cmd_agent(AgentCommand command) {
   NodeOptions node{.is_member = false,
                    .agent = *std::move(agent),
                    .service_addresses = command.settings.service_addresses};
-  if (*gateway) node.agent_gateway = mesos_agent_gateway(**std::move(gateway));
+  node.agent_gateway = mesos_agent_gateway(gateway->value_or(GatewayOptions{.listen = {}}));
   return run_daemon(std::move(node), command.daemon);
 }
 

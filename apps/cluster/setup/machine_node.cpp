@@ -49,6 +49,7 @@ Result<NodeOptions> machine_node_options(const MachineDirectory& directory,
     agent->listen = {host, settings.agent_port};
     agent->advertise.host = settings.advertise;
     node.agent = *std::move(agent);
+    node.agent_gateway = mesos_agent_gateway({.listen = {}});  // Only for executors.
   }
   if (settings.runs_ingress) {
     auto ingress = ingress_options_of(settings.ingress, directory.ingress_path());

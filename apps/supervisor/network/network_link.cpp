@@ -20,6 +20,7 @@
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "network/blocked_ranges.hpp"
+#include "network/executor_relay.hpp"
 #include "network/veth_link.hpp"
 
 using namespace cluster::agentlib;
@@ -59,6 +60,10 @@ NetworkLink::~NetworkLink() {
 }
 
 bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::string& why) {
+  if ((plan_.namespaces & CLONE_NEWNET) != 0) {
+    why = start_relay_inside(process, run_directory);
+    if (!why.empty()) return false;
+  }
   if (plan_.plugins.empty() && plan_.blocked_ranges.empty()) return true;
   network_ = ::open(("/proc/" + std::to_string(process) + "/ns/net").c_str(), O_RDONLY | O_CLOEXEC);
   const std::string began_at = milliseconds_now();

@@ -42,10 +42,10 @@ class MesosAgentApi final : public AgentApi {
                      .directory = agentlib::AgentParts::directory(agent),
                      .started = context.host.wall_now()};
     if (facts.record.hostname.empty()) facts.record.hostname = agentlib::system_hostname();
-    facts.record.attributes[http_attribute] = to_string(context.http);
+    if (context.http.port != 0) facts.record.attributes[http_attribute] = to_string(context.http);
     check_ = context.check;
     executors_ = std::make_unique<ExecutorApi>(agent, facts.record);
-    tools_ = std::make_unique<AgentEndpoints>(agent, std::move(facts));
+    if (context.http.port != 0) tools_ = std::make_unique<AgentEndpoints>(agent, std::move(facts));
   }
 
   void leave() override {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agentlib/access/stage_outputs.hpp"
+#include "agentlib/executor/relayed_executors.hpp"
 #include "agentlib/history/job_owner.hpp"
 #include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/preparation/task_access.hpp"
@@ -104,6 +105,10 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   if (const int code = write_host_file(*spec, sandbox); code != 0) {
     return fail(key, run, "disk",
                 "cannot write its host file: " + std::generic_category().message(code));
+  }
+  if (const int code = write_relay_file(options_.directory, key, *spec); code != 0) {
+    return fail(key, run, "disk",
+                "cannot order its executor's relay: " + std::generic_category().message(code));
   }
   auto order = make_order(key, options_.agent, *spec, sandbox);
   if (!order) return fail(key, run, "launch_failed", order.error().context);

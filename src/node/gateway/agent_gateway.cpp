@@ -24,6 +24,7 @@ class HttpAgentGateway final : public AgentGateway {
   ~HttpAgentGateway() override { close(); }
 
   Result<void> open(runtime::Host& host) override {
+    if (options_.listen == Endpoint()) return {};
     const Logger logger = host.logger().with_part("gateway");
     const auto tls = server_tls(options_, host);
     if (!tls) return tls.error();
@@ -53,7 +54,6 @@ class HttpAgentGateway final : public AgentGateway {
   Metrics metrics() const override { return server_ ? server_->metrics() : Metrics(); }
 
   void serve(Agent& agent, const AgentOptions& of_agent) override {
-    if (!server_) return;
     agent_ = &agent;
     host_ = &agentlib::AgentParts::host(agent);
     if (api_) {
@@ -66,12 +66,12 @@ class HttpAgentGateway final : public AgentGateway {
                      check(right, std::move(request), std::move(reply), std::move(then));
                    }});
     }
-    server_->executor()->execute([this] { is_serving_ = true; });
+    if (server_) server_->executor()->execute([this] { is_serving_ = true; });
   }
 
   void leave() override {
-    if (!server_ || agent_ == nullptr) return;
-    run_on_server(*server_, [this] { is_serving_ = false; });
+    if (agent_ == nullptr) return;
+    if (server_) run_on_server(*server_, [this] { is_serving_ = false; });
     lifeline_ = {};
     if (api_) api_->leave();
     agent_ = nullptr;

@@ -59,7 +59,7 @@ struct AgentApiContext {
   Agent& agent;
   const AgentOptions& options;
   runtime::Host& host;
-  Endpoint http{};  // Where others reach the gateway.
+  Endpoint http{};  // Where others reach the gateway. Port 0: nowhere, so it passes on no request.
   // Calls `then` if the sender has this right for the whole agent, and refuses the request if not.
   // Both functions are called on the server's thread.
   std::function<void(Right, HttpRequest, std::shared_ptr<HttpReply>, Then then)> check;

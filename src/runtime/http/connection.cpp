@@ -7,10 +7,12 @@
 #include <cerrno>
 #include <utility>
 
+#include "cluster/text.hpp"
 #include "runtime/http/reply.hpp"
 #include "runtime/http/response_text.hpp"
 #include "runtime/net/socket.hpp"
 #include "runtime/net/threads/alarm.hpp"
+#include "runtime/net/unix_socket.hpp"
 
 namespace cluster::http {
 namespace {
@@ -39,12 +41,17 @@ bool has_failed(int socket) {
   return ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &number, &size) != 0 || number != 0;
 }
 
+std::string address_of_client(int socket) {
+  const Endpoint peer = net::peer_endpoint(socket);
+  return unix_path(peer) ? net::abstract_peer_name(socket) : peer.host;
+}
+
 }  // namespace
 
 Connection::Connection(ServerContext& context, net::WatchedSocket socket)
     : context_(context),
       socket_(std::move(socket)),
-      peer_(net::peer_endpoint(socket_.get()).host),
+      peer_(address_of_client(socket_.get())),
       reader_(context.limits, context.is_streamed, context.has_raw_input),
       active_(net::steady_now()) {}
 

@@ -9,9 +9,11 @@
 #include <set>
 #include <utility>
 
+#include "cluster/text.hpp"
 #include "runtime/http/connection.hpp"
 #include "runtime/net/socket.hpp"
 #include "runtime/net/threads/node_loop.hpp"
+#include "runtime/net/unix_socket.hpp"
 
 namespace cluster::http {
 namespace {
@@ -112,7 +114,9 @@ struct HttpServer::Impl {
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(HttpServerOptions options,
                                                       HttpHandler handler) {
-  auto socket = net::open_listener(options.listen);
+  const auto path = unix_path(options.listen);
+  auto socket =
+      path ? net::open_unix_listener(std::string(*path)) : net::open_listener(options.listen);
   if (!socket) return std::move(socket).error();
   auto impl = std::make_unique<Impl>(std::move(options), std::move(handler));
   if (impl->context.tls) {

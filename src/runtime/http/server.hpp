@@ -22,7 +22,8 @@
 namespace cluster::http {
 
 struct HttpServerOptions {
-  Endpoint listen{};         // Port 0 selects a free port.
+  // Port 0 selects a free port. On a Unix socket, the address of a client is its abstract name.
+  Endpoint listen{};
   std::optional<Tls> tls{};  // None: plain text.
   // With TLS: false also admits clients without a certificate.
   bool needs_certificate = true;

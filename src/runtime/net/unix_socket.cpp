@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
 #include <cstring>
 
 namespace cluster::net {
@@ -116,6 +117,17 @@ Result<Descriptor> connect_unix(const std::string& path) {
     case EAGAIN: return Error{Errc::unreachable, "too many wait there already"};
     default: return Error{Errc::unreachable, describe_errno(number)};
   }
+}
+
+std::string abstract_peer_name(int socket) {
+  constexpr std::size_t begin = offsetof(sockaddr_un, sun_path) + 1;
+  sockaddr_un address{};
+  socklen_t size = sizeof address;
+  if (::getpeername(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0 ||
+      address.sun_family != AF_UNIX || size <= begin || size > sizeof address ||
+      address.sun_path[0] != '\0')
+    return {};
+  return {address.sun_path + 1, size - begin};
 }
 
 }  // namespace cluster::net

@@ -11,6 +11,10 @@
 #include "adapters/operator_api/paths.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/core.hpp"
+#include "agentlib/executor/relay_files.hpp"
+#include "agentlib/executor/relayed_executors.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "cluster/text.hpp"
 #include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
@@ -23,6 +27,7 @@ constexpr std::string_view executor_endpoint = "/api/v1/executor";
 // As long as Mesos' default. Some executors end when they get a heartbeat, so the first one comes
 // after this time too.
 constexpr Duration executor_heartbeat_interval = std::chrono::minutes(30);
+constexpr std::size_t relayed_call_size_max = 8u << 20;
 
 int status_of_call(Errc code) {
   switch (code) {
@@ -88,8 +93,26 @@ ExecutorApi::ExecutorApi(Agent& agent, const AgentRecord& record)
       alarm_(host_.make_alarm([this] { beat(); })) {
   write(record, agent_info_);
   const Endpoint http = http_address(record);
-  port_.set_variable("http", to_string(http));
+  if (http.port != 0) port_.set_variable("http", to_string(http));
   port_.set_variable("http_host", http.host);
+  serve_relays();
+}
+
+void ExecutorApi::serve_relays() {
+  auto server = http::HttpServer::start(
+      {.listen = unix_endpoint(agentlib::relay_socket(agentlib::AgentParts::directory(agent_))),
+       .limits = {.body_size_max = relayed_call_size_max},
+       .logger = host_.logger()},
+      [this](HttpRequest request, const Reply& reply) {
+        if (!handle_from(request.address, request, reply))
+          reply->respond(refusal(404, "This address serves only /api/v1/executor"));
+      });
+  if (!server) {
+    return host_.logger().with_part("gateway").warning("no relays for Mesos' executors", "why",
+                                                       server.error().context);
+  }
+  relays_ = *std::move(server);
+  port_.set_variable("http_relay", agentlib::relay_address());
 }
 
 ExecutorApi::~ExecutorApi() {
@@ -97,6 +120,10 @@ ExecutorApi::~ExecutorApi() {
 }
 
 bool ExecutorApi::handle(HttpRequest& request, const Reply& reply) {
+  return handle_from(std::nullopt, request, reply);
+}
+
+bool ExecutorApi::handle_from(const Relay& relay, HttpRequest& request, const Reply& reply) {
   static constexpr std::array endpoints = {executor_endpoint};
   if (find_endpoint(request.path, "/slave(1)", endpoints).empty()) return false;
   const auto call = std::make_shared<ExecutorCall>();
@@ -116,14 +143,29 @@ bool ExecutorApi::handle(HttpRequest& request, const Reply& reply) {
     reply->respond(not_acceptable());
     return true;
   }
-  host_.post(
-      lifeline_.guard([this, call, format = *format, reply] { answer(*call, format, reply); }));
+  host_.post(lifeline_.guard(
+      [this, relay, call, format = *format, reply] { answer(relay, *call, format, reply); }));
   return true;
 }
 
-void ExecutorApi::answer(const ExecutorCall& call, const AnswerFormat& format, const Reply& reply) {
+bool ExecutorApi::may_speak_for(const Relay& relay, const TaskKey& executor) const {
+  if (relay) return relay->starts_with(agentlib::relay_name(executor));
+  const agentlib::TaskRow* row = agentlib::AgentParts::core(agent_).tasks().find(executor);
+  if (row == nullptr) return true;
+  const auto spec = wire::decode_task_spec(row->spec.view());
+  return spec && !agentlib::has_executor_relay(*spec);
+}
+
+void ExecutorApi::answer(const Relay& relay, const ExecutorCall& call, const AnswerFormat& format,
+                         const Reply& reply) {
   if (call.type() == ExecutorCall::HEARTBEAT) return reply->respond({.status = 202});
   const TaskKey executor = find_executor(call);
+  if (!may_speak_for(relay, executor)) {
+    return reply->respond(
+        refusal(403, "This address is not the MESOS_AGENT_ENDPOINT of executor '" +
+                         call.executor_id().value() + "' of framework '" +
+                         call.framework_id().value() + "'"));
+  }
   if (executor.task.empty()) {
     return reply->respond(refusal(400, "Executor '" + call.executor_id().value() +
                                            "' of framework '" + call.framework_id().value() +

@@ -1,6 +1,9 @@
 // Mesos' executor API v1 on an agent: POST /api/v1/executor. It connects custom executors of Mesos'
 // frameworks with the agent's executors (agentlib/executor/executor_link.hpp).
 //
+// It also serves the relays of executors (agentlib/executor/relay_files.hpp). A relay reaches
+// nothing but this API, and only for its own executor, for which calls from elsewhere are refused.
+//
 // An executor's own task has an ExecutorInfo and a FrameworkInfo in its data
 // (`read_submitted`), and its tasks have their TaskInfo.
 #pragma once
@@ -8,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "adapters/operator_api/api_request.hpp"
@@ -16,6 +20,7 @@
 #include "cluster/agent.hpp"
 #include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
+#include "runtime/http/server.hpp"
 #include "schema/mesos/executor.pb.h"
 
 namespace cluster::gateway {
@@ -23,7 +28,7 @@ namespace cluster::gateway {
 class ExecutorApi {
  public:
   // Called on the node thread, like the destructor. The agent must outlive this object. `record`
-  // describes it as masters know it.
+  // describes it as masters know it; it may have no HTTP port.
   ExecutorApi(Agent&, const AgentRecord& record);
   ExecutorApi(const ExecutorApi&) = delete;
   ExecutorApi& operator=(const ExecutorApi&) = delete;
@@ -38,8 +43,15 @@ class ExecutorApi {
   using Reply = std::shared_ptr<HttpReply>;
   class Connection;  // One subscribed executor.
 
+  // The name of the connection's other end. None: it has arrived at the agent's port.
+  using Relay = std::optional<std::string>;
+
+  bool handle_from(const Relay&, HttpRequest&, const Reply&);
+
   // The functions from here on run on the node thread.
-  void answer(const Call&, const AnswerFormat&, const Reply&);
+  void serve_relays();
+  void answer(const Relay&, const Call&, const AnswerFormat&, const Reply&);
+  bool may_speak_for(const Relay&, const TaskKey& executor) const;
   void subscribe(const TaskKey& executor, const Call&, const AnswerFormat&, const Reply&);
   Result<void> update(const TaskKey& executor, const Call&);
   // Returns the task that is this executor; its id is empty if there is none.
@@ -55,6 +67,7 @@ class ExecutorApi {
   std::uint64_t last_connection_ = 0;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
+  std::unique_ptr<http::HttpServer> relays_;  // The last member, because its thread uses others.
 };
 
 }  // namespace cluster::gateway

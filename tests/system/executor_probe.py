@@ -1,0 +1,83 @@
+"""A framework of Mesos whose custom executors report what their agent lets them do. The file is their program, too."""
+import base64
+import http.client
+import json
+import os
+import sys
+import uuid
+from pathlib import Path
+
+JSON = {"Content-Type": "application/json", "Accept": "application/json"}
+OTHER_PATHS = ("/state", "/metrics", "/files/browse?path=/", "/api/v1")
+
+
+def post(connection, path, call, headers=None):
+    connection.request("POST", path, json.dumps(call), JSON | (headers or {}))
+    return connection.getresponse()
+
+
+def events(response):
+    while length := response.readline().strip():
+        yield json.loads(response.read(int(length)))
+
+
+def call_agent(endpoint, framework, executor, call, path="/api/v1/executor"):
+    ids = {"framework_id": {"value": framework}, "executor_id": {"value": executor}}
+    return post(http.client.HTTPConnection(endpoint), path, ids | call)
+
+
+def execute(other):
+    endpoint, framework, own = (os.environ[f"MESOS_{name}"] for name in ("AGENT_ENDPOINT", "FRAMEWORK_ID", "EXECUTOR_ID"))
+    subscribe = {"type": "SUBSCRIBE", "subscribe": {}}
+    for event in events(call_agent(endpoint, framework, own, subscribe)):
+        if event["type"] == "SHUTDOWN":
+            return
+        if event["type"] == "LAUNCH":
+            seen = {"endpoint": endpoint, "framework": framework, "network": os.readlink("/proc/self/ns/net"),
+                    "as_other": call_agent(endpoint, framework, other, subscribe).status,
+                    "other_paths": {call_agent(endpoint, framework, own, {}, path).status for path in OTHER_PATHS}}
+            status = {"task_id": event["launch"]["task"]["task_id"], "state": "TASK_RUNNING", "source": "SOURCE_EXECUTOR",
+                      "uuid": base64.b64encode(uuid.uuid4().bytes).decode(), "message": json.dumps(seen, default=list)}
+            call_agent(endpoint, framework, own, {"type": "UPDATE", "update": {"status": status}})
+
+
+def launch_two(test, connect, role, headers):
+    """Returns the reports of the executors "a" and "b", which run until the end of the test."""
+    stream = post(connect(), "/api/v1/scheduler", {"type": "SUBSCRIBE", "subscribe": {"framework_info": {
+        "user": "nobody", "name": "probe", "role": role}}}, headers)
+    test.addCleanup(stream.close)
+    test.assertEqual(stream.status, 200, stream.status == 200 or stream.read())
+    headers = headers | {"Mesos-Stream-Id": stream.getheader("Mesos-Stream-Id")}
+    resources = [{"name": name, "type": "SCALAR", "scalar": {"value": value}} for name, value in (("cpus", 0.1), ("mem", 32))]
+    framework, reports, unlaunched = None, {}, [("a", "b"), ("b", "a")]
+
+    def call(kind, **content):
+        with post(connect(), "/api/v1/scheduler", {"type": kind, "framework_id": framework, **content}, headers) as response:
+            test.assertEqual(response.status, 202)
+
+    for event in events(stream):
+        if event["type"] == "SUBSCRIBED":
+            framework = event["subscribed"]["framework_id"]
+            test.addCleanup(call, "TEARDOWN")
+        elif event["type"] == "OFFERS" and unlaunched:
+            offer = event["offers"]["offers"][0]
+            tasks = [{"name": own, "task_id": {"value": f"in-{own}"}, "agent_id": offer["agent_id"], "resources": resources,
+                      "executor": {"executor_id": {"value": own}, "resources": resources, "command": {
+                          "shell": False, "value": "/usr/bin/python3",
+                          "arguments": ["/usr/bin/python3", "-c", Path(__file__).read_text(), other]}}} for own, other in unlaunched]
+            unlaunched = []
+            call("ACCEPT", accept={"offer_ids": [offer["id"]], "operations": [{"type": "LAUNCH", "launch": {"task_infos": tasks}}]})
+        elif event["type"] == "UPDATE":
+            status = event["update"]["status"]
+            test.assertIn(status["state"], ("TASK_STAGING", "TASK_STARTING", "TASK_RUNNING"), status.get("message"))
+            if "uuid" in status:
+                call("ACKNOWLEDGE", acknowledge={key: status[key] for key in ("agent_id", "task_id", "uuid")})
+            if status["state"] == "TASK_RUNNING":
+                reports[status["task_id"]["value"]] = json.loads(status["message"])
+            if len(reports) == 2:
+                break
+    return reports["in-a"], reports["in-b"]
+
+
+if __name__ == "__main__":
+    execute(sys.argv[1])
