@@ -3,10 +3,27 @@
 #include <utility>
 
 namespace cluster::master {
+namespace {
+
+std::set<std::string> with_other_backups(const VolumeReport* before, const VolumeReport& now) {
+  std::set<std::string> volumes;
+  for (const auto& [key, held] : now.backups) {
+    if (before == nullptr || !before->backups.contains(key) || before->backups.at(key) != held)
+      volumes.insert(held.volume);
+  }
+  if (before == nullptr) return volumes;
+  for (const auto& [key, held] : before->backups) {
+    if (!now.backups.contains(key)) volumes.insert(held.volume);
+  }
+  return volumes;
+}
+
+}  // namespace
 
 void VolumeReports::set(const AgentId& agent, std::string_view json) {
   std::set<std::string> names;
-  if (const VolumeReport* before = of(agent)) {
+  const auto before = reports_.contains(agent) ? reports_.at(agent) : nullptr;
+  if (before) {
     for (const auto& [name, copy] : before->copies) names.insert(name);
   }
   remove(agent);
@@ -26,10 +43,26 @@ void VolumeReports::set(const AgentId& agent, std::string_view json) {
   }
   reports_[agent] = std::make_shared<const VolumeReport>(*std::move(report));
   if (!reports_[agent]->copies.empty()) latest_[agent] = reports_[agent];
+  const VolumeReport& now = *reports_[agent];
+  for (const auto& [key, held] : now.backups) backup_holders_[held.volume].insert(agent);
+  if (backup_observer_) backup_observer_(agent, with_other_backups(before.get(), now));
   if (observer_) observer_(agent, names);
 }
 
-void VolumeReports::remove(const AgentId& agent) { reports_.erase(agent); }
+void VolumeReports::remove(const AgentId& agent) {
+  const auto report = reports_.extract(agent);
+  if (!report) return;
+  for (const auto& [key, held] : report.mapped()->backups) {
+    std::set<AgentId>& holders = backup_holders_[held.volume];
+    holders.erase(agent);
+    if (holders.empty()) backup_holders_.erase(held.volume);
+  }
+}
+
+std::set<AgentId> VolumeReports::backup_holders_of(const std::string& volume) const {
+  const auto found = backup_holders_.find(volume);
+  return found == backup_holders_.end() ? std::set<AgentId>() : found->second;
+}
 
 const VolumeReport* VolumeReports::of(const AgentId& agent) const {
   const auto found = reports_.find(agent);

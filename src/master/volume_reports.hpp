@@ -20,6 +20,8 @@ class VolumeReports {
   using Observer = std::function<void(const AgentId&, const std::set<std::string>& volumes)>;
 
   void set_observer(Observer observer) { observer_ = std::move(observer); }
+  // This one receives the names of the volumes whose backups on the agent may have changed.
+  void set_backup_observer(Observer observer) { backup_observer_ = std::move(observer); }
 
   // Replaces the agent's report. An empty or unreadable one counts as none.
   void set(const AgentId&, std::string_view json);
@@ -31,6 +33,8 @@ class VolumeReports {
   std::map<AgentId, const VolumeCopy*> copies_of(const std::string& volume) const;
   // The same, including the last reports of agents that are no longer connected.
   std::map<AgentId, const VolumeCopy*> known_copies_of(const std::string& volume) const;
+  // The connected agents that have backups of volumes with this name.
+  std::set<AgentId> backup_holders_of(const std::string& volume) const;
   const ByAgent& all() const { return reports_; }
 
   // While this is true, agents may still report what a restore of the masters has lost.
@@ -40,8 +44,10 @@ class VolumeReports {
  private:
   ByAgent reports_;
   ByAgent latest_;  // Also has disconnected agents, but none without volumes.
-  std::map<std::string, std::set<AgentId>> holders_;  // Indexes `latest_` by volume.
+  std::map<std::string, std::set<AgentId>> holders_;         // Indexes `latest_` by volume.
+  std::map<std::string, std::set<AgentId>> backup_holders_;  // Indexes `reports_` by volume.
   Observer observer_;
+  Observer backup_observer_;
   bool are_awaited_ = false;
 };
 

@@ -9,7 +9,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from harness import PROGRAM, ClusterTest, kill_all, processes_of, until
+from harness import PROGRAM, ClusterTest, kill_all, processes_of, program, until
 from s3_server import S3Server
 
 OFTEN = {"every": "1s", "keep": 2}
@@ -241,6 +241,52 @@ class GoneMachineTest(BackupTest):
         self.assertEqual((self.path(self.used("db.0.data")) / "table").read_text(), "rows")
         self.assertNotIn("empty volume", self.ok("why", "db"))
         self.assertIn("no volume with a backup", self.ok("volumes", "recover", "--force", "--agent", first["agent"]))
+
+
+class RestoredMastersTest(BackupTest):
+    def test_they_adopt_later_backups_and_forget_deleted_ones(self) -> None:
+        def numbers(volume: str) -> set[str]:
+            return {path.name for store in self.stored(volume) for path in store.glob("*/[0-9]*")}
+
+        def listed(volume: str) -> set[str]:
+            return {str(round(datetime.fromisoformat(point["taken_at"].replace("Z", "+00:00")).timestamp() * 1000))
+                    for row in self.protection(volume) for point in row["points"]}
+
+        def back_up(every: str) -> None:
+            self.ok("projects", "set", "shop", "--backup-every", every, "--backup-keep", "3")
+
+        self.ok("projects", "create", "shop")
+        self.deploy("db", [mount("data")], "--project", "shop")
+        name, backup = "shop~db.0.data", self.cluster.base + "/masters.backup"
+        table = self.path(self.used(name)) / "table"
+        table.write_text("old")
+        back_up("1h")
+        known = until(lambda: listed(name), 30, "there is a backup")
+        self.ok("backup", backup)
+        table.write_text("new")
+        self.deploy("later", [mount("data", backup={"every": "1h"})])
+        back_up("1s")
+        until(lambda: not known & numbers(name) and listed("later.0.data"), 30, "the first backup has expired")
+        back_up("1h")
+        real = until(lambda: (found := listed(name)) == numbers(name) and len(found) == 3 and found, 30, "the backups rest")
+
+        [master] = json.loads(Path(self.cluster.directory, "cluster.json").read_text())["masters"]
+        self.cluster.kill("master-1")
+        restored = self.cluster.base + "/restored"
+        program("restore", backup, "--dir", restored, "--listen", master["endpoint"], check=True)
+        with open(self.cluster.directory + "/log/restored.log", "wb") as log:
+            process = subprocess.Popen([PROGRAM, "master", "--dir", restored, "--certs", self.cluster.directory + "/certs/member-1"],
+                                       stdout=log, stderr=log)
+        self.addClassCleanup(process.wait)
+        self.addClassCleanup(process.kill)
+
+        # A backup may have been under way when the policy changed.
+        until(lambda: listed(name) == numbers(name) and len(listed(name)) == 3, 30, "the list agrees with the holder")
+        self.assertGreaterEqual(len(real & numbers(name)), 2)
+        until(lambda: listed("later.0.data") == numbers("later.0.data") != set(), 30, "a forgotten volume has its backup")
+        table.write_text("wrong")
+        until(lambda: self.cluster("volumes", "recover", "--force", name).returncode == 0, 30, "the volume is restored")
+        self.assertEqual(table.read_text(), "new")
 
 
 class StaleCopyTest(BackupTest):

@@ -13,6 +13,7 @@
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/volumes/operations/backup_store.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/spec_rules.hpp"
@@ -45,7 +46,9 @@ Result<VolumeClaim> claim_of_task(const TaskSpec& task, const std::string& volum
 }
 
 VolumeInventory::VolumeInventory(std::string directory, std::shared_ptr<ExternalVolumes> external)
-    : directory_(std::move(directory)), external_(std::move(external)), report_(scan()) {}
+    : directory_(std::move(directory)), external_(std::move(external)) {
+  report_ = scan();
+}
 
 std::string VolumeInventory::watch(Observer observer) {
   const std::lock_guard lock(mutex_);
@@ -98,7 +101,8 @@ Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
 // used.
 VolumeReport VolumeInventory::scan() const {
   VolumeReport report;
-  report.stores_backups = true;
+  report.stores_backups = report.lists_backups = true;
+  report.backups = list_held_backups(directory_, report_.backups);
   std::set<std::string> names;
   std::set<std::string> directories;
   for (std::string& name : remembered_volumes(directory_)) names.insert(std::move(name));

@@ -18,12 +18,13 @@ struct VolumeBackupPart {
   StoredVolumeBackup backup{};  // For `back_up`, its `file` is the directory.
   AgentTarget holder{};
   std::map<std::string, std::string> s3_variables{};
-  // For `remove`: the holder keeps these numbers, and those above that of `backup`.
+  // For `prune`: the holder keeps these numbers, and those above that of `backup`.
   std::vector<std::uint64_t> kept{};
 };
 
 struct VolumeBackupTask {
-  enum class Kind : std::uint8_t { back_up, restore, remove };
+  // `prune` replaces `remove` for holders without `VolumeReport::lists_backups`.
+  enum class Kind : std::uint8_t { back_up, restore, remove, prune };
   Kind kind = Kind::back_up;
   AgentTarget agent{};                    // It has the volumes, or gets them.
   std::vector<VolumeBackupPart> parts{};  // For `back_up`, all have the same destination.

@@ -57,12 +57,30 @@ struct VolumeCopy {
   friend bool operator==(const VolumeCopy&, const VolumeCopy&) = default;
 };
 
+// The scheduled backups that an agent has of one volume.
+struct HeldBackups {
+  struct One {
+    std::uint64_t number = 0;
+    std::uint64_t bytes = 0;  // 0: it has no files. 1: its size is not known.
+    CLUSTER_FIELDS(number, bytes)
+    friend bool operator==(const One&, const One&) = default;
+  };
+  std::string volume{};
+  VolumeIdentity identity{};
+  bool has_only_id = true;     // The rest of the identity, and so its role, is not known.
+  std::vector<One> backups{};  // The oldest first.
+  CLUSTER_FIELDS(volume, identity, has_only_id, backups)
+  friend bool operator==(const HeldBackups&, const HeldBackups&) = default;
+};
+
 struct VolumeReport {
   std::map<std::string, VolumeCopy> copies{};  // By name.
   std::uint64_t last_move = 0;                 // The highest number of a move to this agent.
   bool stores_backups = false;                 // It knows the operations of scheduled backups.
   std::vector<std::string> others{};  // The first few snapshots and replaced copies, by name.
-  CLUSTER_FIELDS(copies, last_move, others, stores_backups)
+  bool lists_backups = false;         // It fills `backups`, and knows `remove_backup`.
+  std::map<std::string, HeldBackups> backups{};  // By `key_of_backups`.
+  CLUSTER_FIELDS(copies, last_move, others, stores_backups, lists_backups, backups)
   friend bool operator==(const VolumeReport&, const VolumeReport&) = default;
 };
 

@@ -37,9 +37,10 @@ enum class VolumeOperationKind : std::uint8_t {
   store_backup = 9,  // Pulls each part from its peer, and sends the number of bytes that this took.
   recover = 10,      // Like `restore`, but sets identities, and pulls the parts with a `backup`.
   prune_backups = 11,  // Deletes the stored backups up to `backup` that are not `kept`.
+  remove_backup = 12,  // Deletes only `backup`. It needs `VolumeReport::lists_backups`.
 };
 constexpr VolumeOperationKind last_value(VolumeOperationKind) {
-  return VolumeOperationKind::prune_backups;
+  return VolumeOperationKind::remove_backup;
 }
 
 enum class VolumePhase : std::uint8_t {

@@ -147,7 +147,9 @@ class VolumeBackupRun {
       const Result<void> removed = store.remove_backup(part.backup.file);
       return removed ? store.remove_backup(part.backup.file + backups::manifest_suffix) : removed;
     }
-    const auto holder = begin(part.holder, Kind::prune_backups, {describe(part, part.holder)});
+    const bool prunes = task_.kind == admin::VolumeBackupTask::Kind::prune;
+    const Kind kind = prunes ? Kind::prune_backups : Kind::remove_backup;
+    const auto holder = begin(part.holder, kind, {describe(part, part.holder)});
     return holder ? backups::advance(**holder, {Phase::finished}) : holder.error();
   }
 

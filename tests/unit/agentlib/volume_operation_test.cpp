@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agentlib/volumes/operations/backup_store.hpp"
 #include "agentlib/volumes/operations/operation_channel.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/sync/tree_mirror.hpp"
@@ -127,6 +128,56 @@ TEST_CASE("an operation outlives its client only after the commit", "[agentlib][
 
   CHECK(channel.reach(wire::VolumePhase::captured).has_value() ==
         (allowed == wire::VolumePhase::finished));
+}
+
+struct HolderWorld {
+  using Numbers = std::vector<std::uint64_t>;
+
+  HolderWorld() {
+    for (const std::uint64_t number : Numbers{10, 11, 12, 13, 14}) REQUIRE(add(number));
+  }
+  Result<void> add(std::uint64_t number) const {
+    REQUIRE(store.open_draft(MirrorWorld::allow));
+    std::filesystem::create_directory(store.draft());
+    return store.commit_draft({number, 100 + number}, {.id = "1", .role = "shop"});
+  }
+  HeldBackups held() const { return list_held_backups(base.path(), {})["data/1"]; }
+  Numbers numbers() const {
+    Numbers all;
+    for (const HeldBackups::One& one : held().backups) all.push_back(one.number);
+    return all;
+  }
+
+  TestDirectory base;
+  VolumeBackupStore store{base.path(), "data", "1"};
+};
+
+TEST_CASE_METHOD(HolderWorld, "a holder lists its backups, and loses only those that are named",
+                 "[agentlib][backups]") {
+  CHECK_FALSE(add(12));
+  REQUIRE(store.remove({0, 13, 99}));
+
+  CHECK(numbers() == Numbers{10, 11, 12, 14});
+  CHECK(held().backups.back().bytes == 114);
+  CHECK((held().identity.role == "shop" && !held().has_only_id));
+
+  std::filesystem::remove_all(base.path() + "/backups,/notes,");  // An earlier version has none.
+  std::ofstream(store.path_of(14) + "/table") << "rows";
+
+  CHECK((held().has_only_id && held().backups.front().bytes == 0 &&
+         held().backups.back().bytes == 1));
+}
+
+TEST_CASE_METHOD(HolderWorld, "a holder spares backups that an earlier leader may have forgotten",
+                 "[agentlib][backups]") {
+  REQUIRE(store.prune(14, {14, 3, 2}));
+  CHECK(numbers() == Numbers{11, 12, 13, 14});
+
+  REQUIRE(store.prune(14, {14, 13}));
+  CHECK(numbers() == Numbers{13, 14});
+
+  REQUIRE(store.prune(14, {}));
+  CHECK(list_held_backups(base.path(), {}).empty());
 }
 
 }  // namespace

@@ -1,6 +1,9 @@
 // The rules of scheduled backups: whose policy applies, what expires, and what a restore replaces.
+#include <random>
+
 #include "base/task/backup_policy.hpp"
 #include "master/controllers/volume_backups/histories.hpp"
+#include "master/controllers/volume_backups/holders.hpp"
 #include "master/state/backup_holders.hpp"
 #include "tests/unit/planner/world.hpp"
 
@@ -31,6 +34,17 @@ struct BackupWorld : planner::PlannerWorld {
     Numbers numbers;
     for (const StoredVolumeBackup& one : history.backups) numbers.push_back(one.number);
     return numbers;
+  }
+
+  // The agent b has these backups of each of the volumes, all of which have the id "1".
+  void hold(const std::map<std::string, Numbers>& volumes, bool has_only_id = false) {
+    VolumeReport report{.stores_backups = true, .lists_backups = true};
+    for (const auto& [volume, numbers] : volumes) {
+      HeldBackups& held = report.backups[volume + "/1"];
+      held = {.volume = volume, .identity = history.identity, .has_only_id = has_only_id};
+      for (const std::uint64_t number : numbers) held.backups.push_back({number, 9});
+    }
+    inventory.set(AgentId("b"), to_json(report));
   }
 
   VolumeBackupHistory history{.volume = "data",
@@ -127,6 +141,78 @@ TEST_CASE_METHOD(BackupWorld, "only the holder and a restore's target read backu
       "data/1", {.to = "c", .volumes = {{"data", history.identity, history.backups.front()}}}, 0));
 
   CHECK(registry::readers_of_backup(state, "data/1", AgentId("b")) == Agents{"c"});
+}
+
+TEST_CASE_METHOD(BackupWorld, "the list of backups follows holders that report theirs",
+                 "[backups]") {
+  history.backups = {{.number = 9, .holder = "b"},
+                     {.number = 3, .holder = "b"},
+                     {.number = 2, .holder = "c"},
+                     {.number = 1, .file = "s3://b/1"}};
+  history.expired = {{.number = 4, .holder = "b"}};
+  hold({{"data", {4, 5, 6, 7, UINT64_MAX}}});
+
+  follow_holders(history, known, {5, 9});
+
+  CHECK(kept_of(9) == Numbers{9, 7, 6, 2, 1});
+  CHECK(history.backups[1] ==
+        StoredVolumeBackup{
+            .number = 7, .taken_at = WallTime(WallTime::duration(7)), .holder = "b", .bytes = 9});
+}
+
+TEST_CASE_METHOD(BackupWorld, "half of a snapshot is adopted, but not restored", "[backups]") {
+  hold({{"data", {1, 2}}, {"wal", {1}}});
+  VolumeBackupHistory wal = histories_of_holders(known, "wal").at("wal/1");
+  follow_holders(wal, known, {});
+  store(wal);
+
+  follow_holders(history, known, {});
+
+  CHECK_FALSE(is_available(known, history.backups.at(0)));
+  CHECK(is_available(known, history.backups.at(1)));
+  CHECK(wal.identity.role == "shop");
+  hold({{"wal", {1}}}, true);
+  CHECK(histories_of_holders(known, "wal").empty());
+}
+
+TEST_CASE_METHOD(BackupWorld, "a holder that cannot list prunes only up to what has expired",
+                 "[backups]") {
+  history.backups = {{.number = 9, .holder = "b"}};
+  history.expired = {{.number = 2, .holder = "b"}, {.number = 3, .holder = "c"}};
+
+  CHECK(last_to_prune(history, known, AgentId("b")) == 2);
+}
+
+TEST_CASE_METHOD(BackupWorld, "no failover or restore of the masters costs a newest backup",
+                 "[backups]") {
+  const auto seed = GENERATE(range(1u, 21u));
+  CAPTURE(seed);
+  std::mt19937 random(seed);
+  constexpr std::uint32_t keep = 3;
+  Numbers stored;
+  VolumeBackupHistory saved = history;
+  for (std::uint64_t number = 1; number < 100; ++number) {
+    stored.push_back(number);
+    if (random() % 4 != 0)  // Otherwise the leader dies first.
+      history.backups.insert(history.backups.begin(),
+                             {.number = number, .holder = "b", .bytes = 9});
+    if (random() % 9 == 0) history = saved;
+    if (random() % 9 == 0) std::erase(stored, stored[random() % stored.size()]);
+    Numbers newest(stored.rbegin(), stored.rend());
+    newest.resize(std::min<std::size_t>(newest.size(), keep));
+    hold({{"data", stored}});
+
+    follow_holders(history, known, {});
+    const Numbers listed = kept_of(keep);
+    if (random() % 9 == 0) saved = history;
+    for (const StoredVolumeBackup& one : std::exchange(history.expired, {}))
+      std::erase(stored, one.number);
+
+    // A deletion that the restored masters had decided stays valid.
+    REQUIRE(listed == Numbers(stored.rbegin(), stored.rend()));
+    REQUIRE((newest.empty() || listed.front() == newest.front()));
+    REQUIRE(listed.size() + saved.expired.size() >= newest.size());
+  }
 }
 
 TEST_CASE("a restore takes effect once, and only for its own role", "[backups]") {

@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <functional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/volumes/identity_files.hpp"
@@ -25,6 +27,13 @@ VolumeIdentity identity_of_part(const wire::VolumePart& part) {
 
 VolumeBackupStore store_of_part(const std::string& directory, const wire::VolumePart& part) {
   return {directory, part.volume, identity_of_part(part).id};
+}
+
+std::vector<std::string> holds_of_stores(const wire::StartVolumeOperation& request) {
+  std::vector<std::string> names;
+  names.reserve(request.parts.size());
+  for (const wire::VolumePart& part : request.parts) names.push_back("backups," + part.volume);
+  return names;
 }
 
 // A restarted agent deletes this, like every unfinished volume.
@@ -69,21 +78,39 @@ Result<void> VolumeProcedure::send_backup() {
   return found ? send_changes(path) : found;
 }
 
-Result<void> VolumeProcedure::change_backups() {
+// The leader may adopt whatever is committed, so no part is until the whole snapshot is here.
+Result<void> VolumeProcedure::store_backups() {
   channel_.report(wire::VolumePhase::started);
+  const auto held = options_.hold(holds_of_stores(request_), IfInUse::share);
+  if (!held) return held.error();
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> pulled;  // Their traffic and size.
   for (const wire::VolumePart& part : request_.parts) {
     const VolumeBackupStore store = store_of_part(directory_, part);
-    const auto held = options_.hold({"backups," + part.volume}, IfInUse::share);
-    if (!held) return held.error();
-    if (request_.kind == wire::VolumeOperationKind::prune_backups) {
-      if (auto pruned = store.prune(part.backup, part.kept); !pruned) return pruned;
-      continue;
-    }
-    Result<void> done = store.open_draft(std::bind_front(&VolumeProcedure::may_write, this));
-    const Result<std::uint64_t> traffic = done ? pull_backup(part, store.draft()) : done.error();
-    done = traffic ? store.commit_draft(part.backup) : traffic.error();
-    if (done)
-      done = channel_.send(Bytes(std::to_string(*traffic)), size_of(store.path_of(part.backup)));
+    const auto opened = store.open_draft(std::bind_front(&VolumeProcedure::may_write, this));
+    const auto traffic = opened ? pull_backup(part, store.draft()) : opened.error();
+    if (!traffic) return traffic.error();
+    pulled.emplace_back(*traffic, size_of(store.draft()));
+  }
+  Result<void> done;
+  for (std::size_t i = 0; done && i < pulled.size(); ++i) {
+    const wire::VolumePart& part = request_.parts[i];
+    done = store_of_part(directory_, part)
+               .commit_draft({part.backup, pulled[i].second}, identity_of_part(part));
+  }
+  for (const auto& [traffic, bytes] : pulled) {
+    if (done) done = channel_.send(Bytes(std::to_string(traffic)), bytes);
+  }
+  return done;
+}
+
+Result<void> VolumeProcedure::remove_backups() {
+  channel_.report(wire::VolumePhase::started);
+  const auto held = options_.hold(holds_of_stores(request_), IfInUse::share);
+  if (!held) return held.error();
+  const bool prunes = request_.kind == wire::VolumeOperationKind::prune_backups;
+  for (const wire::VolumePart& part : request_.parts) {
+    const VolumeBackupStore store = store_of_part(directory_, part);
+    auto done = prunes ? store.prune(part.backup, part.kept) : store.remove({part.backup});
     if (!done) return done;
   }
   return {};

@@ -67,8 +67,9 @@ Result<void> VolumeProcedure::run() {
     case VolumeOperationKind::receive_changes: result = receive_changes(); break;
     case VolumeOperationKind::capture: result = capture(); break;
     case VolumeOperationKind::send_backup: result = send_backup(); break;
-    case VolumeOperationKind::store_backup:
-    case VolumeOperationKind::prune_backups: result = change_backups(); break;
+    case VolumeOperationKind::store_backup: result = store_backups(); break;
+    case VolumeOperationKind::prune_backups:
+    case VolumeOperationKind::remove_backup: result = remove_backups(); break;
   }
   held_ = {};
   // An agent that stops leaves this to its successor, because it may take long.

@@ -59,7 +59,8 @@ class VolumeProcedure {
   Result<void> capture();
   Result<void> check_captured() const;
   Result<void> send_backup();
-  Result<void> change_backups();
+  Result<void> store_backups();
+  Result<void> remove_backups();
   // Returns the number of bytes that have passed the network.
   Result<std::uint64_t> pull_backup(const wire::VolumePart&, const std::string& copy) const;
   Result<void> stage_backup(const wire::VolumePart&);

@@ -10,6 +10,7 @@
 #include "base/task/backup_policy.hpp"
 #include "cluster/project_names.hpp"
 #include "master/controllers/services/move_requests.hpp"
+#include "master/controllers/volume_backups/holders.hpp"
 #include "master/core.hpp"
 #include "master/state/backup_holders.hpp"
 #include "master/state/document_index.hpp"
@@ -20,7 +21,9 @@ namespace {
 
 constexpr Duration settle_time = std::chrono::milliseconds(500);
 constexpr Duration reconnect_time = std::chrono::seconds(10);
-// Reports of volumes wake no key.
+// A holder reports a change of its backups within this time.
+constexpr Duration backup_report_time = std::chrono::seconds(10);
+// Reports of volumes wake a key only if its backups have changed.
 constexpr Duration review_interval = std::chrono::minutes(1);
 constexpr Duration retry_pause_min = std::chrono::seconds(2);
 constexpr Duration retry_pause_max = std::chrono::minutes(10);
@@ -49,6 +52,17 @@ VolumeBackupScheduler::VolumeBackupScheduler(master::ControllerContext& context)
     wake_soon(volume);
   for (const auto& history : documents::volume_backups.all(context.state))
     wake_soon(history->volume);
+  context.master.act(context.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
+    if (core == nullptr) return;
+    master::VolumeReports& reports = core->volume_reports();
+    reports.set_backup_observer(
+        context_.guard([this](const AgentId&, const std::set<std::string>& volumes) {
+          for (const std::string& volume : volumes) context_.keys.wake(volume);
+        }));
+    for (const auto& [agent, report] : reports.all()) {
+      for (const auto& [key, held] : report->backups) context_.keys.wake(held.volume);
+    }
+  }));
 }
 
 template <class Change>
@@ -64,6 +78,25 @@ bool VolumeBackupScheduler::update(const std::string& volume, const std::string&
 void VolumeBackupScheduler::wake_soon(const std::string& volume) {
   expected_[volume] = context_.host.now() + reconnect_time;
   context_.keys.wake(volume, context_.host.now() + settle_time);
+}
+
+void VolumeBackupScheduler::await_report(const std::string& volume,
+                                         const StoredVolumeBackup& backup) {
+  if (!backup.holder.empty())
+    unsettled_[volume][backup.number] = context_.host.now() + backup_report_time;
+}
+
+std::set<std::uint64_t> VolumeBackupScheduler::unsettled_of(const std::string& volume) {
+  const auto found = unsettled_.find(volume);
+  if (found == unsettled_.end()) return {};
+  std::erase_if(found->second, [&](const auto& one) { return one.second <= context_.host.now(); });
+  std::set<std::uint64_t> numbers;
+  for (const auto& [number, until] : found->second) {
+    numbers.insert(number);
+    context_.keys.wake(volume, until);
+  }
+  if (numbers.empty()) unsettled_.erase(found);
+  return numbers;
 }
 
 void VolumeBackupScheduler::on_applied(const std::vector<ClusterEvent>& events) {
@@ -125,6 +158,7 @@ void VolumeBackupScheduler::reconcile(const std::string& volume,
       (lives.empty() && takes_backups(policy_of(state, uses_of(state, volume, "")).settings)))
     context_.keys.wake(volume, turn.at.now + review_interval);
   if (is_restored || state.format() < format_of_volume_backups) return;
+  if (adopt(facts, volume, lives)) return;
   // Volumes of one name take turns, so the one that has waited longest comes first.
   std::multimap<std::uint64_t, std::string> by_age;
   for (const auto& [key, live] : histories) {
@@ -136,6 +170,21 @@ void VolumeBackupScheduler::reconcile(const std::string& volume,
   }
 }
 
+// Begins the history of a volume that has backups, and that the masters have forgotten.
+bool VolumeBackupScheduler::adopt(const BackupFacts& facts, const std::string& volume,
+                                  const std::vector<LiveVolume>& lives) {
+  const std::set<std::uint64_t> unsettled = unsettled_of(volume);
+  std::map<std::string, History> found = histories_of_holders(facts, volume);
+  for (const LiveVolume& live : lives) locate(found[live.key()], facts, &live);
+  for (auto& entry : found) {
+    if (documents::volume_backups.find(facts.state, entry.first).revision() != 0) continue;
+    follow_holders(entry.second, facts, unsettled);
+    if (!entry.second.backups.empty())
+      return update(volume, entry.first, [&](History& next) { next = entry.second; });
+  }
+  return false;
+}
+
 bool VolumeBackupScheduler::advance(const BackupFacts& facts, const std::string& key,
                                     const LiveVolume* live) {
   const auto stored = documents::volume_backups.find(facts.state, key);
@@ -143,6 +192,7 @@ bool VolumeBackupScheduler::advance(const BackupFacts& facts, const std::string&
   const bool is_scheduled = live != nullptr && takes_backups(live->policy.settings);
   const auto bring_up_to_date = [&](History& history) {
     locate(history, facts, live);
+    follow_holders(history, facts, unsettled_of(history.volume));
     if (is_scheduled) expire_backups(history, facts.state, live->policy.settings.keep);
     if (!is_scheduled && live != nullptr) history.problem.clear();
     if (!is_scheduled && history.backups.empty()) change_holder(history, "");
@@ -193,11 +243,11 @@ bool VolumeBackupScheduler::remove_expired(const BackupFacts& facts, const std::
   }
   admin::VolumeBackupPart part{
       .volume = history.volume, .identity = history.identity, .backup = *found};
-  for (const StoredVolumeBackup& one : history.backups) part.kept.push_back(one.number);
-  // This includes the backups that a failover has kept from being recorded.
-  for (const auto* list : {&history.backups, &history.expired}) {
-    for (const StoredVolumeBackup& one : *list)
-      part.backup.number = std::max(part.backup.number, one.number);
+  using Kind = admin::VolumeBackupTask::Kind;
+  const bool prunes = !holder.empty() && !facts.reports.of(holder)->lists_backups;
+  if (prunes) {
+    for (const StoredVolumeBackup& one : history.backups) part.kept.push_back(one.number);
+    part.backup.number = last_to_prune(history, facts, holder);
   }
   const auto done = [this, key, volume = history.volume,
                      backup = *found](const Result<TaskRuns::Records>& result) {
@@ -206,12 +256,13 @@ bool VolumeBackupScheduler::remove_expired(const BackupFacts& facts, const std::
                               backup.holder + backup.file, "why", result.error().context);
     // A bucket may forbid deletions, and leave them to its lifecycle rules.
     if (result || backup.holder.empty()) {
+      await_report(volume, backup);
       update(volume, key, [&](History& next) { std::erase(next.expired, backup); });
     } else {
       retries_[key].removal_at = context_.host.now() + review_interval;
     }
   };
-  runs_.start({.kind = admin::VolumeBackupTask::Kind::remove,
+  runs_.start({.kind = prunes ? Kind::prune : Kind::remove,
                .agent = {holder, {}},
                .parts = {std::move(part)}},
               {history.volume}, done);
@@ -321,6 +372,7 @@ void VolumeBackupScheduler::finish(const admin::VolumeBackupTask& task,
     Retry& retry = retries_[key];
     if (result) {
       retry = {.policy = retry.policy};
+      await_report(part.volume, part.backup);
     } else {
       // A holder gets a second chance. When all have failed, the turn begins anew.
       const AgentId holder(part.backup.holder);

@@ -1,7 +1,8 @@
 // Takes and deletes the scheduled backups of volumes (ADR 0075). Its keys are names of volumes.
 //
 // A backup is recorded after it is durable, and its record expires before its files are deleted.
-// So each recorded backup can be restored, whenever the leader changes.
+// So each recorded backup can be restored, whenever the leader changes. Holders report what they
+// have, and the records follow that (holders.hpp).
 #pragma once
 
 #include <cstdint>
@@ -41,6 +42,7 @@ class VolumeBackupScheduler final : public master::Controller {
   };
 
   // These return true if they have begun something that holds the volume's key.
+  bool adopt(const BackupFacts&, const std::string& volume, const std::vector<LiveVolume>&);
   bool advance(const BackupFacts&, const std::string& key, const LiveVolume*);
   bool remove_expired(const BackupFacts&, const std::string& key, const History&);
   bool back_up(const BackupFacts&, const LiveVolume&, const History&);
@@ -52,6 +54,8 @@ class VolumeBackupScheduler final : public master::Controller {
   void finish(const admin::VolumeBackupTask&, const Result<TaskRuns::Records>&);
   void mark_stale_copies(const BackupFacts&, const History&);
   void wake_soon(const std::string& volume);
+  void await_report(const std::string& volume, const StoredVolumeBackup&);
+  std::set<std::uint64_t> unsettled_of(const std::string& volume);
 
   master::ControllerContext& context_;
   const Time began_at_;
@@ -59,6 +63,8 @@ class VolumeBackupScheduler final : public master::Controller {
   std::map<std::string, Retry> retries_;  // By the keys of documents.
   std::map<std::string, Gauges> gauges_;  // By volume.
   std::map<std::string, Time> expected_;  // Agents may report these volumes until then.
+  // By volume: the numbers that were stored or deleted lately, and when reports must show that.
+  std::map<std::string, std::map<std::uint64_t, Time>> unsettled_;
   TaskRuns runs_;
 };
 

@@ -1,0 +1,108 @@
+#include "master/controllers/volume_backups/holders.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/task/spec_rules.hpp"
+#include "master/state/resumption.hpp"
+
+namespace cluster::protection {
+namespace {
+
+// The leader counts on from a number, and prints it as a time: this is in the year 9999.
+constexpr std::uint64_t backup_number_max = 253'400'000'000'000;
+
+bool has_held_backup(const HeldBackups& held, std::uint64_t number) {
+  return std::ranges::count(held.backups, number, &HeldBackups::One::number) > 0;
+}
+
+// The volumes of a snapshot have the same number. A holder that was interrupted may lack some, so
+// those of the previous snapshot count too.
+std::vector<std::string> companions_of_adopted(const VolumeBackupHistory& history,
+                                               const VolumeReport& report, std::uint64_t number) {
+  std::set<std::string> keys;
+  for (const auto& [key, held] : report.backups) {
+    if (has_held_backup(held, number)) keys.insert(key);
+  }
+  const auto previous =
+      std::ranges::find_if(history.backups, [&](const auto& one) { return one.number < number; });
+  if (previous != history.backups.end()) keys.insert(previous->with.begin(), previous->with.end());
+  keys.erase(key_of_backups(history.volume, history.identity.id));
+  return {keys.begin(), keys.end()};
+}
+
+void adopt_backup(VolumeBackupHistory& history, const BackupFacts& facts, const AgentId& holder,
+                  const HeldBackups::One& found) {
+  const auto is_it = [&](const StoredVolumeBackup& one) { return one.number == found.number; };
+  if (found.number == 0 || found.number > backup_number_max ||
+      std::ranges::any_of(history.expired, is_it))
+    return;
+  if (const auto known = std::ranges::find_if(history.backups, is_it);
+      known != history.backups.end()) {
+    // Its machine has joined again, as another agent.
+    if (!known->holder.empty() && facts.is_gone(AgentId(known->holder)))
+      known->holder = holder.value();
+    return;
+  }
+  StoredVolumeBackup backup{
+      .number = found.number,
+      .taken_at = WallTime(WallTime::duration(static_cast<std::int64_t>(found.number))),
+      .holder = holder.value(),
+      .bytes = found.bytes,
+      .with = companions_of_adopted(history, *facts.reports.of(holder), found.number)};
+  const auto older = std::ranges::find_if(
+      history.backups, [&](const auto& one) { return one.number < found.number; });
+  history.backups.insert(older, std::move(backup));
+}
+
+}  // namespace
+
+std::map<std::string, VolumeBackupHistory> histories_of_holders(const BackupFacts& facts,
+                                                                const std::string& volume) {
+  std::map<std::string, VolumeBackupHistory> all;
+  if (!rules::is_scoped_id(volume)) return all;
+  const std::string prefix = key_of_backups(volume);
+  for (const AgentId& holder : facts.reports.backup_holders_of(volume)) {
+    if (!facts.can_serve(holder)) continue;
+    const auto& backups = facts.reports.of(holder)->backups;
+    for (auto at = backups.lower_bound(prefix);
+         at != backups.end() && at->first.starts_with(prefix); ++at) {
+      const HeldBackups& held = at->second;
+      // Without its role, every team could restore it.
+      if (held.volume == volume && !held.has_only_id && rules::is_scoped_id(held.identity.id) &&
+          at->first == prefix + held.identity.id)
+        all[at->first] = {.volume = volume, .identity = held.identity};
+    }
+  }
+  return all;
+}
+
+void follow_holders(VolumeBackupHistory& history, const BackupFacts& facts,
+                    const std::set<std::uint64_t>& unsettled) {
+  const std::string key = key_of_backups(history.volume, history.identity.id);
+  for (const AgentId& holder : facts.reports.backup_holders_of(history.volume)) {
+    const auto& backups = facts.reports.of(holder)->backups;
+    if (!facts.can_serve(holder) || !backups.contains(key)) continue;
+    for (const HeldBackups::One& one : backups.at(key).backups) {
+      if (!unsettled.contains(one.number)) adopt_backup(history, facts, holder, one);
+    }
+  }
+  std::erase_if(history.backups, [&](const StoredVolumeBackup& one) {
+    const VolumeReport* report = facts.reports.of(AgentId(one.holder));
+    if (report == nullptr || !report->lists_backups || unsettled.contains(one.number)) return false;
+    return !report->backups.contains(key) || !has_held_backup(report->backups.at(key), one.number);
+  });
+}
+
+std::uint64_t last_to_prune(const VolumeBackupHistory& history, const BackupFacts& facts,
+                            const AgentId& holder) {
+  const bool may_lack_files = registry::restored_at(facts.state) != 0 && !history.backups.empty();
+  std::uint64_t last = 0;
+  for (const StoredVolumeBackup& one : history.expired) {
+    if (one.holder == holder.value() && (one.bytes > 0 || !may_lack_files))
+      last = std::max(last, one.number);
+  }
+  return last;
+}
+
+}  // namespace cluster::protection

@@ -1,0 +1,29 @@
+// Makes the list of a volume's backups agree with what their holders report. The list may be behind
+// after a failover, and far behind after a restore of the masters. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "master/controllers/volume_backups/histories.hpp"
+
+namespace cluster::protection {
+
+// Returns a history without backups for each volume of this name that a holder can describe, by
+// key.
+std::map<std::string, VolumeBackupHistory> histories_of_holders(const BackupFacts&,
+                                                                const std::string& volume);
+
+// Adopts the backups that holders have, and forgets those that they lack. Reports may be older than
+// the list for the numbers in `unsettled`, which therefore stay as they are.
+void follow_holders(VolumeBackupHistory&, const BackupFacts&,
+                    const std::set<std::uint64_t>& unsettled);
+
+// For a holder that deletes everything up to a number: returns the lowest one that covers its
+// expired backups. So one that the list lacks goes only when a newer one with files does.
+std::uint64_t last_to_prune(const VolumeBackupHistory&, const BackupFacts&, const AgentId& holder);
+
+}  // namespace cluster::protection
