@@ -64,6 +64,8 @@ Result<FoundMachine> find_machine(const KnownMachines& known, const std::string&
     }
   }
   for (const wire::MasterAgent& pair : shared_machines(known)) {
+    // A later agent shows that the master is on another machine now, as after its restore.
+    if (agent) members.erase(pair.member);
     if (agent && pair.agent == agent->record.id.value()) members.insert(pair.member);
     if (agent || !members.contains(pair.member)) continue;
     // A master may have had several agents, and the latest comes last.
