@@ -3,6 +3,7 @@
 A stand-in plays the metadata service, at documentation addresses in this file's own network namespace.
 """
 import ctypes
+import errno
 import http.client
 import http.server
 import json
@@ -102,6 +103,18 @@ class ConfinedTasks(team_cluster.TeamTest):
         self.assertEqual(self.shell("pwd", f"--set=directory={inner}"), [str(inner)])
         inner.parent.chmod(0o700)
         self.assertIn("Permission denied", self.alice.refused("run", f"--set=directory={inner}", "--", "true"))
+
+    def test_it_cannot_create_sockets_to_the_hypervisor_or_the_kernels_ciphers(self):
+        for family, kind in ((socket.AF_VSOCK, socket.SOCK_STREAM), (socket.AF_ALG, socket.SOCK_SEQPACKET)):
+            self.assertEqual(self.shell(f"perl -e 'socket(S, {family:d}, {kind:d}, 0) or print $! + 0'"), [str(errno.EPERM)])
+
+    def test_wrong_mounts_and_limits_fail_the_task_and_not_its_agent(self):
+        for setting, reason in (('volumes = ["code:/app:ro", "modules:/app/node_modules"]', "node_modules"),
+                                ("processes_max = 1", "processes_max"), ("processes_max = 10000000", "pids.max")):
+            with self.subTest(setting):
+                job = self.file(f'name = "wrong"\nimage = "probe:1"\ncommand = ["true"]\n{setting}')
+                self.assertIn(reason, self.bob.refused("submit", "--wait", job))
+                self.assertNotIn("last launch", self.admin("agents").stdout)
 
     def test_a_service_works_and_is_hidden_from_another_project(self):
         self.bob("secrets", "set", "--project", "blog", "word", "--file", self.file("sesame"))

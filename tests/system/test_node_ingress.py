@@ -175,7 +175,7 @@ class PublishedBefore(team_cluster.TeamTest):
         until(lambda: status(8090) == 404, 30, "the service has the port")
         self.node.terminate()
         self.node.wait()
-        with (self.base / "node/options").open("a") as options:
+        with (self.base / "node/node.conf").open("a") as options:
             options.write("--ingress-http=:8090\n")
 
         node = self.enterContext(subprocess.Popen([PROGRAM, "node", "--dir", self.base / "node"], stderr=subprocess.DEVNULL))
