@@ -15,3 +15,13 @@ static_assert(!cluster::HasWords<int>);
 
 constexpr cluster::FieldNote note = (1 | cluster::named("one") | cluster::may_be_empty).note;
 static_assert(note.name == "one" && note.is_lenient);
+static_assert(cluster::added_later.is_added && cluster::any_amount.is_lenient);
+static_assert(sizeof(cluster::NotedMember<int>) > 0);
+
+struct Point {
+  int x = 0;
+};
+namespace cluster {
+CLUSTER_FIELDS_OF(Point, x | named("across"));
+}
+static_assert(sizeof(cluster::Fields<Point>) == sizeof(Point));
