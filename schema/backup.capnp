@@ -18,6 +18,7 @@ struct Head {
   snapshotSize @9 :UInt64;
   snapshotChecksum @10 :UInt32;
   content @11 :UInt8;             # The kind of the log's content: a number of LogContent.
+  isVouched @12 :Bool;            # The writer refuses replicas that lack the data.
 }
 
 struct Entry {

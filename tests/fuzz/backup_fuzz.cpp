@@ -57,6 +57,7 @@ void read_backup(std::string bytes) {
   if (!head) return;
   CLUSTER_CHECK(writer.begin(*head).has_value(), "it can be written again");
   std::uint64_t snapshot = 0;
+  std::uint64_t count = 0;
   Position last;
   for (;;) {
     auto part = reader.next();
@@ -70,6 +71,7 @@ void read_backup(std::string bytes) {
             entry.position > last && entry.position >= head->first && entry.position < head->end,
             "entries are in order, and inside");
         last = entry.position;
+        count += 1;
       }
       CLUSTER_CHECK(writer.put_entries(*entries).has_value(), "it can be written again");
     } else {
@@ -80,6 +82,7 @@ void read_backup(std::string bytes) {
   CLUSTER_CHECK(writer.finish().has_value(), "it can be written again");
   test::SnapshotText again(out.bytes);
   auto checked = check_backup(again);
+  if (!check_has_data(*head, count)) return;
   CLUSTER_CHECK(checked && checked->head == *head, "what was sound is sound again");
 }
 

@@ -263,6 +263,17 @@ class MembersTest(unittest.TestCase):
                           if row["role"] == "voter" and id != moved))
         self.assertNotEqual(masters.leader(), witness)
 
+        # A removed witness has the positions of the log, but is no survivor.
+        masters.members("remove", str(witness), check=True)
+        directory = masters.directory(witness)
+        until(lambda: " witness " not in program("recover", directory).stdout, 30, "it knows of its removal")
+        masters.kill(witness)
+        for arguments in (("recover", directory), ("backup", f"{masters.base}/backup", "--stopped", directory)):
+            done = program(*arguments)
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            self.assertIn("witness", done.stderr)
+            self.assertNotIn("everything before", done.stdout)
+
     def test_one_survivor_becomes_a_new_cluster(self):
         masters = self.begin(count=3, spare=1)
         masters.found()

@@ -9,6 +9,7 @@
 #include "new_cluster_text.hpp"
 #include "replog/recovery/force_new_cluster.hpp"
 #include "replog/recovery/inspection.hpp"
+#include "replog/recovery/new_cluster.hpp"
 #include "setup/recover_node.hpp"
 #include "text.hpp"
 
@@ -29,7 +30,7 @@ struct RecoverOptions {
 using replog::Inspection;
 
 // Prints the facts that an operator needs to decide.
-void describe(const std::string& path, const Inspection& found) {
+void describe(const std::string& path, const Inspection& found, bool has_entries) {
   const auto& recovered = found.recovered;
   auto members = recovered.configuration.all();
   std::size_t voters = 0;
@@ -37,10 +38,13 @@ void describe(const std::string& path, const Inspection& found) {
               static_cast<unsigned long long>(found.directory.identity.member.value()),
               to_hex(found.directory.identity.cluster).c_str(),
               found.directory.is_copy ? ", a COPY of its directory" : "");
-  std::printf("  confirmed, as far as it knows: everything before %s\n",
-              number(recovered.chosen_end).c_str());
-  std::printf("  received, perhaps confirmed:   up to %s\n",
-              number(std::max(found.end, recovered.chosen_end)).c_str());
+  // A witness has the positions of the log, but must not look like its longest copy.
+  if (has_entries) {
+    std::printf("  confirmed, as far as it knows: everything before %s\n",
+                number(recovered.chosen_end).c_str());
+    std::printf("  received, perhaps confirmed:   up to %s\n",
+                number(std::max(found.end, recovered.chosen_end)).c_str());
+  }
   std::printf("  members that it knows:\n");
   for (const auto& member : members) {
     if (member.role != MemberRole::learner) ++voters;
@@ -57,11 +61,27 @@ void describe(const std::string& path, const Inspection& found) {
       with_called_name("If they are lost for good, see `cluster recover --help`.").c_str());
 }
 
+void remind_of_state(const std::string& path) {
+  std::printf(
+      "\n%s does NOT hold all data: the older entries are only in the program's DurableState.\n"
+      "A new cluster needs this member's state as well.\n",
+      path.c_str());
+}
+
 int look(const RecoverOptions& options) {
   auto found = replog::inspect_directory(options.survivor, replog::InspectionDepth::quick);
   if (!found) return fail(found.error());
-  describe(options.survivor, *found);
+  const replog::Store& store = *found->store;
+  const auto usable = found->fatal
+                          ? Result<void>{}
+                          : replog::check_not_witness(options.survivor, store, found->recovered);
+  describe(options.survivor, *found, usable.has_value());
   if (found->fatal) return fail(*found->fatal);
+  if (!usable) return fail(usable.error());
+  if (found->is_in_use) return 0;  // Its snapshots may change meanwhile.
+  const auto needs_state = replog::has_state_elsewhere(options.survivor, store, found->recovered);
+  if (!needs_state) return fail(needs_state.error());
+  if (*needs_state) remind_of_state(options.survivor);
   return 0;
 }
 
@@ -103,6 +123,7 @@ int force_new_cluster(const RecoverOptions& options) {
       to_hex(forced->identity.cluster).c_str(), number(forced->chosen_end).c_str(),
       number(forced->end).c_str(), how_to_start(options.directory).c_str(),
       options.survivor.c_str());
+  if (forced->needs_state) remind_of_state(options.directory);
   return 0;
 }
 

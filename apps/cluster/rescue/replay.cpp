@@ -28,6 +28,10 @@ Result<Replay> Replay::open(const std::string& directory) {
                  directory + " is in use: stop its master, or copy the directory and look at that"};
   }
   if (found->fatal) return *found->fatal;
+  if (auto checked = replog::check_not_witness(directory, *found->store, found->recovered);
+      !checked) {
+    return std::move(checked).error();
+  }
   auto snapshots = replog::list_snapshots(directory + "/snapshots");
   if (!snapshots) return std::move(snapshots).error();
 

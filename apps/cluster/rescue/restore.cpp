@@ -30,6 +30,29 @@ Result<replog::CheckedBackup> read_through(const std::string& path) {
   return Error{checked.error().code, path + ": " + checked.error().context};
 }
 
+bool begins_late(const replog::BackupHead& head) {
+  return !head.snapshot && head.first > Position(1);
+}
+
+std::string extent_of(const replog::BackupHead& head) {
+  return (begins_late(head) ? "only what is from position " + number(head.first) + " on and"
+                            : "everything") +
+         " before position " + number(head.end);
+}
+
+// Such a file looks like the backup of a truncated log.
+bool may_lack_state(const replog::BackupHead& head) {
+  return begins_late(head) && !head.is_vouched;
+}
+
+void warn_of_missing_state(const std::string& file, const replog::BackupHead& head) {
+  if (!may_lack_state(head)) return;
+  std::fprintf(stderr,
+               "warning: %s has no state. If its log has one, such as a DurableState, the data "
+               "before position %s is NOT in this backup.\n",
+               file.c_str(), number(head.first).c_str());
+}
+
 int describe(const RestoreOptions& options, const replog::CheckedBackup& checked,
              const MasterBackup& backup) {
   if (options.json) {
@@ -39,10 +62,11 @@ int describe(const RestoreOptions& options, const replog::CheckedBackup& checked
     return 0;
   }
   const replog::BackupHead& head = checked.head;
-  std::printf("%s is sound: cluster %s, taken %s from master %llu\n", options.file.c_str(),
+  std::printf("%s is %s: cluster %s, taken %s from master %llu\n", options.file.c_str(),
+              may_lack_state(head) ? "undamaged, but may be incomplete" : "sound",
               to_hex(head.cluster).c_str(), utc_text(head.taken_at).c_str(),
               static_cast<unsigned long long>(head.member.value()));
-  std::printf("  everything before position %s: %s%s\n", number(head.end).c_str(),
+  std::printf("  %s: %s%s\n", extent_of(head).c_str(),
               head.snapshot ? ("a snapshot to " + number(head.first) + " and ").c_str() : "",
               count_of(checked.entries, "entry").c_str());
   remind_of_secrets_key(backup);
@@ -54,6 +78,7 @@ int cmd_restore(const RestoreOptions& options) {
   // Reads the whole file once before anything is created.
   auto checked = read_through(options.file);
   if (!checked) return fail(checked.error());
+  warn_of_missing_state(options.file, checked->head);
   MasterBackup backup = calls::master_backup_of(checked->head, 0);
   backup.secrets_keys = secrets_keys_in_backup(options.file);
   if (options.directory.empty()) return describe(options, *checked, backup);
@@ -84,13 +109,13 @@ int cmd_restore(const RestoreOptions& options) {
   }
   std::printf(
       "%s is the only member, %llu, of the NEW cluster %s.\n"
-      "  it has: everything before position %s of cluster %s\n\n"
+      "  it has: %s of cluster %s\n\n"
       "%s\n"
       "Do not start masters of the old cluster again: agents and clients would use them.\n"
       "If `cluster create` made the old cluster, start this one with\n"
       "`cluster create --dir DIR --secrets-key FILE` instead, and let the others join.\n",
       options.directory.c_str(), static_cast<unsigned long long>(restored->identity.member.value()),
-      to_hex(restored->identity.cluster).c_str(), number(restored->from.end).c_str(),
+      to_hex(restored->identity.cluster).c_str(), extent_of(restored->from).c_str(),
       to_hex(restored->from.cluster).c_str(), how_to_start(options.directory).c_str());
   remind_of_secrets_key(backup);
   return 0;

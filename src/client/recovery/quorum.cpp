@@ -77,7 +77,7 @@ Result<QuorumRecovery> plan_quorum_recovery(const Call& call, const std::string&
     return Error{Errc::not_found, directory + " has no master; use the directory of a survivor"};
   if (!found) return found.error();
   if (found->fatal && !found->is_in_use) return *found->fatal;
-  auto checked = replog::check_source(directory, found->directory.identity, found->recovered);
+  auto checked = replog::check_source(directory, *found->store, found->recovered);
   if (checked) checked = check_still_enrolled(call, directory);
   if (!checked) return checked.error();
   QuorumRecovery plan{.member = found->directory.identity.member,

@@ -100,6 +100,10 @@ Result<void> StoredReplica::restore(const std::string& path, const LogOptions& o
     return Error{Errc::invalid_argument,
                  path + " holds a state: give LogOptions::state or state_machine"};
   }
+  if (!head->snapshot && head->first > Position(1) && has_state(options)) {
+    return Error{Errc::corrupt, path + " has no state, and no entries before position " +
+                                    to_field(head->first) + "; use a backup from Log::backup"};
+  }
 
   // The replica counts as removed until all of it is durable.
   if (auto begun = begin_generation(); !begun) return begun;
@@ -118,7 +122,8 @@ Result<void> StoredReplica::recover(LogOptions options, const Endpoint& listen) 
   auto opened = recover_log(host_, store_.store_of(log_), options, shared_window_bytes, log_);
   if (!opened) return std::move(opened).error();
   const Recovered& had = opened->recovered;
-  if (auto sound = check_source(name(), opened->store->identity(), had); !sound) return sound;
+  auto sound = check_source(directory_, *opened->store, had, has_state(options));
+  if (!sound) return sound;
   const Member* former = had.configuration.find(options.self);
   auto endpoint =
       former != nullptr ? Result<Endpoint>(former->endpoint) : advertised_endpoint(options, listen);

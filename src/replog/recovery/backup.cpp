@@ -4,6 +4,7 @@
 
 #include "base/bytes/crc32c.hpp"
 #include "base/check.hpp"
+#include "replog/recovery/new_cluster.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -168,6 +169,26 @@ Result<void> BackupReader::check(const BackupEnd& end) {
   return Error{Errc::corrupt, "bytes follow its end"};
 }
 
+Result<void> check_has_data(const BackupHead& head, std::uint64_t entries) {
+  if (head.is_vouched || head.snapshot) return {};
+  const std::uint64_t own_entries = distance(head.first, head.end) - entries;
+  // A log without a state keeps the entry that has truncated it.
+  if (head.first > Position(1) && (always_has_state(head.content) || own_entries == 0)) {
+    return Error{Errc::corrupt,
+                 "the backup lacks the state before position " + to_field(head.first) +
+                     ", which was not in its member's directory; use another backup"};
+  }
+  // Each round begins with at most one entry. A removed witness also has a change that made it one,
+  // one that removed it, and what it has left out.
+  const std::uint64_t rounds = ballot_of(head.term).round % rounds_skipped;
+  if (entries > 0 || own_entries < rounds + 3) return {};
+  return Error{Errc::corrupt,
+               "the backup has no state, and no entry at any of its " +
+                   std::to_string(own_entries) +
+                   " positions: it is of a removed witness, or its log was empty; use another "
+                   "backup, or found an empty log"};
+}
+
 Result<CheckedBackup> check_backup(SnapshotReader& in) {
   BackupReader reader(in);
   auto head = reader.begin();
@@ -175,7 +196,10 @@ Result<CheckedBackup> check_backup(SnapshotReader& in) {
   for (;;) {
     auto part = reader.next();
     if (!part) return std::move(part).error();
-    if (auto* end = std::get_if<BackupEnd>(&*part)) return CheckedBackup{*head, end->entries};
+    const auto* end = std::get_if<BackupEnd>(&*part);
+    if (end == nullptr) continue;
+    if (auto whole = check_has_data(*head, end->entries); !whole) return std::move(whole).error();
+    return CheckedBackup{*head, end->entries};
   }
 }
 

@@ -38,6 +38,8 @@ struct BackupHead {
   WallTime taken_at{};
   LogContent content = LogContent::unknown;
   std::optional<Snapshot> snapshot;
+  // False: an earlier release wrote it, which also backed up replicas that lack the data.
+  bool is_vouched = true;
 
   friend bool operator==(const BackupHead&, const BackupHead&) = default;
 };
@@ -105,7 +107,11 @@ class BackupReader {
   std::uint32_t checksum_before_ = 0;  // The same without the last body.
 };
 
-// Reads a backup to its end and returns its head.
+// Fails with `corrupt` if a backup with this number of entries was made of a replica without the
+// data, as far as that can be told.
+Result<void> check_has_data(const BackupHead&, std::uint64_t entries);
+
+// Reads a backup to its end, checks it with `check_has_data`, and returns its head.
 struct CheckedBackup {
   BackupHead head;
   std::uint64_t entries = 0;
@@ -113,8 +119,9 @@ struct CheckedBackup {
 Result<CheckedBackup> check_backup(SnapshotReader&);
 
 // Backs up the directory of a stopped member, with every entry that it has, chosen or not. Fails
-// with `address_in_use` if a process has the directory open, and with `corrupt` if needed data is
-// damaged.
+// with `address_in_use` if a process has the directory open, with `corrupt` if needed data is
+// damaged, with `invalid_argument` for a witness, and with `unsupported` if the data is in a state
+// outside the directory.
 Result<BackupHead> back_up_directory(const std::string& directory, WallTime now, SnapshotWriter&);
 
 }  // namespace cluster::replog

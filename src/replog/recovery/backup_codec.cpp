@@ -22,6 +22,7 @@ void write_part(backup::Part::Builder out, const BackupHead& head) {
   to.setTerm(head.term);
   to.setTakenAt(wire::to_wire(head.taken_at));
   to.setContent(static_cast<std::uint8_t>(head.content));
+  to.setIsVouched(head.is_vouched);
   to.setHasSnapshot(head.snapshot.has_value());
   if (!head.snapshot) return;
   to.setSnapshotSize(head.snapshot->size);
@@ -54,7 +55,8 @@ BackupHead read_head(Decoding& decoding, backup::Head::Reader in) {
                   .decided_end = Position(in.getDecidedEnd()),
                   .term = in.getTerm(),
                   .taken_at = wire::read_wall_time(decoding, in.getTakenAt()),
-                  .content = static_cast<LogContent>(in.getContent())};
+                  .content = static_cast<LogContent>(in.getContent()),
+                  .is_vouched = in.getIsVouched()};
   if (in.getVersion() != version) {
     decoding.fail("its version " + std::to_string(in.getVersion()) + " is not known here");
   }

@@ -17,7 +17,14 @@ Result<void> check(const std::string& directory, const Inspection& found) {
                  directory + " is in use: stop its member, or back up the running cluster"};
   }
   if (found.fatal) return *found.fatal;
-  return check_source(directory, found.directory.identity, found.recovered);
+  if (auto sound = check_source(directory, *found.store, found.recovered); !sound) return sound;
+  auto is_elsewhere = has_state_elsewhere(directory, *found.store, found.recovered);
+  if (!is_elsewhere) return std::move(is_elsewhere).error();
+  if (!*is_elsewhere) return {};
+  return Error{Errc::unsupported,
+               directory + " lacks the data before position " +
+                   to_field(found.recovered.kept_from) +
+                   ", which is in a DurableState or a lost snapshot; use Log::backup"};
 }
 
 Result<void> put_snapshot(const std::string& directory, const SnapshotOffered& about,
@@ -34,6 +41,10 @@ Result<void> put_snapshot(const std::string& directory, const SnapshotOffered& a
 
 Result<void> put_data(std::vector<LogEntry> entries, BackupWriter& out) {
   for (const LogEntry& entry : entries) {
+    if (entry.value.is_payload_omitted) {
+      return Error{Errc::corrupt,
+                   "log entry " + to_field(entry.position) + " has no data; use another member"};
+    }
     if (entry.value.kind != Kind::proposal) continue;
     return Error{Errc::unsupported,
                  "log entry " + to_field(entry.position) +

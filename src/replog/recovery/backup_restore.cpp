@@ -124,6 +124,7 @@ Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, 
     if (!more) return std::move(more).error();
     part = *std::move(more);
   }
+  if (auto whole = check_has_data(head, restored.entries); !whole) return std::move(whole).error();
   // The first entry of the new cluster sets its only member.
   auto put = filler.fill(head.end);
   const Configuration members(head.end, {made.self()}, ids_end);

@@ -2,6 +2,7 @@
 
 #include "replog/journal/stores.hpp"
 #include "replog/recovery/new_cluster.hpp"
+#include "replog/storage/directory.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -19,9 +20,11 @@ Result<ForcedCluster> force_new_cluster(const std::string& from, const std::stri
   if (!old) return std::move(old).error();
   auto recovered = (*old)->recover(window_bytes);
   if (!recovered) return std::move(recovered).error();
-  if (auto checked = check_source(from, info->identity, *recovered); !checked) {
+  if (auto checked = check_source(from, **old, *recovered); !checked) {
     return std::move(checked).error();
   }
+  auto needs_state = has_state_elsewhere(from, **old, *recovered);
+  if (!needs_state) return std::move(needs_state).error();
   auto made = NewCluster::begin({.directory = to,
                                  .cluster = cluster,
                                  .member = info->identity.member,
@@ -37,9 +40,11 @@ Result<ForcedCluster> force_new_cluster(const std::string& from, const std::stri
                           recovered->chosen_term, ballot);
   if (!open) return std::move(open).error();
 
-  auto copied = made->copy(from, **old, *recovered, *open, {made->self()});
+  // The folder shows that the new directory lacks the state too.
+  auto copied = *needs_state ? make_directory(to + "/snapshots") : Result<void>{};
+  if (copied) copied = made->copy(from, **old, *recovered, *open, {made->self()});
   if (!copied) return std::move(copied).error();
-  return ForcedCluster{made->identity(), recovered->chosen_end, open->end};
+  return ForcedCluster{made->identity(), recovered->chosen_end, open->end, *needs_state};
 }
 
 }  // namespace cluster::replog

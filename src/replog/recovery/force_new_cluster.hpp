@@ -18,6 +18,8 @@ struct ForcedCluster {
   Identity identity;    // The new directory's. Its cluster id is new, so no old member accepts it.
   Position chosen_end;  // As the survivor knew it: everything before this position had been chosen.
   Position end;         // Where the new log continues.
+  // The older entries are only in the survivor's `DurableState`, which the new log needs too.
+  bool needs_state = false;
 };
 
 // Reads the directory `from`, which no process may have open, and makes `to` the directory of the

@@ -15,8 +15,35 @@ namespace cluster::replog {
 namespace {
 
 constexpr std::size_t read_at_once = 8u << 20;
-// The old cluster may have used rounds that are not known here.
-constexpr std::uint64_t rounds_skipped = 1u << 20;
+
+// What the kept entries tell about a replica.
+struct Traces {
+  bool of_witness = false;
+  bool of_data = false;        // It has data, or a role that keeps data.
+  bool of_truncation = false;  // `Log::truncate` was called, which a log with a state refuses.
+
+  void note(const LogEntry& entry, const Identity& identity) {
+    const Value& value = entry.value;
+    if (is_data(value.kind)) (value.is_payload_omitted ? of_witness : of_data) = true;
+    if (value.kind == Kind::truncate) of_truncation = true;
+    if (value.kind != Kind::config) return;
+    const auto members = decode_configuration(value.data.view(), entry.position);
+    const Member* self = members ? members->find(identity.member) : nullptr;
+    if (self == nullptr || self->incarnation != identity.incarnation) return;
+    (self->role == MemberRole::witness ? of_witness : of_data) = true;
+  }
+};
+
+Result<Traces> traces_in(const Store& store, const Recovered& recovered) {
+  Traces traces;
+  for (Position at = recovered.kept_from;;) {
+    auto read = store.read(at, no_end, read_at_once);
+    if (!read) return std::move(read).error();
+    for (const LogEntry& entry : read->entries) traces.note(entry, store.identity());
+    if (read->entries.empty() && !read->damaged) return traces;
+    at = (read->damaged ? read->damaged : read->entries.back().position).next();
+  }
+}
 
 }  // namespace
 
@@ -84,17 +111,58 @@ Result<Settled> settle_rest(const Inspection& found, Position first) {
                      ballot);
 }
 
-Result<void> check_source(const std::string& directory, const Identity& identity,
-                          const Recovered& recovered) {
+Result<void> check_not_witness(const std::string& directory, const Store& store,
+                               const Recovered& recovered, bool has_state) {
+  const Identity& identity = store.identity();
+  const Error of_witness{Errc::invalid_argument, directory + " is a witness's: it has no entries"};
+  const auto is_omitted = [](const LogEntry& entry) { return entry.value.is_payload_omitted; };
+  if (std::ranges::any_of(recovered.entries, is_omitted)) return of_witness;
+  const Member* self = recovered.configuration.find(identity.member);
+  if (self != nullptr && self->incarnation == identity.incarnation) {
+    return self->role == MemberRole::witness ? of_witness : Result<void>{};
+  }
+  // A removed witness is in no configuration, but its entries show what it was.
+  auto traces = traces_in(store, recovered);
+  if (!traces) return std::move(traces).error();
+  if (traces->of_witness) return of_witness;
+  const bool has_all_entries = recovered.kept_from == Position(1) || traces->of_truncation;
+  if (traces->of_data || has_all_entries || has_state) return {};
+  // A witness may begin at a position after its joining.
+  auto snapshots = list_snapshots(directory + "/snapshots");
+  if (!snapshots) return std::move(snapshots).error();
+  if (!snapshots->empty()) return {};
+  return Error{Errc::invalid_argument,
+               directory +
+                   " is a removed member's without any data, like a witness's; use another "
+                   "member"};
+}
+
+Result<bool> has_state_elsewhere(const std::string& directory, const Store& store,
+                                 const Recovered& recovered) {
+  if (recovered.kept_from == Position(1)) return false;
+  const std::string folder = directory + "/snapshots";
+  auto snapshots = list_snapshots(folder);
+  if (!snapshots) return std::move(snapshots).error();
+  if (!snapshots->empty() && snapshots->front().end >= recovered.kept_from) return false;
+  if (always_has_state(store.identity().content)) {
+    return Error{Errc::corrupt, folder +
+                                    " has no sound snapshot that reaches the first kept entry, " +
+                                    to_field(recovered.kept_from) + "; use another member"};
+  }
+  // Only a log that is opened with a state makes this folder.
+  if (!has_directory(folder)) return false;
+  auto traces = traces_in(store, recovered);
+  if (!traces) return std::move(traces).error();
+  return !traces->of_truncation;
+}
+
+Result<void> check_source(const std::string& directory, const Store& store,
+                          const Recovered& recovered, bool has_state) {
   if (recovered.configuration.is_empty()) {
     return Error{Errc::invalid_argument, directory + " never was a member's"};
   }
-  // A removed witness is in no configuration, but its entries show what it was.
-  const bool lacks_payloads = std::ranges::any_of(
-      recovered.entries, [](const LogEntry& entry) { return entry.value.is_payload_omitted; });
-  if (lacks_payloads || recovered.configuration.is_witness(identity.member)) {
-    return Error{Errc::invalid_argument, directory + " is a witness's: it has no entries"};
-  }
+  if (auto checked = check_not_witness(directory, store, recovered, has_state); !checked)
+    return checked;
   if (recovered.damaged.empty()) return {};
   return Error{Errc::corrupt, directory + ": log entry " +
                                   to_field(recovered.damaged.front().first) +

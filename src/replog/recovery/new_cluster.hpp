@@ -31,6 +31,8 @@ struct NewClusterOptions {
   std::uint64_t store_bytes_max = 0;
 };
 
+// The old cluster may have used rounds that are not known here.
+inline constexpr std::uint64_t rounds_skipped = 1u << 20;
 // Returns the first ballot of a new cluster, if the old one is known to have reached `round`.
 Ballot ballot_beyond(std::uint64_t round, NodeId member);
 
@@ -53,8 +55,19 @@ Result<Settled> settle_rest(const Inspection&, Position first);
 // Returns the directory's entries from `first` on without settling them.
 Result<std::vector<LogEntry>> read_rest(const Inspection&, Position first);
 
-// Fails unless the directory of `identity` was a member's with entries, and they are all sound.
-Result<void> check_source(const std::string& directory, const Identity& identity, const Recovered&);
+// Fails with `invalid_argument` if the replica is a witness, or was one until its removal.
+// `has_state` means that the caller has opened its state, and checks that itself.
+Result<void> check_not_witness(const std::string& directory, const Store&, const Recovered&,
+                               bool has_state = false);
+// Fails unless the directory was a member's with entries, and they are all sound.
+Result<void> check_source(const std::string& directory, const Store&, const Recovered&,
+                          bool has_state = false);
+inline bool always_has_state(LogContent content) {
+  return content == LogContent::registry || content == LogContent::node;
+}
+// Returns whether the entries before `kept_from` went into a state that is not in the directory: a
+// `DurableState`. Fails with `corrupt` if the log cannot have one, and so has lost its snapshots.
+Result<bool> has_state_elsewhere(const std::string& directory, const Store&, const Recovered&);
 // Returns the newest snapshot of a member's directory, if there is one. Fails if entries are
 // missing between it and `kept_from`.
 Result<std::optional<SnapshotOffered>> newest_snapshot(const std::string& directory,

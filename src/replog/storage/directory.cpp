@@ -206,6 +206,11 @@ Error lock_error(const std::string& path, int code) {
 
 }  // namespace
 
+bool has_directory(const std::string& path) {
+  std::error_code missing;
+  return std::filesystem::is_directory(path, missing);
+}
+
 Result<void> sync_parent_of(const std::string& path) {
   std::error_code code;
   std::filesystem::path parent = std::filesystem::absolute(path, code).parent_path();

@@ -87,6 +87,7 @@ Result<void> check_not_recovering(const std::string& path);  // Fails with `conf
 // Gives `to` the identity of `from`, atomically and durably. The caller moves the log along.
 Result<void> copy_identity(const std::string& from, const std::string& to);
 
+bool has_directory(const std::string& path);
 Result<void> sync_parent_of(const std::string& path);
 // Creates a directory and syncs its parent, without which it may be lost.
 Result<void> make_directory(const std::string& path);

@@ -1,6 +1,8 @@
 // Tests backups of any log, which are complete or refused, and new clusters from them.
-#include "replog/recovery/backup.hpp"
+#include <filesystem>
+
 #include "base/bytes/crc32c.hpp"
+#include "replog/recovery/backup.hpp"
 #include "replog/recovery/backup_restore.hpp"
 #include "replog/storage/directory.hpp"
 #include "tests/snapshot_text.hpp"
@@ -225,4 +227,63 @@ TEST_CASE("a backup is not restored over a member, nor into its own cluster", "[
   auto own = restore_backup(same, new_cluster(folder / "b", head.cluster));
   REQUIRE_FALSE(own.has_value());
   CHECK(own.error().code == Errc::invalid_argument);
+}
+
+TEST_CASE("a backup of an earlier release is refused if it evidently lacks the data",
+          "[replog][backup]") {
+  struct Case {
+    LogContent content;
+    std::uint64_t first, end, entries;
+    bool is_refused;
+  };
+  const Case made = GENERATE(Case{LogContent::own, 51, 52, 1, true},    // A `DurableState`.
+                             Case{LogContent::own, 1, 48, 0, true},     // A removed witness.
+                             Case{LogContent::node, 40, 52, 5, true},   // Lost snapshots.
+                             Case{LogContent::own, 40, 52, 11, false},  // A truncated log.
+                             Case{LogContent::own, 1, 4, 0, false});    // An empty log.
+  const bool is_vouched = GENERATE(false, true);
+  CAPTURE(made.first, made.end, is_vouched);
+  BackupHead head = small_head();
+  head.first = Position(made.first);
+  head.end = head.decided_end = Position(made.end);
+  head.content = made.content;
+  head.snapshot.reset();
+  head.is_vouched = is_vouched;
+  SnapshotText out;
+  BackupWriter writer(out);
+  REQUIRE(writer.begin(head));
+  for (std::uint64_t i = 0; i < made.entries; ++i) {
+    REQUIRE(writer.put_entries({{head.first.plus(i), Bytes("a")}}));
+  }
+  REQUIRE(writer.finish());
+  const bool is_accepted = is_vouched || !made.is_refused;
+
+  SnapshotText checked(out.bytes);
+  CHECK(check_backup(checked).has_value() == is_accepted);
+  TemporaryFolder folder;
+  SnapshotText restored(out.bytes);
+  CHECK(restore_backup(restored, new_cluster(folder / "made")).has_value() == is_accepted);
+}
+
+TEST_CASE("a stopped member of a truncated log is backed up unless it has lost its state",
+          "[replog][backup]") {
+  const bool has_state = GENERATE(false, true);
+  Lines words(true);
+  Replicas replicas(1, [&](LogOptions& options) {
+    if (has_state) options.state_machine = &words;
+    options.snapshots.keep_bytes = 0;
+  });
+  Position last;
+  for (int i = 0; i < 3; ++i) last = get(replicas[0].append(Bytes("w")));
+  if (has_state) get(replicas[0].read_barrier());
+  get(has_state ? replicas[0].take_snapshot() : replicas[0].truncate(last));
+  REQUIRE(comes_true([&] { return replicas[0].range().first > Position(1); }));
+  get(replicas[0].append(Bytes("w")));
+  replicas.stop(0);
+  const std::string from = replicas.options(0).directory;
+  std::filesystem::remove_all(from + "/snapshots");
+  std::filesystem::create_directory(from + "/snapshots");
+
+  SnapshotText backup;
+  CHECK(back_up_directory(from, WallTime{}, backup).has_value() == !has_state);
 }

@@ -1,8 +1,10 @@
 // Tests logs whose state is on disk, with real sockets, journals and threads.
 #include <fstream>
 
+#include "replog/recovery/backup.hpp"
 #include "replog/recovery/force_new_cluster.hpp"
 #include "replog/state/checkpoint.hpp"
+#include "tests/snapshot_text.hpp"
 #include "tests/unit/replog/tallies.hpp"
 
 using namespace cluster;
@@ -224,6 +226,27 @@ TEST_CASE("a state that does not fit its log is rejected", "[replog][state]") {
   SECTION("it has another history") {
     other.place.term += 1;
     check_stops("another entry");
+  }
+}
+
+TEST_CASE("a stopped member is not backed up without its state on disk", "[replog][state]") {
+  DiskMembers members(1);
+  for (int i = 0; i < 25; ++i) get(members.logs[0].append(Bytes("+")));
+  REQUIRE(comes_true([&] { return members.logs[0].range().first > Position(1); }));
+  get(members.logs[0].append(Bytes("+")));
+  members.logs.stop(0);
+  const std::string from = members.logs.options(0).directory;
+  const TemporaryFolder folder;
+
+  const auto forced =
+      replog::force_new_cluster(from, folder / "new", ClusterUid(8), {"127.0.0.1", 1}, 5, 1u << 30);
+
+  CHECK(forced.value().needs_state);
+  for (const std::string& directory : {from, folder / "new"}) {
+    cluster::test::SnapshotText backup;
+    const auto head = replog::back_up_directory(directory, WallTime{}, backup);
+    REQUIRE_FALSE(head.has_value());
+    CHECK(head.error().code == Errc::unsupported);
   }
 }
 

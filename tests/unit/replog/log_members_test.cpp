@@ -8,9 +8,11 @@
 #include <thread>
 
 #include "cluster/log.hpp"
+#include "replog/recovery/backup.hpp"
 #include "replog/recovery/force_new_cluster.hpp"
 #include "replog/recovery/in_place.hpp"
 #include "replog/recovery/inspection.hpp"
+#include "tests/snapshot_text.hpp"
 #include "tests/unit/replog/replicas.hpp"
 
 using namespace cluster;
@@ -277,6 +279,34 @@ TEST_CASE("a log of one grows to three and can lose its first member", "[replog]
   get(group[third].catch_up());  // Waits until there is a leader.
   get(group[third].append(bytes("y")));
   CHECK(group.entries(group[second]) == std::vector<std::string>{"x", "y"});
+}
+
+TEST_CASE("a removed witness gives neither a backup nor a new cluster, but a removed voter does",
+          "[replog][members]") {
+  Group group(4);
+  const NodeId four(4);
+  get(group[1].change_members({SetMemberRole{three, MemberRole::witness}}));
+  if (GENERATE(false, true)) get(group[1].append(bytes("x")));
+  for (NodeId id : {three, four}) {
+    get(group[id].catch_up());
+    get(group[1].change_members({RemoveMember{id}}));
+    REQUIRE(comes_true([&] { return group[id].members().since == group[1].members().since; }));
+    const auto is_removal_stored = [&] {
+      const auto found =
+          replog::inspect_directory(group.directory(id), replog::InspectionDepth::quick);
+      return found && !found->fatal && !found->recovered.configuration.has(id);
+    };
+    REQUIRE(comes_true(is_removal_stored));
+    group.stop(id);
+
+    cluster::test::SnapshotText backup;
+    const auto head = replog::back_up_directory(group.directory(id), WallTime{}, backup);
+    const auto forced = replog::force_new_cluster(group.directory(id), group.directory(id) + "-new",
+                                                  ClusterUid(8), {"127.0.0.1", 1}, 5, 1u << 30);
+
+    CHECK(head.has_value() == (id == four));
+    CHECK(forced.has_value() == (id == four));
+  }
 }
 
 TEST_CASE("what one survivor holds becomes a new cluster, which others may join",
