@@ -17,11 +17,13 @@ LogOptions with_self(LogOptions options, NodeId self) {
 }
 
 CoreOptions core_options(const LogOptions& options, const Identity& identity,
-                         const DriverLimits& limits, bool is_hosted) {
+                         const DriverLimits& limits, const SharedLogs* shared) {
+  const bool is_hosted = shared != nullptr;
   CoreOptions core;
   core.self = identity.member;
   core.incarnation = identity.incarnation;
   core.founding = founding_of(options);
+  if (is_hosted && !identity.is_successor) core.founding.connect_delay = shared->connect_delay();
   core.election_timeout = options.election_timeout;
   core.heartbeat_interval = options.heartbeat_interval;
   core.window_bytes = limits.window_bytes;
@@ -61,8 +63,8 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
       limits_(limits),
       store_(std::move(store)),
       runner_(host, options_, store_->identity(), place.log,
-              core_options(options_, store_->identity(), limits_, place.logs != nullptr),
-              std::move(recovered), *this, std::move(publish)),
+              core_options(options_, store_->identity(), limits_, place.logs), std::move(recovered),
+              *this, std::move(publish)),
       alarm_(host.make_alarm([this] { on_wake(); })),
       appends_(runner_),
       next_catch_up_((host.random_seed() << 32) + 1),

@@ -131,6 +131,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   bool is_ready_to_lead() const override;
   bool can_yield_to(NodeId) const override;
   void yield_to(NodeId) override;
+  bool ask_for_members(NodeId) override;
   bool compacts() const override;
   bool is_restoring() const override;
   bool release_space(bool is_urgent) override;

@@ -37,6 +37,7 @@ class HostedReplica : public PortUser {
   virtual bool is_ready_to_lead() const = 0;
   virtual bool can_yield_to(NodeId) const = 0;
   virtual void yield_to(NodeId) = 0;
+  virtual bool ask_for_members(NodeId) = 0;  // See `Core::ask_for_members`.
 
   virtual bool compacts() const = 0;      // It has a state, and so truncates its entries itself.
   virtual bool is_restoring() const = 0;  // Its state waits for a snapshot, or reads one.

@@ -7,7 +7,8 @@
 namespace cluster::replog {
 namespace {
 
-constexpr std::size_t unknown_logs_max = 4096;  // Limits how many missing logs are remembered.
+constexpr std::size_t unknown_logs_max = 1u << 18;   // Limits how many missing logs are remembered,
+constexpr std::size_t unknown_logs_told_max = 4096;  // and how many of them are logged.
 constexpr std::size_t space_check_bytes = 256u << 10;
 
 }  // namespace
@@ -95,6 +96,7 @@ SharedLogs::SharedLogs(runtime::Host& host, runtime::ListenerId listener, Shared
       alarm_(host.make_alarm([this] { on_wake(); })) {
   runtime::PeerLinksOptions links;
   links.self = options_.identity.member;
+  connected_at_ = host.now() + links.redial_max;
   links.on_lost = [this](NodeId peer) { lose(peer, "its session ended"); };
   links_ = std::make_unique<runtime::PeerLinks>(
       host, listener, runtime::Lane::logs, std::move(links),
@@ -121,12 +123,18 @@ std::unique_ptr<Ports> SharedLogs::open(LogId log, std::vector<Peer> members, Ho
   hosted->user = &user;
   hosted_logs_.emplace(log, hosted);
   balancer_.add(log, user);
-  unknown_logs_.erase(log);
+  if (auto asked = unknown_logs_.extract(log)) {
+    for (NodeId peer : asked.mapped()) missed_[peer].insert(log);
+  }
   set_members(*hosted, std::move(members));
   // Posted, because a port must not call its user inside a call.
   host_.post(lifeline_.guard([this, hosted] {
     for (const auto& [peer, host] : peers_) {
       if (host.is_reached && hosted->user != nullptr) hosted->user->on_reached(peer);
+    }
+    for (const auto& [peer, logs] : missed_) {
+      if (logs.contains(hosted->log) && hosted->user != nullptr)
+        hosted->user->ask_for_members(peer);
     }
   }));
   return std::make_unique<HostedLogPorts>(*this, std::move(hosted));
@@ -209,14 +217,19 @@ void SharedLogs::on_envelope(runtime::SessionId session, Envelope envelope) {
   bool is_missing = std::holds_alternative<NoSuchLog>(envelope.message);
   if (at == hosted_logs_.end()) {
     if (is_missing) return;
-    if (unknown_logs_.size() < unknown_logs_max && unknown_logs_.insert(envelope.log).second) {
+    const bool is_news = !unknown_logs_.contains(envelope.log);
+    if (is_news && unknown_logs_.size() < unknown_logs_told_max) {
       log_.info("was asked for a log that is not open here", "log", envelope.log, "by",
                 envelope.from);
+    }
+    if (!is_news || unknown_logs_.size() < unknown_logs_max) {
+      unknown_logs_[envelope.log].insert(envelope.from);
     }
     return send(envelope.from, envelope.log, NoSuchLog{});
   }
   std::shared_ptr<HostedLog> hosted = at->second;
   NodeId from = envelope.from;
+  if (auto missed = missed_.find(from); missed != missed_.end()) missed->second.erase(hosted->log);
   if (is_missing) return on_no_such_log(*hosted, from);
   bool is_back = !hosted->lacking.empty() && hosted->lacking.erase(from) != 0;
   hosted->user->on_envelope(session, std::move(envelope));
@@ -233,12 +246,31 @@ void SharedLogs::on_no_such_log(HostedLog& hosted, NodeId from) {
 }
 
 void SharedLogs::on_beat(NodeId from, const HostBeat& beat) {
+  ask_back(from);
   auto at = peers_.find(from);
-  if (at == peers_.end()) return;
+  // Its logs may have members here that were lost with a disk. The answer wakes those logs.
+  if (at == peers_.end()) return static_cast<void>(callers_.insert(from));
   std::uint64_t before = std::exchange(at->second.run, beat.life);
-  if (before != 0 && before != beat.life) lose(from, "it was started again");
+  if (before != 0 && before != beat.life) {
+    lose(from, "it was started again");
+    for (const auto& [log, hosted] : hosted_logs_) hosted->lacking.erase(from);
+  }
   note_heard(from);
   if (options_.balance_leaders) balancer_.on_beat(host_.now(), from, beat);
+}
+
+// A log that was told `NoSuchLog` may rest for good, and would never meet one that is founded here
+// under its id.
+void SharedLogs::ask_back(NodeId peer) {
+  auto missed = missed_.find(peer);
+  if (missed == missed_.end()) return;
+  for (LogId log : std::set(missed->second)) {
+    auto at = hosted_logs_.find(log);
+    const bool is_open = at != hosted_logs_.end();
+    if (!is_open) unknown_logs_[log].insert(peer);
+    if (!is_open || !at->second->user->ask_for_members(peer)) missed->second.erase(log);
+  }
+  if (missed->second.empty()) missed_.erase(missed);
 }
 
 void SharedLogs::note_heard(NodeId from) {
@@ -278,6 +310,7 @@ void SharedLogs::on_wake() {
     send(id, LogId{}, std::move(beat));
     if (peer.is_reached && peer.heard_at + options_.silence_max <= now) silent.push_back(id);
   }
+  for (NodeId id : std::exchange(callers_, {})) send(id, LogId{}, HostBeat{.life = run_});
   for (NodeId id : silent) lose(id, "it is silent");
   alarm_->set(now + options_.beat_interval);
 }
@@ -317,6 +350,10 @@ void SharedLogs::send(NodeId to, LogId log, Message message) {
                                    .incarnation = options_.identity.incarnation,
                                    .message = std::move(message),
                                    .log = log}));
+}
+
+Duration SharedLogs::connect_delay() const {
+  return std::max(connected_at_ - host_.now(), Duration::zero());
 }
 
 Metrics SharedLogs::metrics() const {

@@ -48,6 +48,9 @@ class SharedLogs {
   // nobody, and their pending changes may still reach the disk.
   void end() { is_ending_ = true; }
 
+  // Returns how long it may still take until the hosts that know this one have connected to it.
+  Duration connect_delay() const;
+
   Metrics metrics() const;
 
  private:
@@ -83,6 +86,7 @@ class SharedLogs {
   static Result<void> write(const Write&, const std::vector<Submission>&);
   bool on_message(runtime::SessionId, const runtime::PeerIdentity& sender, const Bytes&);
   void on_beat(NodeId from, const HostBeat&);
+  void ask_back(NodeId peer);
   void on_envelope(runtime::SessionId, Envelope);
   void on_no_such_log(HostedLog&, NodeId from);
   void note_heard(NodeId);
@@ -105,8 +109,12 @@ class SharedLogs {
   std::map<NodeId, PeerHost> peers_;
   std::map<Endpoint, NodeId>
       placeholders_;  // Placeholder ids of endpoints whose member is not known.
-  // Logs that a peer sent messages to and that are not open here.
-  std::set<LogId> unknown_logs_;
+  // Logs that are not open here, and the peers that sent messages to them.
+  std::map<LogId, std::set<NodeId>> unknown_logs_;
+  // Those of each peer that were opened since, and have not heard from it again.
+  std::map<NodeId, std::set<LogId>> missed_;
+  std::set<NodeId> callers_;  // Hosts of no log here whose beats are not answered yet.
+  Time connected_at_;         // See `connect_delay`.
   bool is_dialing_due_ = false;
   bool is_ending_ = false;
   LeaderBalancer balancer_{options_.silence_max};

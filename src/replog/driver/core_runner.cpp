@@ -103,6 +103,7 @@ runtime::CallTerms CoreRunner::terms_of(const CallOptions& options) const {
 
 Error CoreRunner::given_up(Errc why, Outcome outcome) const {
   if (why == Errc::cancelled) return runtime::cancelled_error(outcome);
+  if (core_.is_too_late()) return core_.removal();
   if (status_.leadership.leader) return Error{why, "no majority answered in time", outcome};
   return Error{Errc::no_leader, "no leader was found in time; a majority of the members must be up",
                outcome};

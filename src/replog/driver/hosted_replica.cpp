@@ -22,6 +22,13 @@ void Driver::yield_to(NodeId to) {
       [&](Core& core, Effects& effects) { core.on_balance(runner_.host().now(), to, effects); });
 }
 
+bool Driver::ask_for_members(NodeId peer) {
+  bool has_asked = false;
+  runner_.step(
+      [&](Core& core, Effects& effects) { has_asked = core.ask_for_members(peer, effects); });
+  return has_asked;
+}
+
 bool Driver::compacts() const {
   return applier() != nullptr && !has_failed() && !core().acceptor().is_witness();
 }

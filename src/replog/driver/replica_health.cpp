@@ -27,6 +27,7 @@ bool ReplicaHealth::is_state_behind(const Applier* applier) const {
 ReplicaHealth::Condition ReplicaHealth::condition(const Applier* applier) const {
   const Core& core = runner_.core();
   if (runner_.has_failed()) return Condition::failed;
+  if (core.is_too_late()) return Condition::removed;
   if (core.is_forming()) return Condition::forming;
   if (core.is_removed()) return Condition::removed;
   if (core.is_disk_stalled()) return Condition::stalled;

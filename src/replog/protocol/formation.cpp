@@ -30,7 +30,7 @@ Formation::Formation(Sender self, Founding founding, Duration interval, Logger l
       log_(std::move(log)),
       ask_at_(now),
       tell_at_(now + tell_interval),
-      alone_at_(now + interval * 5) {
+      alone_at_(now + founding_.connect_delay + interval * 5) {
   for (const Peer& founder : founding_.founders) {
     if (founder.id != self_.id) heard_[founder.id];
   }

@@ -28,6 +28,8 @@ struct Founding {
   std::vector<NodeId> ask;  // Members to send the join token to.
   // A newcomer's own endpoint; without a host, the members keep the one that they have.
   Endpoint endpoint;
+  // A single founder waits this much longer, for members that have yet to connect to its process.
+  Duration connect_delay{};
 };
 
 class Formation {
@@ -39,6 +41,7 @@ class Formation {
   std::optional<Configuration> on_time(Time, Effects&);
   void on_reached(NodeId member, Effects&);  // The host is connected to `member`.
   Time deadline() const { return ask_at_; }
+  bool is_too_late() const { return is_too_late_; }
 
  private:
   std::optional<Configuration> on_introduce(Time, Sender from, const Introduce&, Effects&);

@@ -398,6 +398,19 @@ TEST_CASE("a lone founder that hears of another log of its cluster is its log no
   CHECK(member.core.acceptor().end() == Position(2));
 }
 
+TEST_CASE("a lone founder stops if a stranger's members name it with another directory",
+          "[replog][formation]") {
+  Replica member(settled(members_of({{one, MemberRole::voter}}, 4), 5));
+  member.tick(1ms);
+  REQUIRE(sent<Introduce>(member.hear(two, PreVote{ballot(9, 2)}).now).size() == 1);
+  std::vector<Member> theirs = Configuration::of_voters({one, two}).all();
+  theirs[0].incarnation = GENERATE(0u, 1u, 77u);  // Invited, this directory, or an earlier one.
+
+  member.hear(two, Form{Configuration(Position(3), theirs, NodeId(3))});
+
+  CHECK(member.core.is_removed() == (theirs[0].incarnation == 77));
+}
+
 TEST_CASE(
     "one that was a member and does not know that it was removed changes nothing for the last",
     "[replog][formation]") {

@@ -26,6 +26,7 @@ class IdleFollower final : public HostedReplica {
   bool is_ready_to_lead() const override { return is_ready_; }
   bool can_yield_to(NodeId) const override { return false; }
   void yield_to(NodeId) override {}
+  bool ask_for_members(NodeId) override { return false; }
   bool compacts() const override { return false; }
   bool is_restoring() const override { return false; }
   bool release_space(bool) override { return false; }

@@ -148,6 +148,12 @@ class SimulatedHosts {
     placements_[id].erase(shard);
     REQUIRE(host(id).remove_log(shard));
   }
+  // The host stays down until it is restarted, and then has no logs.
+  void lose_disk(std::size_t id) {
+    sim_.crash(id - 1);
+    sim_.disk(id - 1).wipe();
+    placements_.erase(id);
+  }
   Result<JoinToken> invite(std::size_t via, std::size_t id) {
     return sim_.wait(log(via).add_member({.endpoint = endpoint(id), .host = NodeId(id)}));
   }

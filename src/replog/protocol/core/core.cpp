@@ -50,6 +50,7 @@ Core::Core(CoreOptions options, Recovered recovered, std::uint64_t seed, Logger 
       std::any_of(recovered.entries.begin(), recovered.entries.end(),
                   [](const LogEntry& entry) { return entry.value.is_payload_omitted; });
   acceptor_.become_witness(configuration_.is_witness(options_.self) || was_witness);
+  is_superseded_ = is_marked_as_second_log();
   promised_at_start_ = acceptor_.promised();
   repair_.start(recovered.damaged, kept_from_);
   postpone_election(now);
@@ -63,6 +64,7 @@ void Core::on(Time now, Sender from, const Message& message, Effects& effects) {
   if (log_.is_on(LogLevel::debug))
     log_.debug("received", "from", from.id, "message", name_of(message));
   if (is_resting() && disturbs(message)) wake(now);
+  if (!formation_) look_for_first_log(from, message, effects);
   if (formation_) {
     on_unformed(now, from, message, effects);
   } else if (auto* join = std::get_if<Join>(&message)) {

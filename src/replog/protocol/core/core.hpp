@@ -79,6 +79,11 @@ class Core {
   void on_lost(Time now, NodeId member, Effects&, bool lacks_state = false);
   // The host hears from a member's host, and will call `on_lost` when that ends.
   void on_reached(Time now, NodeId member, Effects&);
+  // Asks a peer that has written to this replica's id for the members of its log. Returns false,
+  // and sends nothing, unless this replica may have founded that log a second time.
+  bool ask_for_members(NodeId peer, Effects&) const;
+  // This single founder has heard that its log exists, and so does not found it.
+  bool is_too_late() const { return formation_ && formation_->is_too_late(); }
   void on_append(std::vector<Proposal>, Effects&);
   // Emits CaughtUp once this member has everything that was chosen at `now`.
   void on_catch_up(Time now, std::uint64_t tag, Effects&);
@@ -291,6 +296,9 @@ class Core {
   bool can_stand() const;
   bool is_only_voter() const;
   bool is_alone() const;
+  bool may_be_second_log() const;
+  bool is_marked_as_second_log() const;
+  void look_for_first_log(Sender, const Message&, Effects&);
   void note_other_log(NodeId from, Effects&);
   template <class F>
   std::optional<Error> problem_of(const Configuration& next, F is_heard) const;
@@ -420,6 +428,7 @@ class Core {
   bool wants_to_lead_ = false;
   std::set<Sender> refused_;    // Senders that a warning was logged about.
   bool is_superseded_ = false;  // Another log of this cluster was founded.
+  bool has_formed_ = false;     // This run has stored the founders' configuration.
 
   Quiescence quiescence_;
 

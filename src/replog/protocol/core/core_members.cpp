@@ -10,6 +10,9 @@ namespace cluster::replog {
 namespace {
 
 constexpr std::size_t refused_max = 256;
+// Stored as the join secret of a founder whose log is a second one. Other members that have joined
+// have none.
+constexpr std::uint64_t second_log_mark = 2;
 
 // A learner that lacks more entries than this is not promoted. As a voter it would have to fetch
 // them first, and the others would wait.
@@ -30,6 +33,13 @@ bool changes_log(const Message& message) {
          std::holds_alternative<SnapshotOffered>(message);
 }
 
+const char* remedy_for_founder(bool is_hosted) {
+  return is_hosted
+             ? "call remove_log here, remove this host from the members, and add it again "
+               "with a join token"
+             : "remove it, and add a new member with another empty directory and a join token";
+}
+
 }  // namespace
 
 void Core::on_unformed(Time now, Sender from, const Message& message, Effects& effects) {
@@ -39,6 +49,7 @@ void Core::on_unformed(Time now, Sender from, const Message& message, Effects& e
 void Core::on_formed(Time now, std::optional<Configuration> formed, Effects& effects) {
   if (!formed) return;
   formation_.reset();
+  has_formed_ = !formed->since();
   adopt(now, *std::move(formed), effects);
   is_reconfigured_ = false;
   // The configuration is durable here before others hear of it, so this directory never makes a
@@ -130,13 +141,59 @@ void Core::on_join(Sender from, const Join& request, Effects& effects) {
   on_introduce(from, effects);
 }
 
+// Returns whether this replica has founded its log alone, or is about to, and still decides alone.
+// A successor knows that an earlier log may live on.
+bool Core::may_be_second_log() const {
+  const bool is_single_founder = options_.founding.founders.size() == 1;
+  if (options_.is_successor || is_marked_as_second_log()) return false;
+  if (formation_) return is_single_founder;
+  return (is_single_founder || !configuration_.since()) && is_only_voter() &&
+         (is_superseded_ || !is_removed());
+}
+
+bool Core::is_marked_as_second_log() const {
+  const Member* self = configuration_.find(options_.self);
+  return self != nullptr && self->incarnation == options_.incarnation &&
+         self->join_secret == second_log_mark;
+}
+
+bool Core::ask_for_members(NodeId peer, Effects& effects) const {
+  if (!may_be_second_log()) return false;
+  effects.now.push_back(Send{peer, Introduce{}});
+  return true;
+}
+
+// Asks a stranger for its members. If they have this id with another directory, this founder has
+// lost its disk since it belonged to them: docs/PROTOCOL.md, "A second log".
+void Core::look_for_first_log(Sender from, const Message& message, Effects& effects) {
+  const Member* known = configuration_.find(from.id);
+  const bool is_ours = from.recognition == Sender::Recognition::yes ||
+                       (known != nullptr && known->incarnation == from.incarnation);
+  const bool is_forming =
+      std::holds_alternative<Introduce>(message) || std::holds_alternative<Join>(message);
+  if (is_ours || is_forming || from.incarnation == 0 || !may_be_second_log()) return;
+  const auto* answer = std::get_if<Form>(&message);
+  if (answer == nullptr) return static_cast<void>(ask_for_members(from.id, effects));
+  const Member* earlier = answer->configuration.find(options_.self);
+  if (earlier == nullptr || earlier->incarnation == 0) return;
+  if (earlier->incarnation == options_.incarnation) return;
+  // An older configuration may be this log's own, from before this directory joined it.
+  if (!has_formed_ && answer->configuration.since() < configuration_.since()) return;
+  std::vector<Member> members = configuration_.all();
+  std::ranges::find(members, options_.self, &Member::id)->join_secret = second_log_mark;
+  configuration_ =
+      Configuration(configuration_.since(), std::move(members), configuration_.ids_end());
+  effects.changes.push_back(SetConfiguration{configuration_});
+  note_other_log(from.id, effects);
+}
+
 // The only voter knows every member that its log ever had. An id that was never assigned here
 // belongs to another log of the same cluster: this founder lost its disk and was started again with
 // the founders' options. Two logs for one cluster are worse than none, so this one stops.
 void Core::note_other_log(NodeId from, Effects& effects) {
   if (std::exchange(is_superseded_, true)) return;
   log_.error("is not the cluster's log", "heard", from, "why", "this directory founded another",
-             "remedy", "remove it, and add a new member with another empty directory and a token");
+             "remedy", remedy_for_founder(options_.is_hosted));
   effects.now.push_back(MembersChanged{configuration_});
   is_reconfigured_ = true;
 }
@@ -194,10 +251,11 @@ bool Core::is_removed() const {
 }
 
 Error Core::removal() const {
-  if (is_superseded_) {
-    return Error{Errc::wrong_cluster,
-                 "this directory founded a log of its own beside the cluster's; remove it, and add "
-                 "a new member with another empty directory and a join token"};
+  if (is_superseded_ || is_too_late()) {
+    const std::string what = is_superseded_
+                                 ? "this directory founded a log of its own beside the cluster's; "
+                                 : "this directory is new, and its log has other members already; ";
+    return Error{Errc::wrong_cluster, what + remedy_for_founder(options_.is_hosted)};
   }
   const char* remedy = options_.is_hosted ? "; call remove_log before this host joins again" : "";
   return Error{Errc::closed, "this member was removed at position " +

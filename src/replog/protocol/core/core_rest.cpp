@@ -10,7 +10,14 @@ namespace cluster::replog {
 void Core::on_reached(Time now, NodeId member, Effects& effects) {
   if (formation_) formation_->on_reached(member, effects);
   // A member that was away may have missed anything.
-  if (quiescence_.on_reached(member) && role_ == Role::leader) wake(now);
+  const bool is_back = quiescence_.on_reached(member);
+  if (is_back && role_ == Role::leader) wake(now);
+  // It may have lost its disk, and founds the log again unless somebody writes to it soon.
+  const Member* known = configuration_.find(member);
+  const bool has_joined = known != nullptr && known->incarnation != 0;
+  if (is_back && has_joined && (!leader_ || leader_ == member) && !is_removed()) {
+    effects.now.push_back(Send{member, Resting{}});
+  }
   finish(effects);
 }
 
