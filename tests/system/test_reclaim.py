@@ -1,5 +1,6 @@
 """Best-effort work runs on what services leave idle, also under a quota and across a failover."""
 import json
+import re
 from pathlib import Path
 
 import team_cluster
@@ -22,7 +23,9 @@ class ReclaimTest(team_cluster.TeamTest):
         agent = self.admin.json("agents")[0]
         self.assertEqual((agent["mem_used"], agent["mem_reclaimed"]), (512, 128))
         self.assertGreaterEqual(agent["mem_reclaimable"], 128)
-        self.assertRegex(self.admin("metrics").stdout, r"cluster_master_cpus_reclaimed\S* +1\n")
+        metrics = self.admin("metrics").stdout
+        for name, value in (("cpus_reclaimed", 1), ("cpus_used", 2), ("memory_used_bytes", 512 << 20)):
+            self.assertEqual(float(re.search(rf"(?m)^cluster_master_{name}\S* +(\S+)$", metrics)[1]), value, name)
 
 
 class ManualTest(ClusterTest):

@@ -371,7 +371,7 @@ void Service::add_to(Metrics& of_master) const {
                             requests_->pending()));
   of_master.push_back(gauge("cluster_master_change_readers",
                             "Clients that wait for changes of the state.", changes_.waiting()));
-  const Metrics of_state = state_metrics(parts_.registry.state());
+  const Metrics of_state = state_metrics(parts_.registry.state(), of_master);
   of_master.insert(of_master.end(), of_state.begin(), of_state.end());
 }
 
