@@ -37,17 +37,17 @@ constexpr std::string_view command_options =
     "move-volumes name namespace network network-backend network-mtu network-range "
     "network-router-dir network-site network-subnet-bits new-seeds no-agent no-backups no-cache "
     "no-cgroups no-cpu-quota no-override no-reclaim off offer-timeout offer-unused oidc-ca "
-    "oidc-callback oidc-client oidc-groups oidc-issuer oidc-name oidc-scopes oidc-secret-file "
-    "oidc-session on once open option output output-files output-max packages param "
-    "partition-timeout pem ping-interval plan platform port prefix previous print priority-max "
-    "profile project pull raw ready-timeout reclaim-after refused registry registry-auth remove "
-    "remove-orphans resources respect-firewall restarts revision rights role run-aurora "
-    "sandbox-age sandboxes-max schedule secret-file secrets-key seeds service service-addresses "
-    "set severity shared show-values since snapshot snapshot-entries socket sort stage state "
-    "stderr stdout step stopped supervisor tail take-over target tcp time-max time-zone timeout "
-    "timestamps to token trusted-proxy ttl tty until upload user uses value var var-file verbose "
-    "version volume volumes voters vxlan-port wait weight who wireguard-port witness workload "
-    "wrap-docker yes zk ";
+    "oidc-callback oidc-client oidc-groups oidc-issuer oidc-local-users oidc-name oidc-scopes "
+    "oidc-secret-file oidc-session oidc-trust-email on once open option output output-files "
+    "output-max packages param partition-timeout pem ping-interval plan platform port prefix "
+    "previous print priority-max profile project pull raw ready-timeout reclaim-after refused "
+    "registry registry-auth remove remove-orphans resources respect-firewall restarts revision "
+    "rights role run-aurora sandbox-age sandboxes-max schedule secret-file secrets-key seeds "
+    "service service-addresses set severity shared show-values since snapshot snapshot-entries "
+    "socket sort stage state stderr stdout step stopped supervisor tail take-over target tcp "
+    "time-max time-zone timeout timestamps to token trusted-proxy ttl tty until upload user uses "
+    "value var var-file verbose version volume volumes voters vxlan-port wait weight who "
+    "wireguard-port witness workload wrap-docker yes zk ";
 
 // What follows a dot is the key of a value, as in "param.date".
 std::string plain_option_name(std::string_view name) {
