@@ -1,5 +1,6 @@
 #include "agentlib/container/network_plugins.hpp"
 
+#include <arpa/inet.h>  // After <linux/if_bridge.h> it would get the kernel's in6_addr.
 #include <fcntl.h>
 #include <linux/if_bridge.h>
 #include <linux/sockios.h>
