@@ -38,6 +38,7 @@ endif()
 include(GNUInstallDirs)
 include(cmake/dependencies.cmake)
 include(cmake/compiler.cmake)
+include(cmake/unity.cmake)
 include(cmake/layers.cmake)
 include(cmake/complete.cmake)  # Before anything else is installed.
 

@@ -60,9 +60,9 @@ endif()
 find_program(CLUSTER_CCACHE ccache)
 if(CLUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # The sloppiness is what ccache asks for before it caches a file that uses a precompiled header. With the other
-  # two, a clone in another folder finds what was compiled in this one.
+  # two, a clone in another folder finds what was compiled in this one. Huge pages spare the compiler page faults.
   set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=pch_defines,time_macros ${CLUSTER_CCACHE})
+    CCACHE_SLOPPINESS=pch_defines,time_macros GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CLUSTER_CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
 endif()
 include(${CMAKE_CURRENT_LIST_DIR}/compile_time.cmake)

@@ -9,28 +9,6 @@
 #   INTERNAL       only for this project's programs: it is not installed
 #   COLD           see compile_time.cmake
 
-# cluster_unity(TARGET [SIZE]): with CLUSTER_UNITY, compiles up to SIZE sources of a target as one. What several sources
-# use of the standard library's and our own templates is then compiled once. Sources below a folder of CLUSTER_SINGLE
-# are still compiled one by one.
-function(cluster_unity target)
-  if(NOT CLUSTER_UNITY)
-    return()
-  endif()
-  set(size 80)
-  if(ARGC GREATER 1)
-    set(size ${ARGV1})
-  endif()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${size})
-  get_target_property(sources ${target} SOURCES)
-  foreach(folder IN LISTS CLUSTER_SINGLE)
-    set(inside ${sources})
-    list(FILTER inside INCLUDE REGEX "^${PROJECT_SOURCE_DIR}/${folder}/")
-    if(inside)
-      set_source_files_properties(${inside} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-    endif()
-  endforeach()
-endfunction()
-
 function(cluster_layer name)
   cmake_parse_arguments(ARG "INTERNAL;COLD" "" "LINK;PRIVATE;NEEDS;SOURCES;ALSO" ${ARGN})
   if(ARG_SOURCES)

@@ -46,25 +46,19 @@ if(TARGET cluster_sim)
   target_compile_definitions(cluster_app PRIVATE CLUSTER_HAS_SIMULATOR)
 endif()
 
+# CLI11 takes long to parse, so its users are not compiled with the other sources.
+foreach(source IN LISTS sources)
+  file(STRINGS ${source} heavy REGEX "<CLI/")
+  if(heavy)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP parsers)
+  endif()
+endforeach()
 foreach(target cluster_commands cluster_app)
   cluster_needs(${target} PRIVATE cli11 fmt_library json)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)  # Like the libraries.
   cluster_precompiled(${target} cluster_precompiled_library)
   cluster_cold(${target})
-  cluster_unity(${target} 0)
-endforeach()
-# CLI11 takes long to parse, so its users are not compiled with the other sources.
-set_target_properties(cluster_commands PROPERTIES UNITY_BUILD_MODE GROUP)
-set(others 0)
-foreach(source IN LISTS sources)
-  file(STRINGS ${source} heavy REGEX "<CLI/")
-  if(heavy)
-    set(group parsers)
-  else()
-    math(EXPR group "${others} / 120")
-    math(EXPR others "${others} + 1")
-  endif()
-  set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  cluster_unity(${target})
 endforeach()
 
 # Git appends to the log of HEAD at each commit and checkout.
