@@ -1,5 +1,6 @@
 """Runs the Go package's own tests with the library of this build: gofmt, go vet, and go test,
-with the race detector if this Go has it. Exits with 77 (skipped) if Go is not installed."""
+with the race detector if this Go has it. Exits with 77 (skipped) if Go is not installed. With arguments
+for go test, only those tests run."""
 import json
 import os
 import pathlib
@@ -64,21 +65,26 @@ def print_events(lines):
             print(f"skipped: {test}: {last_message.get(test, 'no reason given')}")
 
 
+def check_source():
+    formatter = pathlib.Path(go).parent / "gofmt"
+    ill = run(str(formatter), "-l", ".", capture_output=True, text=True, check=True).stdout
+    if ill:
+        sys.exit(f"gofmt would change:\n{ill}")
+    run(go, "vet", "./...", check=True)
+    native = run(go, "list", "-tags=cluster_pure", "-f={{.CgoFiles}}", capture_output=True, text=True, check=True).stdout
+    if native.strip() != "[]":
+        sys.exit(f"these files need the line `//go:build cgo && !cluster_pure`: {native}")
+    run(go, "build", "-tags=cluster_pure", check=True)
+
+
 print(run(go, "version", capture_output=True, text=True, check=True).stdout.strip(), flush=True)
-formatter = pathlib.Path(go).parent / "gofmt"
-ill = run(str(formatter), "-l", ".", capture_output=True, text=True, check=True).stdout
-if ill:
-    sys.exit(f"gofmt would change:\n{ill}")
 if has_race_detector():
     # For all commands, also those of the examples' tests, so that Go compiles each package once.
     environment["GOFLAGS"] += " -race"
 else:
     print("skipped: data races: this Go has no race detector", flush=True)
-run(go, "vet", "./...", check=True)
-native = run(go, "list", "-tags=cluster_pure", "-f={{.CgoFiles}}", capture_output=True, text=True, check=True).stdout
-if native.strip() != "[]":
-    sys.exit(f"these files need the line `//go:build cgo && !cluster_pure`: {native}")
-run(go, "build", "-tags=cluster_pure", check=True)
+if not test_arguments:
+    check_source()
 tests = run(go, "test", "-json", "-vet=off", "-count=1", "-timeout=300s", *(test_arguments or ["./..."]),
             stdout=subprocess.PIPE, text=True)
 print_events(tests.stdout.splitlines())

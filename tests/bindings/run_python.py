@@ -1,6 +1,6 @@
 """Runs the Python package's own tests with the library of this build. The package is assembled
 in the build folder as an installation would do it, checked by mypy if available, and tested by
-pytest."""
+pytest. With arguments for pytest, only those tests run."""
 import os
 import pathlib
 import shutil
@@ -19,11 +19,13 @@ if supervisor:
 environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHONPATH": str(staged),
                "CLUSTER_HEADER": str(pathlib.Path(source).resolve() / "include" / "cluster" / "c.h")}
 subprocess.run([sys.executable, "native_build.py"], cwd=staged, env=environment, check=True)
-if subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True).returncode == 0:
-    subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster", "cluster.py",
-                    "tests/wrong_types.py", *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment, check=True)
-else:
-    print("skipped: type hints: mypy is not installed", flush=True)
-subprocess.run([sys.executable, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
-sys.exit(subprocess.run([sys.executable, "-m", "pytest", "-q", "-rfEs", "-p", "no:cacheprovider", "tests",
-                         *pytest_arguments], cwd=staged, env=environment).returncode)
+if not pytest_arguments:
+    if subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True).returncode == 0:
+        subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster", "cluster.py",
+                        "tests/wrong_types.py", *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment,
+                       check=True)
+    else:
+        print("skipped: type hints: mypy is not installed", flush=True)
+    subprocess.run([sys.executable, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
+sys.exit(subprocess.run([sys.executable, "-m", "pytest", "-q", "-rfEs", "--durations=10", "-p", "no:cacheprovider",
+                         "-o", "testpaths=tests", *pytest_arguments], cwd=staged, env=environment).returncode)

@@ -23,7 +23,10 @@ function(cluster_with_format name format)
   cluster_precompiled(${name} cluster_precompiled_program)
 endfunction()
 cluster_with_format(cluster_first 4)
-cluster_with_format(cluster_previous 10)  # The format of the last release.
+cluster_with_format(cluster_format_10 10)
+cluster_with_format(cluster_previous 11)  # The format of the last release.
+add_custom_target(system_test_programs)
+add_dependencies(system_test_programs cluster_program cluster_first cluster_format_10 cluster_previous log_node sync_fault)
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.py)
 if(NOT CLUSTER_ADAPTERS)
   list(FILTER files EXCLUDE REGEX "test_(applications|aurora|compose|ecs|chronos|import|marathon|marathon_clients|pods|site_drain).py$")
@@ -36,6 +39,5 @@ foreach(file IN LISTS files)
   set_tests_properties(${name} PROPERTIES
     LABELS system
     TIMEOUT 900
-    COST 50
-    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_FIRST=$<TARGET_FILE:cluster_first>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_FIRST=$<TARGET_FILE:cluster_first>;CLUSTER_FORMAT_10=$<TARGET_FILE:cluster_format_10>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()

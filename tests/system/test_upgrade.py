@@ -12,10 +12,11 @@ import unittest
 from harness import PROGRAM, SLOWNESS, Submitter, free_ports, kill_all, processes_of, program, until
 
 FIRST = os.environ.get("CLUSTER_FIRST", "")
+FORMAT_10 = os.environ.get("CLUSTER_FORMAT_10", "")
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {FIRST: 4, PREVIOUS: 10, PROGRAM: 11}
+FORMAT = {FIRST: 4, FORMAT_10: 10, PREVIOUS: 11, PROGRAM: 11}
 
 
 class Masters:
@@ -86,6 +87,9 @@ class UpgradeTest(unittest.TestCase):
     def test_three_masters_are_upgraded_one_by_one_under_load_and_nothing_is_lost(self):
         self.upgrade_from(PREVIOUS)
 
+    def test_so_are_masters_with_format_10(self):
+        self.upgrade_from(FORMAT_10)
+
     def test_so_are_masters_of_the_first_release(self):
         self.upgrade_from(FIRST)
 
@@ -131,7 +135,8 @@ class UpgradeTest(unittest.TestCase):
             self.assertEqual(masters.format_of(member), FORMAT[old])
             if old == FIRST:  # The command waits as long as it may for the masters to be able to store the job.
                 self.assertIn("can't hold this yet", submit_with_settings(patience=2).stderr)
-        self.assertIn("can't hold this yet", masters.ask("can-i", "ingress", patience=2).stderr)
+        if FORMAT[old] < 11:
+            self.assertIn("can't hold this yet", masters.ask("can-i", "ingress", patience=2).stderr)
         masters.stop(MEMBERS[-1])
         goes_on()
         compares(MEMBERS[0])
@@ -152,8 +157,8 @@ class UpgradeTest(unittest.TestCase):
         self.assertEqual(stored.returncode, 0, stored.stderr)
         goes_on()
 
-        # From here on, the earlier version can no longer read the state.
-        for member in (1, 3):
+        # From here on, a version with an earlier format can no longer read the state.
+        for member in (1, 3) if FORMAT[old] < FORMAT[PROGRAM] else ():
             masters.stop(member)
             masters.start(member, old)
             code = masters.processes[member].wait(timeout=60 * SLOWNESS)

@@ -11,7 +11,7 @@ import installation
 import local_mesos
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMMIT = "29d5c231e986aaf7e50d52737975254ff4f718a3"
+COMMIT = (ROOT / "tests/released/commit.txt").read_text().strip()
 NAME = COMMIT[:8]
 PROGRAMS = ("cluster", "cluster-supervisor")
 

@@ -1,0 +1,16 @@
+# A sample of the last release's own tests runs against this build. `tools/acceptance released` runs all of them.
+if(NOT TARGET cluster_program OR NOT CLUSTER_ADAPTERS OR CLUSTER_SANITIZE)
+  return()
+endif()
+function(released_test name)
+  add_test(NAME released_${name}
+           COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/run_released.py ${PROJECT_BINARY_DIR} ${ARGN})
+  set_tests_properties(released_${name} PROPERTIES LABELS system TIMEOUT 900 SKIP_RETURN_CODE 77)
+endfunction()
+foreach(name batch command_line http_api import kv marathon_clients run)
+  released_test(system_${name} system test_${name}.py)
+endforeach()
+if(CLUSTER_BINDINGS)
+  released_test(python python test_blocking.py test_client.py test_http.py test_log.py test_options.py test_state.py)
+  released_test(go go "Client|HTTP|Keys|Entries|Proposals|Errors|Allocator")
+endif()
