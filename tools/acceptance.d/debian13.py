@@ -1,4 +1,4 @@
-"""What a new user does on a bare Debian 13: the demo, the unit tests, and the README's installation."""
+"""What a new user does on a bare Debian 13: the demo, the unit and system tests, and the README's installation."""
 from __future__ import annotations
 
 import pathlib
@@ -8,6 +8,9 @@ import debian_root
 import installation
 import steps
 
+TEST_PACKAGES = ("libcatch2-dev", "zstd", "libarchive-tools", "buildah", "netavark", "docker-registry", "busybox-static",
+                 "procps", "faketime", "tini", "rclone", "bind9-dnsutils", "redis-tools", "python3-grpcio")
+CTEST = "ctest --test-dir /src/build/dev --no-tests=error --output-on-failure -j $((2 * $(nproc)))"
 USE_PACKAGES = """
 apt-get -qy install /src/build/package/*.deb
 test -d /etc/cluster
@@ -32,10 +35,12 @@ def run(_build: pathlib.Path, cache: installation.Cache) -> None:
         demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo" + NO_SERVERS)
         print(demo.splitlines()[-1])
         root.run("tools/setup --build", "/src/tools/setup --build")
-        root.install("libcatch2-dev", "zstd", "libarchive-tools", "buildah", "netavark", "docker-registry")
+        root.install(*TEST_PACKAGES)
         targets = root.run("configuring the tests", "cd /src; cmake --preset dev; ninja -C build/dev -t targets all")
-        root.run("building the unit tests", f"ninja -C /src/build/dev -k 0 {' '.join(steps.unit_programs(targets))}")
-        steps.print_summary(root.run("the unit tests", "ctest --test-dir /src/build/dev -R ^unit_ --no-tests=error "
-                                     "--output-on-failure -j $((2 * $(nproc)))"))
+        root.run("building the tests",
+                 f"ninja -C /src/build/dev -k 0 system_test_programs {' '.join(steps.unit_programs(targets))}")
+        steps.print_summary(root.run("the unit tests", f"{CTEST} -R ^unit_"))
+        # As in tools/test, a failure under load gets another chance.
+        steps.print_summary(root.run("the system tests", f"{CTEST} -R ^system_ --repeat until-pass:2"))
         root.run("building the packages", "cd /src; cmake --workflow --preset package")
         root.run("installing and using them", USE_PACKAGES)
