@@ -33,14 +33,16 @@ HAS_ADAPTERS = os.environ.get("CLUSTER_HAS_ADAPTERS", "1") != "0"
 
 def until(condition, seconds, what):
     """Polls until `condition()` returns something true, and returns that."""
-    deadline = time.monotonic() + seconds * SLOWNESS
+    start = time.monotonic()
+    deadline = start + seconds * SLOWNESS
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {seconds * SLOWNESS:.0f} s: {what}")
-        time.sleep(0.05)  # poll
+        # Most conditions start a program, so long waits poll less often and leave the processor to other tests.
+        time.sleep(min(max(0.05, (time.monotonic() - start) / 8), 0.4))
 
 
 def alive(pid):
