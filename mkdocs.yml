@@ -111,6 +111,7 @@ nav:
   - Internals:
       - Architecture: architecture.md
       - Extending the source: internals/extending.md
+      - Testing: internals/testing.md
       - Making a release: internals/releasing.md
       - Protocols and formats: PROTOCOL.md
       - Journal format: internals/journal.md

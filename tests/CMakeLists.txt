@@ -1,6 +1,5 @@
 # tools/test runs two tests for each processor, because many tests mostly wait. A test that computes all the time
-# counts as two (PROCESSORS 2). Where ctest has no durations of an earlier run, the tests with the highest COST
-# begin.
+# counts as two (PROCESSORS 2). The longest tests begin; see the folder `durations`.
 #
 # cluster_test(unit_base unit/base/*.cpp LINK cluster::base) adds a test program. All share one
 # Catch main.
@@ -68,7 +67,9 @@ endfunction()
 # Each folder defines its own tests. New folders are found automatically.
 file(GLOB folders CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt
      ${CMAKE_CURRENT_SOURCE_DIR}/unit/*/CMakeLists.txt)
+list(FILTER folders EXCLUDE REGEX "/durations/CMakeLists.txt$")
 foreach(file IN LISTS folders)
   get_filename_component(folder ${file} DIRECTORY)
   add_subdirectory(${folder})
 endforeach()
+add_subdirectory(durations)  # It comes last, because it changes the tests of all other folders.

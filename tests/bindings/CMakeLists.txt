@@ -18,13 +18,13 @@ if(NOT CLUSTER_SANITIZE)
   add_test(NAME "python: the package's demo, type hints and tests"
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run_python.py ${PROJECT_SOURCE_DIR}
             ${CMAKE_CURRENT_BINARY_DIR} $<TARGET_FILE:cluster_c> "${supervisor}")
-  set_tests_properties("python: the package's demo, type hints and tests" PROPERTIES TIMEOUT 1200 COST 100)
+  set_tests_properties("python: the package's demo, type hints and tests" PROPERTIES TIMEOUT 1200)
 endif()
 if(NOT CLUSTER_SANITIZE)
   add_test(NAME "go: the package's format, vet, tests and examples"
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run_go.py ${PROJECT_SOURCE_DIR}
             ${CMAKE_CURRENT_BINARY_DIR}/go $<TARGET_FILE:cluster_c>)
-  set_tests_properties("go: the package's format, vet, tests and examples" PROPERTIES TIMEOUT 1200 COST 100
+  set_tests_properties("go: the package's format, vet, tests and examples" PROPERTIES TIMEOUT 1200
     SKIP_RETURN_CODE 77)
   if(TARGET cluster_supervisor)  # Without the supervisor, tests that run tasks are skipped.
     set_tests_properties("go: the package's format, vet, tests and examples" PROPERTIES

@@ -10,7 +10,7 @@ foreach(file IN LISTS files)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${file} -v
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
-    LABELS system TIMEOUT 600 COST 40
+    LABELS system TIMEOUT 600
     # Two clusters that start at the same moment may choose the same free port for HTTP.
     RESOURCE_LOCK ports_of_mesos
     ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_TEST_SLOWNESS=3;PYTHONDONTWRITEBYTECODE=1")

@@ -12,7 +12,7 @@ if(CLUSTER_OTHER_COMPILER AND NOT CLUSTER_SANITIZE AND CMAKE_CXX_COMPILER_ID STR
            COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/determinism
                    --program $<TARGET_FILE:state_digest> --compiler ${CLUSTER_OTHER_COMPILER}
                    --build ${PROJECT_BINARY_DIR})
-  set_tests_properties(determinism PROPERTIES TIMEOUT 900 COST 100)
+  set_tests_properties(determinism PROPERTIES TIMEOUT 900)
 elseif(NOT CLUSTER_SANITIZE)
   cluster_skipped_test(determinism "needs a build with g++, and clang++ as the second compiler")
 endif()

@@ -7,7 +7,7 @@ function(example_test name shows)
     list(APPEND paths $<TARGET_FILE:${program}>)
   endforeach()
   add_test(NAME "examples: ${shows}" COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${paths})
-  set_tests_properties("examples: ${shows}" PROPERTIES TIMEOUT 600 COST 20
+  set_tests_properties("examples: ${shows}" PROPERTIES TIMEOUT 600
     ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system")
 endfunction()
 
@@ -42,7 +42,7 @@ if(TARGET cluster_supervisor)
                    $<TARGET_FILE:cluster_program>
                    ${PROJECT_SOURCE_DIR}/examples/cluster_scaler/cluster_scaler.py)
   set_tests_properties("examples: agents are started for waiting tasks and stopped when they are idle"
-    PROPERTIES TIMEOUT 300 COST 20
+    PROPERTIES TIMEOUT 300
     ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system")
   example_test(agent_extensions "a program extends its agent: files, output, devices, and how tasks run"
                agent_extensions agent_launcher)

@@ -3,7 +3,7 @@ function(install_test name script timeout)
   add_test(NAME "install: ${name}"
     COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}
             ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR} ${ARGN})
-  set_tests_properties("install: ${name}" PROPERTIES TIMEOUT ${timeout} COST 100)
+  set_tests_properties("install: ${name}" PROPERTIES TIMEOUT ${timeout})
 endfunction()
 
 install_test("an outside project builds and runs on the installed package" test_install.py 1200 ${CMAKE_CXX_COMPILER})

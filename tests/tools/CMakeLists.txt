@@ -11,6 +11,13 @@ add_test(NAME "tools: results of benchmarks are parsed and rendered"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_bench_page.py -v)
 add_test(NAME "tools: a change selects the tests that it can affect"
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_affected.py -v)
+if(CLUSTER_APPS AND CLUSTER_ADAPTERS AND CLUSTER_BINDINGS AND NOT CLUSTER_SANITIZE)
+  set(complete_build ${PROJECT_BINARY_DIR})
+endif()
+add_test(NAME "tools: a quick run builds and tests what is near a change"
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_quick.py ${complete_build})
+add_test(NAME "tools: a failed test of the last release needs an upgrade note"
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_released.py -v)
 add_test(NAME "tools: a release names its commit, and its acceptance runs resume"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_release.py -v)
 add_test(NAME "tools: the workers of the Spark example follow its demand"
@@ -26,7 +33,7 @@ if(TARGET cluster_program)
   add_test(NAME "tools: the manual agrees with the program"
            COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_manual.py
                    $<TARGET_FILE:cluster_program>)
-  set_tests_properties("tools: the manual agrees with the program" PROPERTIES TIMEOUT 600 COST 40)
+  set_tests_properties("tools: the manual agrees with the program" PROPERTIES TIMEOUT 600)
 endif()
 add_test(NAME "tools: the documentation shows what is there"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_docs.py -v)

@@ -164,6 +164,24 @@ class NewFiles(Tree):
         self.put("src/bad.cpp", "#include <capnp/message.h>\n" + self.FAULT)
         self.expect(tidy.check(self.root, "build"), "src/bad.cpp:2")
 
+    @unittest.skipUnless(tidy.PROGRAM, "clang-tidy is not installed")
+    def test_tidy_checks_a_released_file_only_after_it_or_the_settings_change(self):
+        self.put("src/new.cpp", self.FAULT)
+        self.commit()
+        self.put(tree.LAST_RELEASE_FILE, self.git("rev-parse", "HEAD"))
+        self.expect(tidy.check(self.root, "build"))
+        self.put("src/new.cpp", "\n" + self.FAULT)
+        self.expect(tidy.check(self.root, "build"), "src/new.cpp:2")
+        self.put("src/new.cpp", self.FAULT)
+        self.put(".clang-tidy", "Checks: 'bugprone-*'\nWarningsAsErrors: '*'\n")
+        self.expect(tidy.check(self.root, "build"), "src/new.cpp:1")
+
+    def test_changed_limits_the_checks_to_edited_and_new_files(self):
+        self.put("src/new.hpp", "struct New;\n")
+        self.expect(shape.check(self.root), "src/new.hpp", "src/old.hpp")
+        with mock.patch.dict(os.environ, CLUSTER_CHECK_SINCE="HEAD"):
+            self.expect(shape.check(self.root), "src/new.hpp")
+
     def test_without_the_baseline_or_git_tidy_says_that_it_is_skipped(self):
         self.put("src/new.cpp", self.FAULT)
         for lack in (mock.patch.object(tree, "BASELINE", "1" * 40), mock.patch.dict(os.environ, PATH=self.root)):

@@ -162,6 +162,19 @@ END"""
             "skipped: pytest: a.py:1: no Go", "skipped: pytest: a.py:1: no Go", "skipped: some: Late: no root",
             "3 passed, 0 failed, 8 skipped"], done.stdout.splitlines()[-9:])
 
+    def test_in_ci_only_a_listed_skip_with_its_listed_reason_passes(self):
+        listing = "mkdir -p tests; printf '# Why.\\nguest*: no qemu\\n' >tests/skips.txt"
+        listed = {"guest": "echo skipped: no qemu; exit 77", "steady": "exit 0"}
+        done = self.run_tests(listed, cmake=listing, ci="true")
+        self.assertEqual((0, "1 passed, 0 failed, 1 skipped"), (done.returncode, done.stdout.splitlines()[-1]))
+
+        done = self.run_tests(listed | {"guest2": "echo skipped: no kernel; exit 77", "part": "echo skipped: no qemu"},
+                              cmake=listing, ci="true")
+        self.assertEqual(1, done.returncode)
+        self.assertEqual(["failed, because tests/skips.txt does not allow this skip: guest2: no kernel",
+                          "failed, because tests/skips.txt does not allow this skip: part: no qemu",
+                          "2 passed, 2 failed, 1 skipped"], done.stdout.splitlines()[-3:])
+
     def test_a_skip_hides_no_failure(self):
         done = self.run_tests({"both": "echo skipped: a part; exit 1", "later": "mkdir once && exit 1; exit 77"})
         self.assertEqual(1, done.returncode)
@@ -174,13 +187,14 @@ END"""
                 with open(path, "w", encoding="utf-8") as file:
                     file.write("#!/bin/sh\necho clang-format version 19.1.7\n")
                 os.chmod(path, 0o755)
-            env = dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}", CLUSTER_ACCEPTANCE_CACHE=folder)
+            env = dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}", CLUSTER_ACCEPTANCE_CACHE=folder, CI="")
             checked = run("tools/check", "format", env=env)
             self.assertEqual(0, checked.returncode)
             self.assertRegex(checked.stdout, "clang-format 14 is missing.*\ncheck format +skipped")
             self.assertEqual(1, run("tools/fix", path, env=env).returncode)
+            self.assertEqual(1, run("tools/check", "format", env=env | {"CI": "true"}).returncode)
 
-    def run_tests(self, tests, cmake="exit 0"):
+    def run_tests(self, tests, cmake="exit 0", ci=""):
         """Returns the output of tools/test in a tree that has only these tests, which are shell
         scripts by name."""
         with tempfile.TemporaryDirectory() as folder:
@@ -198,7 +212,8 @@ END"""
                 for name, script in tests.items():
                     file.write(f'add_test([=[{name}]=] /bin/bash -c [=[{script}]=])\n')
                     file.write(f'set_tests_properties([=[{name}]=] PROPERTIES SKIP_RETURN_CODE 77)\n')
-            env = dict(os.environ, PATH=os.path.join(folder, "bin") + ":" + os.environ["PATH"], PYTHONUNBUFFERED="1")
+            env = dict(os.environ, PATH=os.path.join(folder, "bin") + ":" + os.environ["PATH"], PYTHONUNBUFFERED="1",
+                       CI=ci)
             return subprocess.run([os.path.join(folder, "tools", "test")], env=env,
                                   capture_output=True, text=True, timeout=120, check=False)
 

@@ -10,6 +10,6 @@ foreach(file IN LISTS files)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${file} -v
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
-    LABELS system TIMEOUT 600 COST 30
+    LABELS system TIMEOUT 600
     ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_TEST_SLOWNESS=5;PYTHONDONTWRITEBYTECODE=1")
 endforeach()

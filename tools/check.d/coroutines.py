@@ -90,7 +90,7 @@ def hazards_of(code):
 
 def check(root):
     problems = []
-    for path in tree.cpp_files(root):
+    for path in tree.cpp_files_to_check(root):
         text = tree.read(root, path)
         if "co_await" not in text:
             continue

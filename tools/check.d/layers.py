@@ -134,7 +134,7 @@ def problems_of(root, table, path):
 
 def check(root):
     table = Table(tree.read(root, "tools/layers.txt") + tree.read(root, "tools/headers.txt"))
-    return [p for path in tree.cpp_files(root) for p in problems_of(root, table, path)]
+    return [p for path in tree.cpp_files_to_check(root) for p in problems_of(root, table, path)]
 
 
 if __name__ == "__main__":

@@ -68,9 +68,11 @@ def library_of(root: str, path: str) -> str:
 
 def check(root):
     owners = collections.defaultdict(list)
+    folders = {library_of(root, path) for path in tree.files_to_check(root) if path.endswith(".cpp")}
     for path in tree.files(root):
         if path.endswith(".cpp") and os.path.dirname(path) not in ALONE:
-            folder = library_of(root, path)
+            if (folder := library_of(root, path)) not in folders:
+                continue
             for name in set(own_names(tree.code_only(tree.read(root, path)))):
                 owners[folder, name].append(os.path.basename(path))
     return [f"{folder}: {name} is in {' and '.join(files)}: give one of them another name, or share it"

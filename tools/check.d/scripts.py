@@ -23,7 +23,7 @@ PAGES = "web/jsconfig.json"
 def scripts(root):
     """Returns the shell scripts and the Python files, recognized by their names or first lines."""
     shell, python = [], []
-    for name in tree.files(root):
+    for name in tree.files_to_check(root):
         ending = os.path.splitext(name)[1]
         first = tree.read(root, name)[:80] if ending in ("", ".sh") else ""
         if ending == ".py" or PYTHON.match(first):
@@ -55,7 +55,8 @@ def is_installed(linter: str) -> bool:
 
 
 def type_errors_of_new_tools(root: str, python: list[str]) -> list[str]:
-    new = [name for name in tree.added_files(root, "mypy") if name in python and not name.startswith(("tests/", TYPED))]
+    tools = [name for name in python if not name.startswith(("tests/", TYPED))]
+    new = [name for name in tree.added_files(root, "mypy") if name in tools] if tools else []
     if not new or not is_installed("mypy"):
         return []
     problems = []
@@ -79,11 +80,12 @@ def check(root):
         problems += said(root, PYFLAKES, *python)
     else:
         problems += syntax_errors(root, python)
-    if os.path.isdir(os.path.join(root, TYPED)) and is_installed("mypy"):
+    if any(name.startswith(TYPED + "/") for name in python) and is_installed("mypy"):
         cache = os.path.abspath(os.path.join(root, "build", "check", "mypy"))
         problems += said(os.path.join(root, TYPED), "mypy", "--no-error-summary", f"--cache-dir={cache}")
     problems += type_errors_of_new_tools(root, python)
-    if os.path.isfile(os.path.join(root, PAGES)) and is_installed("tsc"):
+    has_pages = any(name.startswith("web/") for name in tree.files_to_check(root))
+    if has_pages and os.path.isfile(os.path.join(root, PAGES)) and is_installed("tsc"):
         problems += said(root, "tsc", "--pretty", "false", "-p", PAGES)
     return problems
 

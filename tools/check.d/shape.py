@@ -23,7 +23,7 @@ def own_header(root, path):
 
 def check(root):
     problems = []
-    for path in tree.cpp_files(root):
+    for path in tree.cpp_files_to_check(root):
         text = tree.read(root, path)
         if not path.endswith(".cpp"):
             if "#pragma once" not in tree.code_only(text):

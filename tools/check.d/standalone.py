@@ -43,6 +43,8 @@ def names(pattern, code):
 
 
 def check(root):
+    if all(name.endswith(".cpp") for name in tree.cpp_files_to_check(root)):
+        return []
     headers = [name for name in tree.cpp_files(root)
                if name.startswith(("include/", "src/")) and not name.endswith(".cpp")]
     code, included, standard = {}, {}, {}

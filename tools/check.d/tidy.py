@@ -4,7 +4,7 @@
 Each file is checked with the definitions and include paths of the nearest source of the build. Files that a unity
 build compiles together are checked together, because parsing their includes takes most of the time. A file that has
 passed is checked again when it, .clang-tidy or the version of clang-tidy changes. The results are kept in the user's
-cache directory, so a fresh clone has them too.
+cache directory, so a fresh clone has them too. The files of the last release have passed with its .clang-tidy.
 """
 import concurrent.futures
 import hashlib
@@ -71,9 +71,18 @@ def problems_of(program: str, config: pathlib.Path, command: str,
     return own or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
 
 
+def unchecked_files(root: str) -> set[str]:
+    names = set(tree.cpp_files_to_check(root))
+    if os.path.exists(os.path.join(root, tree.LAST_RELEASE_FILE)):
+        changed = tree.changed_files(root, tree.read(root, tree.LAST_RELEASE_FILE).strip())
+        if changed is not None and ".clang-tidy" not in changed:
+            names &= changed
+    return names & set(tree.added_files(root, "clang-tidy")) if names else names
+
+
 def check(root: str, build: str) -> list[str]:
     top = pathlib.Path(root).resolve()
-    paths = [top / name for name in tree.added_files(root, "clang-tidy") if name.endswith(tree.CPP)]
+    paths = [top / name for name in sorted(unchecked_files(root))]
     if not paths:
         return []
     database = top / build / "compile_commands.json"

@@ -10,6 +10,8 @@ CPP = (".cpp", ".hpp", ".h")
 # clang-tidy and mypy check only the files that this commit does not have.
 BASELINE = "73b64981085e9e51657a06b9b995402e3eaa5fd7"
 
+LAST_RELEASE_FILE = "tests/released/commit.txt"
+
 
 def git_names(root: str, command: str, *arguments: str) -> list[str] | None:
     """Returns the paths that a command of git lists, or None if it fails or git is not installed."""
@@ -29,6 +31,25 @@ def files(root):
             folders[:] = [f for f in folders if f not in (".git", "build", "__pycache__")]
             names += [os.path.relpath(os.path.join(folder, name), root) for name in inside]
     return sorted({name for name in names if os.path.isfile(os.path.join(root, name))})
+
+
+def changed_files(root: str, revision: str) -> set[str] | None:
+    """Returns the paths that are new, edited or deleted since a revision, or None if git does not know it."""
+    changed = git_names(root, "diff", "--name-only", "--no-renames", "--relative", revision, "--")
+    if changed is None:
+        return None
+    return {*changed, *(git_names(root, "ls-files", "--others", "--exclude-standard") or [])}
+
+
+def files_to_check(root: str) -> list[str]:
+    """Returns all files, or with `tools/check --changed` only the changed ones."""
+    revision = os.environ.get("CLUSTER_CHECK_SINCE")
+    changed = changed_files(root, revision) if revision else None
+    return files(root) if changed is None else sorted(n for n in changed if os.path.isfile(os.path.join(root, n)))
+
+
+def cpp_files_to_check(root: str) -> list[str]:
+    return [name for name in files_to_check(root) if name.endswith(CPP)]
 
 
 def moved_files(root: str) -> set[str]:

@@ -20,7 +20,7 @@ def is_text(name):
 
 def check(root):
     problems = []
-    for path in tree.files(root):
+    for path in tree.files_to_check(root):
         if not is_text(path):
             continue
         lines = tree.read(root, path).split("\n")

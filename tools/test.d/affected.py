@@ -14,6 +14,9 @@ import subprocess
 import sys
 from typing import Any
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "check.d"))
+import tree  # noqa: E402
+
 COMPILED = (".cpp", ".hpp", ".inc", ".c", ".h", ".capnp", ".proto")
 
 
@@ -22,9 +25,7 @@ def output_of(*command: str) -> str:
 
 
 def changed_files(revision: str) -> set[str]:
-    names = output_of("git", "diff", "-z", "--name-only", "--no-renames", "--relative", revision, "--")
-    names += output_of("git", "ls-files", "-z", "--others", "--exclude-standard")
-    return set(names.split("\0")) - {""}
+    return tree.changed_files(".", revision) or set()
 
 
 def users_of_files(build: str) -> dict[str, set[str]]:

@@ -2,10 +2,12 @@
 
 The first line has the numbers of passed, failed and skipped tests. The others name what was skipped or flaky.
 One test of ctest may have many cases. Those that were skipped are found in its output: in the formats of
-`unittest -v` and `pytest -rs`, or as lines "skipped: REASON".
+`unittest -v` and `pytest -rs`, or as lines "skipped: REASON". With CI=true, a skip that tests/skips.txt does not
+allow counts as a failure.
 """
 from __future__ import annotations
 
+import fnmatch
 import os
 import pathlib
 import re
@@ -13,6 +15,7 @@ import sys
 from xml.etree import ElementTree
 
 FLAKY_LIST = pathlib.Path("tests/flaky.txt")
+SKIP_LIST = pathlib.Path("tests/skips.txt")
 PLAIN = re.compile(r"^(?:[\w-]+: )?skipped: (.*\S)", re.M)
 PYTEST = re.compile(r"^SKIPPED \[(\d+)\] (.*)", re.M)
 UNITTEST_NAME = re.compile(r"^ *(\w+) \((?:__main__\.)?([\w.]+)\)", re.M)
@@ -56,14 +59,14 @@ def read(report: str) -> dict[str, tuple[str, list[str]]]:
     return {test.attrib["name"]: outcome(test) for test in ElementTree.parse(report).iter("testcase")}
 
 
-def listed_as_flaky() -> set[str]:
-    lines = FLAKY_LIST.read_text(encoding="utf-8").splitlines() if FLAKY_LIST.exists() else []
+def entries_of(path: pathlib.Path) -> set[str]:
+    lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
     return {line.strip() for line in lines if line.strip() and not line.startswith("#")}
 
 
 def main(first_run: str, rerun: str) -> None:
     tests = read(first_run)
-    listed = listed_as_flaky()
+    listed = entries_of(FLAKY_LIST)
     flaky = []
     for name, result in read(rerun).items():
         if result[0] == "passed":  # A skip in the rerun does not undo the failure.
@@ -72,9 +75,13 @@ def main(first_run: str, rerun: str) -> None:
     if flaky or listed:
         flaky.append(f"{len(flaky)} flaky, {len(listed)} listed in {FLAKY_LIST}")
     verdicts = [verdict for verdict, _ in tests.values()]
-    skipped = [f"skipped: {name}: {case}" for name, (_, cases) in sorted(tests.items()) for case in cases]
-    print(verdicts.count("passed"), verdicts.count("failed"), len(skipped))
-    print(*skipped, *flaky, sep="\n")
+    skipped = [f"{name}: {case}" for name, (_, cases) in sorted(tests.items()) for case in cases]
+    allowed = entries_of(SKIP_LIST) if os.environ.get("CI") == "true" else {"*"}
+    refused = [skip for skip in skipped if not any(fnmatch.fnmatchcase(skip, pattern) for pattern in allowed)]
+    skipped = [skip for skip in skipped if skip not in refused]
+    print(verdicts.count("passed"), verdicts.count("failed") + len(refused), len(skipped))
+    print(*(f"skipped: {skip}" for skip in skipped),
+          *(f"failed, because {SKIP_LIST} does not allow this skip: {skip}" for skip in refused), *flaky, sep="\n")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,5 @@
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/seconds.txt lines REGEX "^[0-9]")
+foreach(line IN LISTS lines)
+  string(REGEX MATCH "^([0-9]+) (.*)" line "${line}")
+  set_tests_properties("${CMAKE_MATCH_2}" PROPERTIES COST ${CMAKE_MATCH_1})
+endforeach()
