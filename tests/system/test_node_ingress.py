@@ -86,10 +86,10 @@ class NodeIngress(team_cluster.TeamTest):
         def shows(text):
             return all(text in self.admin(command, check=False).stdout for command in ("routes", "doctor"))
 
-        self.deploy({"host": "shop.test", "groups": ["side"]}, {"tcp": 7001, "groups": ["side"]})
-        with socket.create_server(("127.0.0.1", 7001)):
+        self.deploy({"host": "shop.test", "groups": ["side"]}, {"tcp": 9301, "groups": ["side"]})
+        with socket.create_server(("127.0.0.1", 9301)):
             node, _ = self.join("side", self.ingress_token(), "--ingress-http", ":8080", "--ingress-group", "side")
-            until(lambda: shows("another program listens at port 7001"), 30, "the closed port is shown")
+            until(lambda: shows("another program listens at port 9301"), 30, "the closed port is shown")
         node.terminate()
         node.wait()
         for line, user in (('network.publish = ["8080:8000"]', "an ingress"), ("expose.tcp = 8080", "an ingress"),
