@@ -13,7 +13,10 @@ OTHER_PATHS = ("/state", "/metrics", "/files/browse?path=/", "/api/v1")
 
 def post(connection, path, call, headers=None):
     connection.request("POST", path, json.dumps(call), JSON | (headers or {}))
-    return connection.getresponse()
+    response = connection.getresponse()
+    if connection.sock:
+        connection.sock.close()  # The response keeps it open while it needs it.
+    return response
 
 
 def events(response):
@@ -44,7 +47,7 @@ def execute(other):
 def launch_two(test, connect, role, headers):
     """Returns the reports of the executors "a" and "b", which run until the end of the test."""
     stream = post(connect(), "/api/v1/scheduler", {"type": "SUBSCRIBE", "subscribe": {"framework_info": {
-        "user": "nobody", "name": "probe", "role": role}}}, headers)
+        "user": "", "name": "probe", "role": role}}}, headers)
     test.addCleanup(stream.close)
     test.assertEqual(stream.status, 200, stream.status == 200 or stream.read())
     headers = headers | {"Mesos-Stream-Id": stream.getheader("Mesos-Stream-Id")}
