@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import multiprocessing
 import os
 import subprocess
 import sys
@@ -20,9 +21,9 @@ DRIVER = """
 import asyncio, os, distributed
 from pylibcluster.dask import DaskCluster
 async def main():
-    cluster = await DaskCluster(n_workers=1, mem=256, tls=False, asynchronous=True)
+    cluster = await DaskCluster(n_workers=1, mem=256, tls=False, asynchronous=True, settings={"env": {"PYTHONHASHSEED": "7"}})
     client = await distributed.Client(cluster, asynchronous=True)
-    print(await client.submit(sum, range(10)), flush=True)
+    print(await client.submit(sum, range(10)), await client.submit(os.getenv, "PYTHONHASHSEED"), flush=True)
     os._exit(0)
 asyncio.run(main())
 """
@@ -42,11 +43,29 @@ def scale(cluster: DaskCluster, client: Any) -> None:
     workers = client.scheduler_info()["workers"]
     check.assertEqual([(one["nthreads"], one["memory_limit"]) for one in workers.values()], [(1, 256 << 20)] * 2)
     check.assertTrue(all(address.startswith("tls://127.0.0.1:") for address in workers), workers)
+    check.assertEqual(len(set(client.run(lambda: hash("word")).values())), 1)
     # Dask cannot compute scattered values again.
     values = [client.scatter(address, workers=[address]) for address in workers]
     cluster.scale(1)
     until(lambda: len(open_jobs()) == 1, PATIENCE, "one job is left")
     check.assertEqual(client.gather(values), list(workers))
+
+
+def restart(client: Any) -> None:
+    def look() -> tuple[int, list[str | None]]:
+        return hash("word"), [os.getenv(name) for name in ("OMP_NUM_THREADS", "MALLOC_TRIM_THRESHOLD_", "MKL_NUM_THREADS")]
+
+    def fork() -> int | None:
+        child = multiprocessing.get_context("fork").Process(target=int)
+        child.start()
+        child.join()
+        return child.exitcode
+
+    [(address, before)] = client.run(look).items()
+    check.assertEqual(before[1], ["1", "65536", "3"])
+    check.assertEqual(client.restart_workers([address], timeout=PATIENCE), {address: "OK"})
+    check.assertEqual(list(client.run(look).values()), [before])
+    check.assertEqual(client.submit(fork).result(PATIENCE), 0)
 
 
 def replace(client: Any) -> None:
@@ -70,14 +89,16 @@ def main() -> None:
     for key, text in ("cpu_count", "cpu_count"), ("instances", "n_workers"):
         with check.assertRaisesRegex(InvalidArgument, text):
             DaskCluster(settings={key: 2})
-    with DaskCluster(mem=256, settings={"class": "best-effort"}) as cluster, cluster.get_client() as client:
+    settings = {"class": "best-effort", "env": {"MKL_NUM_THREADS": "3"}}
+    with DaskCluster(mem=256, settings=settings) as cluster, cluster.get_client() as client:
         scale(cluster, client)
+        restart(client)
         replace(client)
         adapt(cluster, client)
     until(lambda: not open_jobs(), PATIENCE, "the workers end with the cluster")
     variables = [f"--env={name}={os.environ[name]}" for name in ("PYTHONPATH", "CLUSTER_LIBRARY")]
     check.assertEqual(command("run", *variables, "--identity", "--cpus", "1", "--mem", "512", "--", sys.executable, "-c",
-                              DRIVER), "45\n")
+                              DRIVER), "45 7\n")
     until(lambda: not open_jobs(), PATIENCE, "the worker of a dead driver ends")
     check.assertNotIn("dask", command("secrets"))
     print("all is removed")

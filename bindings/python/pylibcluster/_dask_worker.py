@@ -10,6 +10,7 @@ import sys
 import urllib.parse
 from typing import Any
 
+import dask.config
 import distributed
 
 KEYS_VARIABLE = "CLUSTER_DASK_KEYS"
@@ -23,12 +24,25 @@ def address_towards(url: str) -> str:
         return str(probe.getsockname()[0])
 
 
+def configure_nanny() -> None:
+    """The Nanny starts the worker's process with Dask's default environment, and with one hash seed for all."""
+    key = "distributed.nanny.pre-spawn-environ"
+    seed = os.environ.get("PYTHONHASHSEED", "random")
+    if seed != "random":  # The Nanny would replace the job's seed.
+        dask.config.set({key: {**dask.config.get(key, {}), "PYTHONHASHSEED": seed}})
+    if "DASK_DISTRIBUTED__WORKER__DAEMON" not in os.environ:  # A daemon may not use `multiprocessing`.
+        dask.config.set({"distributed.worker.daemon": False})
+
+
 async def work(scheduler: str, options: dict[str, Any]) -> None:
     if keys := os.environ.pop(KEYS_VARIABLE, ""):
         options["security"] = distributed.Security(require_encryption=True, **json.loads(keys))
     if "interface" not in options:
         options.setdefault("host", address_towards(scheduler))
-    worker = await distributed.Worker(scheduler, **{"local_directory": os.environ["CLUSTER_SANDBOX"], **options})
+    if "port" in options:
+        options["worker_port"] = options.pop("port")
+    configure_nanny()
+    nanny = await distributed.Nanny(scheduler, **{"local_directory": os.environ["CLUSTER_SANDBOX"], **options})
     stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
 
@@ -36,11 +50,11 @@ async def work(scheduler: str, options: dict[str, Any]) -> None:
         await stop.wait()
         # Hands its results to other workers, for as long as the task's grace period allows. This fails or
         # hangs if the scheduler closes the worker at the same time.
-        await worker.scheduler.retire_workers(workers=[worker.address], close_workers=False, remove=True)
+        await nanny.scheduler.retire_workers(workers=[nanny.worker_address], close_workers=False, remove=True)
 
-    ends = [asyncio.create_task(retire()), asyncio.create_task(worker.finished())]
+    ends = [asyncio.create_task(retire()), asyncio.create_task(nanny.finished())]
     await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
-    os._exit(0)  # Python would wait for the threads that still compute.
+    os._exit(0)  # Python would wait for the worker's process, which ends with the task.
 
 
 if __name__ == "__main__":

@@ -67,6 +67,8 @@ class DaskCluster(SpecCluster):
             raise InvalidArgument("settings: each worker is a batch of one task; use n_workers, scale() or adapt()")
         stage.command.argv = [python or ("python3" if stage.settings.image else sys.executable), "-u", "-c",
                               inspect.getsource(_dask_worker)]
+        # Only the Nanny gets the signal, so that its worker can still hand over its results.
+        stage.settings.stop_signal = stage.settings.stop_signal or "SIGTERM"
         self._target = find_cluster(listed(masters) or "", certificates, insecure)
         self._token = find_token(token)
         self._project = project or self._job.project or os.environ.get("CLUSTER_PROJECT", "")
