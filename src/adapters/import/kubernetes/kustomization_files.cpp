@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <deque>
-#include <filesystem>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_fields.hpp"
 #include "cluster/text.hpp"
@@ -16,22 +16,38 @@
 namespace cluster::importing::kubernetes {
 namespace {
 
-namespace fs = std::filesystem;
-
 constexpr std::array<std::string_view, 3> kustomization_names{"kustomization.yaml",
                                                               "kustomization.yml", "Kustomization"};
 constexpr std::size_t further_files_max = 10'000;  // Symbolic links may lead in circles.
 
+// It is empty or ends in a slash.
+std::string folder_part(const std::string& path) { return path.substr(0, path.rfind('/') + 1); }
+
+// Resolves `path` against the folder of `file`, and removes "." and "..".
+std::string path_beside(const std::string& file, const std::string& path) {
+  const std::string whole = path.starts_with('/') ? path : folder_part(file) + path;
+  std::vector<std::string> steps;
+  for (std::string& step : container::split_at(whole, '/')) {
+    if (step == ".." && !steps.empty() && steps.back() != "..") {
+      steps.pop_back();
+    } else if (!step.empty() && step != ".") {
+      steps.push_back(std::move(step));
+    }
+  }
+  std::string result;
+  for (const std::string& step : steps)
+    result += (result.empty() && !whole.starts_with('/') ? "" : "/") + step;
+  return result;
+}
+
 // It is the same for all spellings of the file's name.
-fs::path location_of(const InputFile& file) {
-  const fs::path name = file.name;
-  return (file.directory.empty() ? name : file.directory / name.filename()).lexically_normal();
+std::string location_of(const InputFile& file) {
+  if (file.directory.empty()) return path_beside("", file.name);
+  return path_beside(file.directory + "/", file.name.substr(file.name.rfind('/') + 1));
 }
 
 bool is_in_folder_of(const InputFile& file, const InputFile& other) {
-  const fs::path path = location_of(file);
-  const fs::path folder = location_of(other).parent_path();
-  return std::ranges::mismatch(folder, path).in1 == folder.end();
+  return location_of(file).starts_with(folder_part(location_of(other)));
 }
 
 class KustomizedFiles {
@@ -112,24 +128,24 @@ class KustomizedFiles {
     }
   }
 
-  const InputFile* find_resource(const InputFile& from, const fs::path& entry) {
+  const InputFile* find_resource(const InputFile& from, const std::string& entry) {
     const InputFile* file = find_file(from, entry);
     for (const std::string_view name : kustomization_names) {
-      if (file == nullptr) file = find_file(from, entry / name);
+      if (file == nullptr) file = find_file(from, entry + "/" + std::string(name));
     }
     return file;
   }
 
-  const InputFile* find_file(const InputFile& from, const fs::path& path) {
-    const fs::path location = (location_of(from).parent_path() / path).lexically_normal();
+  const InputFile* find_file(const InputFile& from, const std::string& path) {
+    const std::string location = path_beside(location_of(from), path);
     if (const auto known = known_.find(location); known != known_.end()) return known->second;
     if (!request_.read_file || further_.size() == further_files_max) return nullptr;
-    auto bytes = request_.read_file(from.name, path.string());
+    auto bytes = request_.read_file(from.name, path);
     if (!bytes) return nullptr;
     further_.push_back(
-        {.name = (fs::path(from.name).parent_path() / path).lexically_normal().string(),
+        {.name = path_beside(from.name, path),
          .bytes = *std::move(bytes),
-         .directory = from.directory.empty() ? "" : location.parent_path().string(),
+         .directory = from.directory.empty() ? "" : location.substr(0, location.rfind('/')),
          .is_found = true});
     return known_[location] = &further_.back();
   }
@@ -148,8 +164,8 @@ class KustomizedFiles {
 
   const ImportRequest& request_;
   std::vector<Remark>& remarks_;
-  std::map<fs::path, const InputFile*> known_;
-  std::set<fs::path> listed_;
+  std::map<std::string, const InputFile*> known_;
+  std::set<std::string> listed_;
   std::deque<const InputFile*> open_;  // Kustomizations whose lists have yet to be read.
   std::deque<InputFile> further_;
 };
