@@ -32,9 +32,11 @@ struct LostFounder {
   testing::Cluster& sim() { return hosts.sim(); }
   void pass_up_to(Duration most) { sim().run_for(most * sim().below(1000) / 1000); }
   void change(std::size_t via, const MemberEdit& edit) {
+    const Position before = hosts.log(via).members().since;
     for (int attempt = 0; attempt < 20; ++attempt) {
       if (sim().wait(hosts.log(via).change_members({edit}))) return;
       sim().run_for(1s);
+      if (hosts.log(via).members().since > before) return;  // Only the answer was lost.
     }
     FAIL(sim().report());
   }
