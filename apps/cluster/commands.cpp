@@ -6,9 +6,9 @@ namespace cluster::app {
 // Declares the function that adds a command, and calls it. So a new command needs one line here.
 #define ADD(command)              \
   void add_##command(CliCommand); \
-  add_##command(program)
+  if (only.empty() || only == #command) add_##command(program)
 
-void add_commands(CliCommand program) {
+void add_commands(CliCommand program, std::string_view only) {
   program.footer(
       "Quick start:\n"
       "  cluster up                                 # three masters and an agent, on this "

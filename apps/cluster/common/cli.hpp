@@ -8,6 +8,7 @@
 #include <functional>
 #include <limits>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/resources.hpp"
@@ -157,8 +158,8 @@ Result<void> parse_options(std::vector<std::string> words,
 // False in a build without the APIs of other systems.
 bool has_adapters();
 
-// Adds all commands. commands.cpp lists them.
-void add_commands(CliCommand program);
+// Adds the commands that commands.cpp lists. With `only`, it calls just the function `add_ONLY`.
+void add_commands(CliCommand program, std::string_view only);
 
 CommandInfo describe_program();
 

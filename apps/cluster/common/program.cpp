@@ -142,13 +142,16 @@ int usage_error(const CLI::App& program, const CLI::ParseError& error) {
   return 2;
 }
 
-std::unique_ptr<CliNode> make_program() {
+// Describing all commands takes longer than most of them run. So the program has only the command
+// `wanted`, if that can be added alone.
+std::unique_ptr<CliNode> make_program(const std::string& wanted = {}) {
   auto program = std::make_unique<CliNode>(
       "Run programs and jobs on many machines as if they were one.", "cluster");
   program->formatter(std::make_shared<HelpText>());
   program->set_version_flag("--version", std::string("cluster ") + program_version());
   program->require_subcommand(1);
-  add_commands(CliCommand(program.get()));
+  add_commands(CliCommand(program.get()), wanted);
+  if (!wanted.empty() && std::ranges::count(names_in(*program), wanted) == 0) return make_program();
   return program;
 }
 
@@ -204,13 +207,13 @@ CommandInfo describe_program() { return describe_command(*make_program()); }
 int run_program(int argc, char** argv) {
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (words.size() == 2 && words.front() == "__complete") return print_completions(words.back());
-  const auto program = make_program();
   if (!words.empty() && words.front() == "version") words = {"--version"};
   if (!words.empty() && words.front() == "help") {
     words.erase(words.begin());
     words.emplace_back("--help");
   }
   const std::string first = words.empty() ? "" : words.front();
+  const auto program = make_program(first);
   const auto known = names_in(*program);
   const bool is_known = std::ranges::find(known, first) != known.end();
   if (!first.empty() && !first.starts_with("-") && !is_known) {  // Also if --help follows it.
