@@ -18,7 +18,8 @@ constexpr int init_status_file = 3;
 
 // The task could otherwise reach the machine's files through this process.
 void keep_files_of_init(int status) {
-  ::dup2(status, init_status_file);
+  // A low limit of open files forbids the copy. No other file may stay in its place then.
+  if (::dup2(status, init_status_file) < 0 && status != init_status_file) ::close(init_status_file);
   ::fcntl(init_status_file, F_SETFD, 0);
   ::syscall(SYS_close_range, init_status_file + 1, ~0u, 0u);
   ::close(0);  // The output stays open, because programs log to /proc/1/fd/1.
@@ -40,7 +41,8 @@ void run_init(pid_t task, int stop_signal) {
     for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
       if (ended != task) continue;
       [[maybe_unused]] ssize_t n = ::write(init_status_file, &status, sizeof status);
-      ::_exit(0);
+      // The supervisor takes this code if the status does not reach it.
+      ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
     }
     if (const int number = ::sigwaitinfo(&all, nullptr);
         number != cluster::agentlib::terminate_signal) {

@@ -134,6 +134,20 @@ TEST_CASE("exit codes and signals come out of a pid namespace", "[container]") {
   CHECK(failed.await_end().message == "could not run 'no-such-program': No such file or directory");
 }
 
+TEST_CASE("a failure is no success if the limit of open files leaves init no descriptor",
+          "[container]") {
+  OpenDirectory directory;
+  const auto image = make_busybox_image(directory.path());
+  if (!image) return;
+  const auto end_of = [&](const std::string& id, const std::string& shell) {
+    TaskSpec spec = shell_task(id, shell);
+    spec.settings.limits = {{"nofile", {.soft = 3, .hard = 3}}};
+    return ContainedTask(directory.path(), spec, &*image).await_end().number;
+  };
+  CHECK(end_of("code", "exit 9") == 9);
+  CHECK(end_of("signal", "kill -SEGV $$") == 128 + SIGSEGV);
+}
+
 TEST_CASE("SIGTERM reaches a task in a pid namespace, and SIGKILL one that ignores it",
           "[container]") {
   OpenDirectory directory;
