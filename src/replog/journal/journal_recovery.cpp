@@ -11,6 +11,8 @@ namespace {
 
 // Replaces bytes that cannot be read: neither zero nor a valid header.
 constexpr char unreadable = '\x5a';
+// A file gets its number only when it durably has room for a header and a group.
+constexpr std::uint64_t file_bytes_min = 2 * block_bytes;
 
 struct OpenedSegment {
   std::shared_ptr<File> file;
@@ -102,6 +104,7 @@ class JournalReader {
       } else {
         if (auto read = read_whole(opened, *opened.header); !read) return read;
         last_scan_ = scan_segment(bytes_.view(), *opened.header, next_group);
+        check_length(sequence, opened);
         if (last_scan_.ending != Ending::unused) {
           last_ = sequence;
           add_segment(sequence, opened);
@@ -112,6 +115,14 @@ class JournalReader {
       next_group = some_group;
     }
     return {};
+  }
+
+  // A power cut can undo the growth of a file, so one that is shorter than its header says is
+  // accepted if the end of the journal lies within it. Otherwise any number of groups may be gone.
+  void check_length(std::uint64_t sequence, const OpenedSegment& opened) {
+    const std::uint64_t blocks = opened.file->size() / block_bytes;
+    if (blocks >= opened.header->blocks || last_scan_.end_block < blocks) return;
+    fail("the file is cut short", segment_name(sequence), opened.file->size());
   }
 
   Result<void> read_whole(const OpenedSegment& opened, const SegmentHeader& header) {
@@ -370,6 +381,10 @@ class JournalReader {
     }
     for (auto at = opened_.upper_bound(last_); at != opened_.end(); ++at) {
       auto& [sequence, opened] = *at;
+      if (opened.file->size() < file_bytes_min) {
+        fail("the file is cut short", segment_name(sequence), opened.file->size());
+        return {};
+      }
       bytes_.clear(opened.file->size() / block_bytes);
       auto got = opened.file->read_disk(0, bytes_.data(), bytes_.bytes());
       if (!got) return std::move(got).error();

@@ -52,7 +52,7 @@ class JournalStore final : public Store {
   }
 
  private:
-  Result<void> clean(const Recovery&);
+  Result<void> clean(Recovery&);
   Result<void> wipe(File&, std::uint64_t from, std::uint64_t to);
   Result<void> make_first();
   Result<void> start_segment(GroupWriter* group, GroupHeader* header);
@@ -143,18 +143,32 @@ Result<void> JournalStore::open(bool is_new) {
 
 // Zeroes what was never durable, and syncs what a process that died may have left in the kernel's
 // cache.
-Result<void> JournalStore::clean(const Recovery& recovered) {
+Result<void> JournalStore::clean(Recovery& recovered) {
   for (std::uint64_t sequence : recovered.dirty_segments) {
     auto file = folder_->open(segment_name(sequence));
     if (!file) return std::move(file).error();
     auto wiped = wipe(**file, 0, (*file)->size() / block_bytes * block_bytes);
     if (!wiped) return wiped;
   }
-  File& file = *recovered.segments.rbegin()->second.file;
+  const Segment& active = recovered.segments.rbegin()->second;
+  // The next file may have grown for a large group. Its header will state that size.
+  if (recovered.last_file > active.sequence) {
+    auto next = folder_->open(segment_name(active.sequence + 1));
+    if (!next) return std::move(next).error();
+    if (auto synced = (*next)->sync(); !synced) return synced;
+  }
+  File& file = *active.file;
   if (recovered.dirty_end > recovered.end_block) {
     auto wiped = wipe(file, std::uint64_t{recovered.end_block} * block_bytes,
                       std::uint64_t{recovered.dirty_end} * block_bytes);
     if (!wiped) return wiped;
+  }
+  // Groups that reach the end of a short file would look like a file that was cut.
+  const std::uint64_t had = file.size();
+  const std::uint64_t whole = std::uint64_t{active.blocks} * block_bytes;
+  if (had < whole) {
+    if (auto grown = wipe(file, had / block_bytes * block_bytes, whole); !grown) return grown;
+    recovered.bytes += whole - had;
   }
   return file.sync();
 }

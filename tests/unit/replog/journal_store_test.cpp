@@ -268,6 +268,43 @@ TEST_CASE("a journal of many segments is known by its catalogs", "[replog][journ
   }
 }
 
+TEST_CASE("a segment that is cut short is never taken for the end", "[replog][journal]") {
+  Journal journal;
+  fill(journal, 1, 20);
+  const std::string name = GENERATE(first_segment, std::string("000000000002.segment"));
+  const std::size_t written = journal.bytes(name).find_last_not_of('\0') / 4096 * 4096 + 4096;
+  const std::size_t size = GENERATE(0u, 100u, 4096u, 8192u, 8292u, 12288u, 20000u);
+  CAPTURE(name, size);
+  REQUIRE(size < written);
+  journal.store.reset();
+  journal.change(name, [&](std::string& bytes) { bytes.resize(size); });
+
+  auto recovered = journal.open();
+
+  if (name == first_segment) {  // The catalog in the next one names what is lost.
+    REQUIRE(recovered.has_value());
+    CHECK_FALSE(recovered->damaged.empty());
+  } else {
+    REQUIRE_FALSE(recovered.has_value());
+    CHECK(recovered.error().code == Errc::corrupt);
+    CHECK_THAT(recovered.error().context, Contains(name) && Contains("cut short"));
+  }
+}
+
+TEST_CASE("a segment that has lost only unused blocks is used to its end", "[replog][journal]") {
+  Journal journal;
+  fill(journal, 1, 4);
+  journal.change(first_segment, [](std::string& bytes) { bytes.resize(6 * 4096); });
+
+  for (std::uint64_t at = 4; at < 20; ++at) {
+    auto recovered = journal.open();
+    REQUIRE(recovered.has_value());
+    CHECK(recovered->damaged.empty());
+    CHECK(differs(*recovered, journal.model).empty());
+    fill(journal, at, at + 1);
+  }
+}
+
 TEST_CASE("a restart reads lone entries in large ranges", "[replog][journal]") {
   Journal journal(4 << 20);
   fill(journal, 1, 2000);
