@@ -274,6 +274,40 @@ class MembersTest(unittest.TestCase):
             self.assertIn("witness", done.stderr)
             self.assertNotIn("everything before", done.stdout)
 
+    def test_a_second_log_is_not_taken_for_the_cluster(self):
+        masters = self.begin(count=1, spare=1)
+        founding = ("--id", "1", "--members", f"1={masters.founders[0]}", "--cluster-id", "ab")
+        masters.start(1, *founding)
+        masters.leader()
+        masters.members("promote", "--wait", "60s", str(masters.add()), check=True)
+        until(lambda: " learner " not in program("recover", masters.directory(2)).stdout, 30, "it is a voter")
+        for member in (1, 2):
+            masters.kill(member)
+        directory = masters.directory(1)
+        shutil.rmtree(directory)
+        masters.start(1, *founding)
+        masters.leader()
+        masters.start(2)
+        until(lambda: "second log" in program("recover", directory).stdout, 30, "the second log stops")
+        for member in (1, 2):
+            masters.kill(member)
+
+        backup = f"{masters.base}/backup"
+        for arguments in (("backup", backup, "--stopped", directory), ("doctor", directory)):
+            done = program(*arguments)
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            self.assertIn("second log", done.stdout + done.stderr)
+            self.assertIn("Replace member 1", done.stdout + done.stderr)
+            self.assertNotIn("Nothing is lost", done.stdout)
+        self.assertFalse(os.path.exists(backup))
+        program("backup", backup, "--stopped", masters.directory(2), check=True)
+
+        # It can be kept on purpose, and is an ordinary log then.
+        kept = f"{masters.base}/kept"
+        program("recover", directory, "--force-new-cluster", "--dir", kept, "--listen", masters.founders[0],
+                check=True)
+        program("backup", f"{backup}-kept", "--stopped", kept, check=True)
+
     def test_one_survivor_becomes_a_new_cluster(self):
         masters = self.begin(count=3, spare=1)
         masters.found()

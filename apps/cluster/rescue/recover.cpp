@@ -7,6 +7,7 @@
 #include "cli.hpp"
 #include "cluster/text.hpp"
 #include "new_cluster_text.hpp"
+#include "replog/protocol/second_log.hpp"
 #include "replog/recovery/force_new_cluster.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/new_cluster.hpp"
@@ -52,6 +53,13 @@ void describe(const std::string& path, const Inspection& found, bool has_entries
                 std::string(to_string(member.role)).c_str(), to_string(member.endpoint).c_str());
   }
   if (members.empty()) return;
+  const auto& identity = found.directory.identity;
+  if (replog::is_second_log(recovered.configuration, identity.member, identity.incarnation)) {
+    std::printf(
+        "\n%s.\n%s\n", replog::second_log_error(path, identity.member).context.c_str(),
+        with_called_name("To keep the second log instead, see `cluster recover --help`.").c_str());
+    return;
+  }
   std::printf(
       "\nWhile %s of these voters can be started with their directories, start them: nothing is "
       "lost "

@@ -232,7 +232,10 @@ void look_at_directory(const SeenDirectory& directory, std::vector<Finding>& fin
                                             directory.path, *directory.bytes_free >> 20),
                         .todo = {"Make room on it, before anything is started there."}});
   }
-  if (directory.node) return look_at_node(directory, findings);
+  if (directory.node) {
+    look_at_node(directory, findings);
+    if (!directory.problem || directory.problem->code != Errc::wrong_cluster) return;
+  }
   if (directory.problem && directory.problem->code == Errc::not_found) {
     findings.push_back({.severity = FindingSeverity::soon,
                         .what = directory.path + " is no member's directory, or not yet.",

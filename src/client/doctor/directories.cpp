@@ -9,6 +9,7 @@
 
 #include "client/masters/reports.hpp"
 #include "cluster/client.hpp"
+#include "replog/protocol/second_log.hpp"
 #include "replog/recovery/inspection.hpp"
 
 namespace cluster::calls {
@@ -54,6 +55,12 @@ SeenDirectory read_node_directory(const std::string& path) {
   }
   seen.cluster = found->directory.identity.cluster;
   seen.member = found->directory.identity.member;
+  // Its members and positions say nothing about the cluster.
+  if (replog::is_second_log(found->recovered.configuration, seen.member,
+                            found->directory.identity.incarnation)) {
+    seen.problem = replog::second_log_error("this directory", seen.member);
+    return seen;
+  }
   seen.chosen_end = found->recovered.chosen_end;
   seen.end = std::max(found->end, found->recovered.chosen_end);
   seen.members = members_of(found->recovered.configuration);

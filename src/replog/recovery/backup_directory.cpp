@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "replog/protocol/only_data.hpp"
+#include "replog/protocol/second_log.hpp"
 #include "replog/recovery/backup.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/new_cluster.hpp"
@@ -17,6 +18,10 @@ Result<void> check(const std::string& directory, const Inspection& found) {
                  directory + " is in use: stop its member, or back up the running cluster"};
   }
   if (found.fatal) return *found.fatal;
+  const Identity& identity = found.directory.identity;
+  if (is_second_log(found.recovered.configuration, identity.member, identity.incarnation)) {
+    return second_log_error(directory, identity.member);
+  }
   if (auto sound = check_source(directory, *found.store, found.recovered); !sound) return sound;
   auto is_elsewhere = has_state_elsewhere(directory, *found.store, found.recovered);
   if (!is_elsewhere) return std::move(is_elsewhere).error();

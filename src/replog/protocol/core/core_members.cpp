@@ -5,14 +5,12 @@
 
 #include "replog/protocol/change.hpp"
 #include "replog/protocol/core/core.hpp"
+#include "replog/protocol/second_log.hpp"
 
 namespace cluster::replog {
 namespace {
 
 constexpr std::size_t refused_max = 256;
-// Stored as the join secret of a founder whose log is a second one. Other members that have joined
-// have none.
-constexpr std::uint64_t second_log_mark = 2;
 
 // A learner that lacks more entries than this is not promoted. As a voter it would have to fetch
 // them first, and the others would wait.
@@ -152,9 +150,7 @@ bool Core::may_be_second_log() const {
 }
 
 bool Core::is_marked_as_second_log() const {
-  const Member* self = configuration_.find(options_.self);
-  return self != nullptr && self->incarnation == options_.incarnation &&
-         self->join_secret == second_log_mark;
+  return is_second_log(configuration_, options_.self, options_.incarnation);
 }
 
 bool Core::ask_for_members(NodeId peer, Effects& effects) const {
