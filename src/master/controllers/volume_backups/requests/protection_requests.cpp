@@ -14,6 +14,11 @@ namespace cluster::operators {
 namespace {
 
 bool is_protected_as(const VolumeProtection& row, const std::string& name) {
+  // Restored masters may have forgotten the service, but the volume's name still has it.
+  if (const auto owner = owner_of_volume(row.name);
+      row.service.empty() && owner &&
+      (*owner == name || row.name.substr(0, row.name.rfind('.')) == name))
+    return true;
   return name.empty() || row.name == name || row.service == name ||
          (row.instance && row.service + "." + std::to_string(*row.instance) == name);
 }
