@@ -252,15 +252,15 @@ class RestoredMastersTest(BackupTest):
             return {str(round(datetime.fromisoformat(point["taken_at"].replace("Z", "+00:00")).timestamp() * 1000))
                     for row in self.protection(volume) for point in row["points"]}
 
-        def back_up(every: str) -> None:
-            self.ok("projects", "set", "shop", "--backup-every", every, "--backup-keep", "3")
+        def back_up(every: str, keep: int = 3) -> None:
+            self.ok("projects", "set", "shop", "--backup-every", every, "--backup-keep", str(keep))
 
         self.ok("projects", "create", "shop")
         self.deploy("db", [mount("data")], "--project", "shop")
         name, backup = "shop~db.0.data", self.cluster.base + "/masters.backup"
         table = self.path(self.used(name)) / "table"
         table.write_text("old")
-        back_up("1h")
+        back_up("1h", keep=1)
         known = until(lambda: listed(name), 30, "there is a backup")
         self.ok("backup", backup)
         table.write_text("new")
@@ -281,9 +281,11 @@ class RestoredMastersTest(BackupTest):
         self.addClassCleanup(process.kill)
 
         # A backup may have been under way when the policy changed.
-        until(lambda: listed(name) == numbers(name) and len(listed(name)) == 3, 30, "the list agrees with the holder")
+        until(lambda: listed(name) == numbers(name) and len(listed(name)) >= 3, 30, "the list agrees with the holder")
         self.assertGreaterEqual(len(real & numbers(name)), 2)
         until(lambda: listed("later.0.data") == numbers("later.0.data") != set(), 30, "a forgotten volume has its backup")
+        self.assertEqual(listed("later.0"), listed("later.0.data"))
+        self.assertEqual(listed("later"), listed("later.0.data"))
         table.write_text("wrong")
         until(lambda: self.cluster("volumes", "recover", "--force", name).returncode == 0, 30, "the volume is restored")
         self.assertEqual(table.read_text(), "new")

@@ -5,6 +5,7 @@
 #include "master/controllers/volume_backups/histories.hpp"
 #include "master/controllers/volume_backups/holders.hpp"
 #include "master/state/backup_holders.hpp"
+#include "master/state/resumption.hpp"
 #include "tests/unit/planner/world.hpp"
 
 namespace cluster::protection {
@@ -213,6 +214,95 @@ TEST_CASE_METHOD(BackupWorld, "no failover or restore of the masters costs a new
     REQUIRE((newest.empty() || listed.front() == newest.front()));
     REQUIRE(listed.size() + saved.expired.size() >= newest.size());
   }
+}
+
+struct RestoredWorld : BackupWorld {
+  void restore_masters() {
+    apply(SetDocument{.name = "masters/restored-log", .value = Bytes(std::string("1"))});
+    REQUIRE(registry::restored_at(state) != 0);
+  }
+  void set_keep(std::uint32_t number) {
+    keep = number;
+    JobSpec job = planner::service_job("job" + std::to_string(++jobs), 1);
+    job.kind = JobKind::batch;
+    TaskSettings& settings = job.stages.front().settings;
+    settings.role = "shop";
+    settings.volumes = {{.kind = VolumeKind::persistent,
+                         .source = "data",
+                         .target = "/data",
+                         .backup = {.every = hourly, .keep = keep}}};
+    now += std::chrono::seconds(1);
+    apply(SubmitJob{job, now});
+  }
+  void take(std::size_t count, bool is_recorded) {
+    while (count-- > 0) {
+      files.push_back(++last);
+      if (is_recorded)
+        history.backups.insert(history.backups.begin(),
+                               {.number = last, .holder = "b", .bytes = 9});
+    }
+  }
+  // Does what the leader does, which may die after its first commit. Returns the number of backups.
+  std::size_t settle(bool dies = false) {
+    hold({{"data", files}});
+    VolumeBackupHistory followed = history;
+    follow_holders(followed, known, {});
+    if (const auto command = protect_adopted(state, history, followed)) apply(*command);
+    REQUIRE_FALSE(protect_adopted(state, history, followed));
+    if (dies) return files.size();
+    history = followed;
+    if (keep != 0) kept_of(backups_to_keep(state, history, keep));
+    for (const StoredVolumeBackup& one : std::exchange(history.expired, {}))
+      std::erase(files, one.number);
+    return files.size();
+  }
+
+  std::uint32_t keep = 0;
+  std::uint32_t jobs = 0;
+  std::uint64_t last = 0;
+  Numbers files;
+};
+
+TEST_CASE_METHOD(RestoredWorld, "an outdated keep does not shorten an adopted list", "[backups]") {
+  const auto seed = GENERATE(range(1u, 11u));
+  CAPTURE(seed);
+  std::mt19937 random(seed);
+  take(2, true);
+  restore_masters();
+  take(12, false);
+  if (random() % 2 == 0) settle();  // No job mounts the volume yet.
+  set_keep(2);
+
+  for (int round = 0; round < 20; ++round) {
+    if (random() % 3 == 0) settle(true);
+    if (random() % 3 == 0) set_keep(2);  // As the next run of a schedule does.
+    REQUIRE(settle() == 14);
+    REQUIRE(files.back() == last);
+    take(1, true);
+  }
+
+  if (seed % 2 == 0) {
+    set_keep(3);
+  } else {
+    history.expired = std::exchange(history.backups, {});
+    REQUIRE(settle() == 0);
+    take(5, true);
+  }
+  CHECK(settle() == keep);
+  CHECK(documents_under(state, "adopted-backups/").empty());
+}
+
+TEST_CASE_METHOD(RestoredWorld, "adoptions lengthen a list only after a restore, and within limits",
+                 "[backups]") {
+  set_keep(2);
+  take(5, false);
+  CHECK(settle() == 2);
+
+  restore_masters();
+  take(1, true);
+  CHECK(settle() == 2);
+  take(200, false);
+  CHECK(settle() == 100);
 }
 
 TEST_CASE("a restore takes effect once, and only for its own role", "[backups]") {

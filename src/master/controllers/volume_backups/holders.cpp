@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/field_json.hpp"
+#include "base/task/backup_policy.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/state/resumption.hpp"
 
@@ -11,6 +13,25 @@ namespace {
 
 // The leader counts on from a number, and prints it as a time: this is in the year 9999.
 constexpr std::uint64_t backup_number_max = 253'400'000'000'000;
+
+// It is not part of the history, because version 1.0.0 stops the backups of one with a new field.
+struct AdoptedCount {
+  std::uint32_t keep = 0;  // The setting that it overrides. 0: there has been no policy yet.
+  std::uint32_t count = 0;
+  std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
+  CLUSTER_FIELDS(keep, count)
+  friend bool operator==(const AdoptedCount&, const AdoptedCount&) = default;
+};
+
+Result<AdoptedCount> parse_adopted_count(std::string_view json) {
+  return fields::read_with_newer<AdoptedCount>(json, "the number of adopted backups");
+}
+std::string adopted_count_text(const AdoptedCount& one) { return fields::text_with_newer(one); }
+
+constexpr DocumentKind<AdoptedCount> adopted_counts{
+    .prefix = "adopted-backups/", .decode = parse_adopted_count, .encode = adopted_count_text};
+// No policy keeps more.
+constexpr std::size_t adopted_count_max = 100;
 
 bool has_held_backup(const HeldBackups& held, std::uint64_t number) {
   return std::ranges::count(held.backups, number, &HeldBackups::One::number) > 0;
@@ -92,6 +113,43 @@ void follow_holders(VolumeBackupHistory& history, const BackupFacts& facts,
     if (report == nullptr || !report->lists_backups || unsettled.contains(one.number)) return false;
     return !report->backups.contains(key) || !has_held_backup(report->backups.at(key), one.number);
   });
+}
+
+std::optional<ClusterCommand> protect_adopted(const ClusterState& state,
+                                              const VolumeBackupHistory& known,
+                                              const VolumeBackupHistory& followed) {
+  const std::string key = key_of_backups(followed.volume, followed.identity.id);
+  const auto stored = adopted_counts.find(state, key);
+  if (registry::restored_at(state) == 0 || stored.is_foreign()) return std::nullopt;
+  AdoptedCount next = stored.or_empty();
+  // The volume's own agent may connect later than the holder.
+  const VolumeBackupPolicy policy =
+      policy_of(state, uses_of(state, followed.volume, followed.identity.role)).settings;
+  if (takes_backups(policy)) {
+    if (next.keep != 0 && next.keep != policy.keep) next.count = 0;
+    next.keep = policy.keep;
+  }
+  const auto is_new = [&](const StoredVolumeBackup& one) {
+    return find_backup(known, one.number) == nullptr;
+  };
+  if (std::ranges::any_of(followed.backups, is_new)) {
+    next.count =
+        std::max(next.count,
+                 static_cast<std::uint32_t>(std::min(followed.backups.size(), adopted_count_max)));
+  }
+  if (followed.backups.empty() || next.count <= next.keep) {
+    if (!stored.exists()) return std::nullopt;
+    return RemoveDocument{adopted_counts.name_of(key), stored.revision()};
+  }
+  if (next == stored.or_empty()) return std::nullopt;
+  return adopted_counts.write(key, next, stored.revision());
+}
+
+std::uint32_t backups_to_keep(const ClusterState& state, const VolumeBackupHistory& history,
+                              std::uint32_t keep) {
+  const auto stored =
+      adopted_counts.find(state, key_of_backups(history.volume, history.identity.id));
+  return std::max(keep, stored.or_empty().count);
 }
 
 std::uint64_t last_to_prune(const VolumeBackupHistory& history, const BackupFacts& facts,

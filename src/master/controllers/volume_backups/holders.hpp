@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,14 @@ std::map<std::string, VolumeBackupHistory> histories_of_holders(const BackupFact
 // the list for the numbers in `unsettled`, which therefore stay as they are.
 void follow_holders(VolumeBackupHistory&, const BackupFacts&,
                     const std::set<std::uint64_t>& unsettled);
+
+// Restored masters may have an outdated `keep`. So a document notes the length of a list that has
+// adopted backups, and that counts instead until `keep` changes or the backups are removed.
+// Returns the change of that document which must be committed before `known` becomes `followed`.
+std::optional<ClusterCommand> protect_adopted(const ClusterState&, const VolumeBackupHistory& known,
+                                              const VolumeBackupHistory& followed);
+// Returns the number of backups to keep under a policy with this `keep`.
+std::uint32_t backups_to_keep(const ClusterState&, const VolumeBackupHistory&, std::uint32_t keep);
 
 // For a holder that deletes everything up to a number: returns the lowest one that covers its
 // expired backups. So one that the list lacks goes only when a newer one with files does.

@@ -179,10 +179,18 @@ bool VolumeBackupScheduler::adopt(const BackupFacts& facts, const std::string& v
   for (auto& entry : found) {
     if (documents::volume_backups.find(facts.state, entry.first).revision() != 0) continue;
     follow_holders(entry.second, facts, unsettled);
-    if (!entry.second.backups.empty())
-      return update(volume, entry.first, [&](History& next) { next = entry.second; });
+    if (entry.second.backups.empty()) continue;
+    return protect({}, entry.second) ||
+           update(volume, entry.first, [&](History& next) { next = entry.second; });
   }
   return false;
+}
+
+bool VolumeBackupScheduler::protect(const History& known, const History& followed) {
+  auto command = protect_adopted(context_.state, known, followed);
+  if (!command) return false;
+  context_.commit(followed.volume, *std::move(command));
+  return true;
 }
 
 bool VolumeBackupScheduler::advance(const BackupFacts& facts, const std::string& key,
@@ -190,10 +198,16 @@ bool VolumeBackupScheduler::advance(const BackupFacts& facts, const std::string&
   const auto stored = documents::volume_backups.find(facts.state, key);
   if (stored.is_foreign()) return false;
   const bool is_scheduled = live != nullptr && takes_backups(live->policy.settings);
+  History followed = stored.or_empty();
+  locate(followed, facts, live);
+  follow_holders(followed, facts, unsettled_of(followed.volume));
+  if (protect(stored.or_empty(), followed)) return true;
   const auto bring_up_to_date = [&](History& history) {
-    locate(history, facts, live);
-    follow_holders(history, facts, unsettled_of(history.volume));
-    if (is_scheduled) expire_backups(history, facts.state, live->policy.settings.keep);
+    history = followed;
+    if (is_scheduled) {
+      expire_backups(history, facts.state,
+                     backups_to_keep(facts.state, history, live->policy.settings.keep));
+    }
     if (!is_scheduled && live != nullptr) history.problem.clear();
     if (!is_scheduled && history.backups.empty()) change_holder(history, "");
     std::erase_if(history.expired, [&](const StoredVolumeBackup& one) {

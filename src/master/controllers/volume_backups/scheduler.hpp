@@ -44,6 +44,7 @@ class VolumeBackupScheduler final : public master::Controller {
   // These return true if they have begun something that holds the volume's key.
   bool adopt(const BackupFacts&, const std::string& volume, const std::vector<LiveVolume>&);
   bool advance(const BackupFacts&, const std::string& key, const LiveVolume*);
+  bool protect(const History& known, const History& followed);
   bool remove_expired(const BackupFacts&, const std::string& key, const History&);
   bool back_up(const BackupFacts&, const LiveVolume&, const History&);
   template <class Change>
