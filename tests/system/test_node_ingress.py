@@ -1,7 +1,9 @@
 """The ingress of `create` and `join`, its permission, and routes in Compose files."""
 import http.client
 import json
+import os
 import shutil
+import signal
 import socket
 import subprocess
 import unittest
@@ -9,7 +11,7 @@ import unittest
 import team_cluster
 from acme_server import HAS_ACME, AcmeServer
 from docker_api import Registry
-from harness import HAS_ADAPTERS, PROGRAM, until
+from harness import HAS_ADAPTERS, PROGRAM, processes_of, until
 
 DOOR = """name = "door"
 kind = "service"
@@ -99,6 +101,22 @@ class NodeIngress(team_cluster.TeamTest):
         with socket.create_server(("127.0.0.1", 8080)):
             self.start("side", "node", "--dir", self.base / "side")
             until(lambda: shows(":8080 is down: cannot listen"), 30, "the ingress is shown as down")
+
+    def test_a_proxy_that_has_hung_takes_changes_again(self):
+        _, log = self.join("slow", self.ingress_token(), "--ingress-http", ":86")
+        until(lambda: status(86) == 200, 30, "it serves")
+        proxies = processes_of(str(self.base / "slow/ingress"))
+        self.assertTrue(proxies)
+        for pid in proxies:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            self.deploy({"host": "late.test"})
+            until(lambda: "haproxy does not answer" in log.read_text(), 60, "the change fails")
+        finally:
+            for pid in proxies:
+                os.kill(pid, signal.SIGCONT)
+        until(lambda: status(86, "late.test") == 200, 30, "it has the new route")
+        self.assertNotIn("HAProxy has exited", log.read_text())
 
     def test_an_invited_agent_serves_across_restarts_and_may_do_nothing_else(self):
         node, _ = self.join("edge", self.ingress_token(), "--ingress-http", ":81")

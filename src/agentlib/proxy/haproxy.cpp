@@ -89,7 +89,7 @@ Result<std::string> Haproxy::ask(const char* socket, std::string text) const {
 }
 
 bool Haproxy::is_running() const {
-  return static_cast<bool>(net::connect_unix(directory_ + "/" + master_socket));
+  return net::may_have_listener(directory_ + "/" + master_socket);
 }
 
 long Haproxy::failed_reloads() const {
@@ -113,12 +113,14 @@ Result<void> Haproxy::configure(const std::string& configuration, const std::str
   if (agentlib::find_program("haproxy").empty()) {
     return Error{Errc::unsupported, "haproxy is not installed (package haproxy)"};
   }
+  const long failures = failed_reloads();
+  // A second one would take the sockets of the first, which nobody could reach any more.
+  if (failures < 0 && is_running()) return Error{Errc::timed_out, "haproxy does not answer"};
   const auto last = agentlib::read_file(directory_ + "/" + file_name);
   if (const int error = agentlib::write_file(directory_, file_name, configuration, {})) {
     return Error{Errc::storage,
                  "cannot write " + directory_ + "/" + file_name + ": " + std::strerror(error)};
   }
-  const long failures = failed_reloads();
   if (failures < 0) {
     if (auto started = start(); !started) return started;
   } else {

@@ -64,7 +64,7 @@ Result<void> remove_stale(const std::string& path) {
   if (!S_ISSOCK(status.st_mode)) {
     return listen_error(path, Errc::already_exists, "another file is there");
   }
-  if (connect_unix(path)) {
+  if (may_have_listener(path)) {
     return listen_error(path, Errc::address_in_use, "another process listens there");
   }
   if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
@@ -117,6 +117,14 @@ Result<Descriptor> connect_unix(const std::string& path) {
     case EAGAIN: return Error{Errc::unreachable, "too many wait there already"};
     default: return Error{Errc::unreachable, describe_errno(number)};
   }
+}
+
+bool may_have_listener(const std::string& path) {
+  const auto name = name_of(path);
+  if (!name) return false;
+  const Descriptor socket = open_socket();
+  return socket.get() < 0 ||
+         ::connect(socket.get(), name->address.data(), name->address.size) == 0 || errno == EAGAIN;
 }
 
 std::string abstract_peer_name(int socket) {

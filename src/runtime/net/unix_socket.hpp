@@ -18,6 +18,9 @@ Result<Descriptor> open_unix_listener(const std::string& path);
 // Returns a connected socket, or `unreachable`; connecting takes no time.
 Result<Descriptor> connect_unix(const std::string& path);
 
+// Unlike `connect_unix`, this is also true if the listener hangs and its backlog is full.
+bool may_have_listener(const std::string& path);
+
 // Returns the abstract name to which the other end is bound, without the zero byte; empty: none.
 std::string abstract_peer_name(int socket);
 

@@ -1,6 +1,7 @@
 // Tests sessions over a socket in the file system: its owner and its permissions.
 #include "runtime/net/unix_socket.hpp"
 
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -105,6 +106,23 @@ TEST_CASE("a socket that is listened on, and a file that is none, are left alone
   REQUIRE_FALSE(file);
   CHECK(file.error().code == Errc::already_exists);
   CHECK(fs::file_size(folder.of("file")) == 4);
+}
+
+TEST_CASE("a listener that hangs with a full backlog keeps its socket", "[net][unix]") {
+  SocketFolder folder;
+  const std::string path = folder.of("socket");
+  {
+    const auto hanging = cluster::net::open_unix_listener(path);
+    REQUIRE(hanging);
+    REQUIRE(::listen(hanging->get(), 1) == 0);
+    for (int i = 0; cluster::net::connect_unix(path); ++i) REQUIRE(i < 100);
+
+    CHECK(cluster::net::may_have_listener(path));
+    const auto second = cluster::net::open_unix_listener(path);
+    REQUIRE_FALSE(second);
+    CHECK(second.error().code == Errc::address_in_use);
+  }
+  CHECK_FALSE(cluster::net::may_have_listener(path));
 }
 
 TEST_CASE("a dialer hears why nobody answers at a socket", "[net][unix]") {
