@@ -1,7 +1,7 @@
-#include "client/login_link.hpp"
-
 #include <chrono>
 #include <utility>
+
+#include "api/model/session_tokens.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/start.hpp"

@@ -256,11 +256,14 @@ class LoginTest(unittest.TestCase):
                              ("carol@example.com", ["all readers", "others"]))
             carol.get("tasks")
 
-        def name_after_login(**claims: object) -> str:
+        def browser_after_login(**claims: object) -> Browser:
             provider.claims, browser = claims, Browser(address)
             back = urllib.parse.urlparse(provider.log_in(browser.request("GET", "/cluster/v1/login").header("Location")))
             browser.request("GET", f"{back.path}?{back.query}")
-            return browser.get("session")["principal"]
+            return browser
+
+        def name_after_login(**claims: object) -> str:
+            return browser_after_login(**claims).get("session")["principal"]
 
         with self.subTest("a login does not take another user's name"):
             self.assertEqual(name_after_login(email="local"), "")
@@ -272,6 +275,11 @@ class LoginTest(unittest.TestCase):
             restart_master(self, cluster, *oidc, "--oidc-name", "nick", "--oidc-local-users", "ann dave")
             names = [name_after_login(nick=name) for name in ("admin", "local", "builder", "dave", "fay", "fay")]
             self.assertEqual(names, ["", "", "", "dave", "fay", "fay"])
+
+        with self.subTest("a session ends when its name becomes a local user's"):
+            fay, gus = browser_after_login(nick="fay"), browser_after_login(nick="gus")
+            cluster("tokens", "make", "fay", check=True)
+            self.assertEqual([one.get("session")["principal"] for one in (fay, gus)], ["", "gus"])
 
     def compare_hidden_and_missing(self, cluster: Cluster, address: str) -> None:
         cluster("rights", "grant", "eve", "developer", "--job", "eve-*", check=True)

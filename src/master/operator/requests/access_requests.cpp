@@ -7,6 +7,7 @@
 #include "api/wire/access_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/hex.hpp"
+#include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"
@@ -108,6 +109,7 @@ void make_token(const Call& call, const wire::MakeTokenRequest& make) {
       .expires_at = call.at.wall + std::chrono::duration_cast<WallTime::duration>(make.lifetime),
       .made_by = call.request.who};
   if (!call.is_valid(problem_of(token))) return;
+  if (shows_local_user(token)) end_earlier_sessions(call, token.principal);
   const std::string text = registry::make_token(id, secret);
   call.propose(
       "make token " + id + " for " + make.principal, AddToken{std::move(token)}, refusal_is_failure,

@@ -9,6 +9,7 @@
 #include "base/text/hex.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
 #include "master/controllers/pki/requests/authority_query.hpp"
+#include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 
 namespace cluster::operators {
@@ -80,6 +81,7 @@ void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
                                    .creator = call.request.caller.name,
                                    .created_at = call.at.wall};
   if (!call.is_valid(problem_of_join_token(add, pki::grant_of(token.info), call.state))) return;
+  if (add.kind == IdentityKind::user) end_earlier_sessions(call, add.user);
   call.change_document(
       pki::token_document(token.info.id), join_token_text(add),
       [token](const DocumentRecord* known) -> Result<ChangedDocument> {

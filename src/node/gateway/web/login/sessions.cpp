@@ -6,15 +6,15 @@
 #include <utility>
 
 #include "api/model/group_names.hpp"
+#include "api/model/session_tokens.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/url_encoding.hpp"
-#include "client/login_link.hpp"
+#include "master/operator/local_users.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "node/gateway/authentication.hpp"
-#include "node/gateway/web/login/local_users.hpp"
 #include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
@@ -187,7 +187,7 @@ void Sessions::redeem_link(const WebCall& call) {
   const auto caller =
       registry::AccessControl(state).identify({.token = code}, parts_.host.wall_now());
   const TokenRecord* link = parts && caller ? state.tokens().get(std::string(parts->id)) : nullptr;
-  if (link == nullptr || link->description != calls::login_link_description ||
+  if (link == nullptr || link->description != login_link_description ||
       call.request.method == "HEAD" || !redeemed_.insert(link->id).second) {
     return refuse_login(call,
                         "this link has been used, or has expired; `cluster ui` makes a new one");
@@ -237,7 +237,7 @@ void Sessions::finish_oidc(const WebCall& call) const {
                           .secret = cookie_of(call.request, login_cookie)},
                          [&host = parts_.host, call,
                           open = lifeline_.guard([this, call](const OidcIdentity& identity) {
-                            const auto fits = check_provided_name(
+                            const auto fits = operators::check_provided_name(
                                 parts_.registry.state(), identity.name, settings_.local_users);
                             if (!fits) return refuse_login(call, fits.error().context);
                             open_session(call, identity);

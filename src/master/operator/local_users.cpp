@@ -1,11 +1,12 @@
-#include "node/gateway/web/login/local_users.hpp"
+#include "master/operator/local_users.hpp"
 
 #include <sstream>
 
-#include "client/login_link.hpp"
+#include "api/model/session_tokens.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
+#include "master/operator/requests/call.hpp"
 
-namespace cluster::gateway {
+namespace cluster::operators {
 namespace {
 
 bool is_local_user(const ClusterState& state, const std::string& name) {
@@ -18,19 +19,20 @@ bool is_local_user(const ClusterState& state, const std::string& name) {
   for (const auto& invitation : documents::join_tokens.all(state)) {
     if (invitation->info.kind == IdentityKind::user && invitation->info.user == name) return true;
   }
-  // Those who log in with a provider need tokens for the command line. So a token shows a local
-  // user only if somebody else has made it, for a name that is no address.
-  if (name.find('@') != std::string::npos) return false;
   for (const auto& [id, token] : state.tokens()) {
-    if (token.principal == name && token.made_by != name &&
-        token.description != session_description &&
-        token.description != calls::login_link_description)
-      return true;
+    if (token.principal == name && shows_local_user(token)) return true;
   }
   return false;
 }
 
 }  // namespace
+
+// Those who log in with a provider need tokens for the command line. So it takes a token that
+// somebody else has made, for a name that is no address.
+bool shows_local_user(const TokenRecord& token) {
+  return token.principal.find('@') == std::string::npos && token.made_by != token.principal &&
+         token.description != session_description && token.description != login_link_description;
+}
 
 Result<void> check_provided_name(const ClusterState& state, const std::string& name,
                                  std::string_view allowed) {
@@ -44,4 +46,13 @@ Result<void> check_provided_name(const ClusterState& state, const std::string& n
                                      "name it in the masters' --oidc-local-users"};
 }
 
-}  // namespace cluster::gateway
+void end_earlier_sessions(const Call& call, const std::string& name) {
+  if (call.request.is_dry_run || is_local_user(call.state, name)) return;
+  for (const auto& [id, token] : call.state.tokens()) {
+    if (token.principal != name || token.description != session_description) continue;
+    call.effects.propose(audited(call.request.who, "end session " + id + " of " + name,
+                                 call.at.wall, RemoveToken{id}, call.request.caller.from));
+  }
+}
+
+}  // namespace cluster::operators
