@@ -25,6 +25,12 @@ class RunTest(ClusterTest):
             self.assertRegex(program(*arguments).stderr, r"\[a,b\][^\x1f]")
         self.assertIn("'[b]' is one argument too many", program("status", "[b]").stderr)
 
+    def test_an_option_after_the_program_is_not_taken_silently(self):
+        done = self.cluster("run", "echo", "a", "-e", "B=1", "c", check=True)
+        self.assertEqual(done.stdout, "a c\n")
+        self.assertIn("--env is taken as an option of `run`", done.stderr)
+        self.assertEqual(self.cluster("run", "-e", "B=1", "echo", "a", check=True).stderr, "")
+
     def test_both_streams_arrive_whole_and_apart(self):
         script = "seq 1 20000; echo wrong >&2; echo $COLOUR $CLUSTER_INDEX/$CLUSTER_INSTANCES"
         done = self.cluster("run", "-e", "COLOUR=blue", "--", "sh", "-c", script)

@@ -175,6 +175,18 @@ std::string pass_options_on(const CLI::App& command) {
   return {};
 }
 
+// In `run echo -n 3`, the user has most likely meant the option for the program.
+void warn_of_option_after_program(const CLI::App& command) {
+  const auto& order = command.parse_order();
+  const auto program = std::ranges::find(order, command.get_option_no_throw("command"));
+  const auto option =
+      std::find_if(program, order.end(), [](const auto* one) { return !one->get_positional(); });
+  if (option == order.end()) return;
+  complain(fmt::format(
+      "warning: {} is taken as an option of `{}`; write -- before the program to pass it on",
+      (*option)->get_name(), command.get_name()));
+}
+
 void parse_words(CliNode& program, std::vector<std::string> words) {
   program.parse_literally(std::move(words));
   std::string problem = pass_options_on(program);
@@ -234,6 +246,7 @@ int run_program(int argc, char** argv) {
     if (run_with_verb_as_name(innermost(*program), words) == 0) return 0;
     return usage_error(*program, error);
   }
+  warn_of_option_after_program(innermost(*program));
   return node_of(innermost(*program)).run();
 }
 
