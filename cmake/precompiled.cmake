@@ -27,6 +27,11 @@ function(cluster_precompile name)
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ${ARG_PIC})
   target_link_libraries(${name} PRIVATE cluster_options ${ARG_LINK})
   target_precompile_headers(${name} PRIVATE ${CLUSTER_PRECOMPILED_HEADERS} ${ARG_HEADERS})
+  if(CMAKE_CXX_COMPILER_LAUNCHER)
+    set(pch ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${name}.dir/cmake_pch.hxx.gch)
+    set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER
+      sh ${PROJECT_SOURCE_DIR}/cmake/without_old_pch.sh ${pch} ${CMAKE_CXX_COMPILER_LAUNCHER})
+  endif()
 endfunction()
 
 # cluster_precompiled(TARGET BY): the target, compiled with the same flags as BY, uses its header.

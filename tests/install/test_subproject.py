@@ -3,9 +3,12 @@
 Usage: test_subproject.py BUILD SOURCE CXX
 """
 import glob
+import hashlib
 import json
 import os
+import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import unittest
@@ -85,6 +88,18 @@ class Demo(unittest.TestCase):
         self.assertNotRegex("\n".join(minimal), "src/adapters/(?!apis)|src/sim")
         again = {re.search(r"cluster_(\w+)\.dir\S* -c ", line)[1] for line in minimal - self.commands()}
         self.assertLessEqual(again, {"gateway", "app", "program"})  # One small file each.
+
+    @unittest.skipUnless(shutil.which("ccache"), "ccache is not installed")
+    def test_a_precompiled_header_comes_from_the_cache_again_so_that_other_clones_share_its_objects(self):
+        run("cmake", "-S", SOURCE, "--preset", "dev", "-B", scratch("pch"), f"-DCMAKE_CXX_COMPILER={CXX}",
+            "-DCLUSTER_MINIMAL=ON")
+        headers = []
+        for _ in range(2):
+            run("ninja", "-C", scratch("pch"), "cluster_precompiled_library")
+            [header] = pathlib.Path(scratch("pch")).glob("CMakeFiles/*/cmake_pch.hxx.?ch")
+            headers.append(hashlib.sha256(header.read_bytes()).hexdigest())
+            header.with_suffix("").touch()
+        self.assertEqual(*headers)
 
 
 if __name__ == "__main__":
