@@ -6,8 +6,11 @@
 #include "api/model/api_setting.hpp"
 #include "api/model/colocation.hpp"
 #include "api/model/failure_notice.hpp"
+#include "api/model/job_network.hpp"
 #include "api/model/pool.hpp"
+#include "api/model/size_limits.hpp"
 #include "api/model/uploads.hpp"
+#include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
 #include "api/wire/admin_messages.hpp"
 #include "api/wire/agent_messages.hpp"
@@ -77,7 +80,9 @@ Result<std::string> rewrite_document(const std::string& name, ByteView value) {
             documents::projects, documents::colocations, documents::evacuations, documents::notices,
             documents::apis, documents::migrations, documents::pools, documents::pool_statuses,
             documents::pool_machines, documents::authority, documents::revocations,
-            documents::join_tokens, documents::identities, documents::backup_schedule);
+            documents::join_tokens, documents::identities, documents::backup_schedule,
+            documents::job_networks, documents::size_limits, documents::volume_backups,
+            documents::volume_recoveries);
   return result;
 }
 

@@ -17,12 +17,13 @@
 namespace cluster {
 
 // The library does not describe these types, because their codecs are written by hand.
-CLUSTER_FIELDS_OF(Caller, name, groups, token, from, members);
+CLUSTER_FIELDS_OF(TaskScope, task, job, project, role, submitter);
+CLUSTER_FIELDS_OF(Caller, name, groups, token, from, members, workload);
 CLUSTER_FIELDS_OF(Command, argv, shell, environment);
 CLUSTER_FIELDS_OF(OfferSize, least, most);
 CLUSTER_FIELDS_OF(TaskTotals, memory_peak_bytes, cpu_time);
 CLUSTER_FIELDS_OF(TaskStatus, task, state, sequence, exit, reason, message, agent, at, healthy,
-                  ready, data, totals);
+                  ready, data, totals, oom_kills);
 CLUSTER_FIELDS_OF(TaskSpec, id, name, command, resources, kill_grace, labels, job, settings, data,
                   job_role);
 CLUSTER_FIELDS_OF(TaskDetails, steps, reserved, volumes, unreachable_max, address);
@@ -38,10 +39,11 @@ CLUSTER_FIELDS_OF(wire::RegisterAgentRequest, agent, cluster, hostname, endpoint
                   tasks, problems, features, attributes, removes_volumes, reserved, volumes, boot,
                   directory, unreached_leader, version, certificate, network);
 CLUSTER_FIELDS_OF(wire::AgentRegistered, cluster, term, ping_interval, hears_condition,
-                  hears_executors, hears_access);
+                  hears_executors, hears_access, hears_load);
 CLUSTER_FIELDS_OF(wire::AgentRefused, error);
 CLUSTER_FIELDS_OF(wire::AgentRedirect, leader);
 CLUSTER_FIELDS_OF(wire::TaskSecret, name, value);
+CLUSTER_FIELDS_OF(wire::TaskToken, task, token);
 CLUSTER_FIELDS_OF(wire::RunTask, framework, task, spec, secrets);
 CLUSTER_FIELDS_OF(wire::KillAgentTask, framework, task, evicted);
 CLUSTER_FIELDS_OF(wire::AgentUpdate, framework, status, spans);
@@ -49,7 +51,7 @@ CLUSTER_FIELDS_OF(wire::AgentUpdateAck, framework, task, sequence);
 CLUSTER_FIELDS_OF(wire::AgentCondition, problems, volumes, certificate);
 CLUSTER_FIELDS_OF(wire::AgentExecutorMessage, framework, executor, data);
 CLUSTER_FIELDS_OF(wire::AccessQuery, id, caller, framework, task, reader, volume, job, role,
-                  is_filter);
+                  is_filter, stored_volume, enters_task);
 CLUSTER_FIELDS_OF(wire::AccessVerdict, id, is_enforced, refusal, removed_members, masters);
 CLUSTER_FIELDS_OF(wire::RemoveAgentVolume, volume);
 CLUSTER_FIELDS_OF(wire::VolumeRemoval, volume, problem);

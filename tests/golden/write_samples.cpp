@@ -5,8 +5,11 @@
 #include "api/model/api_setting.hpp"
 #include "api/model/colocation.hpp"
 #include "api/model/failure_notice.hpp"
+#include "api/model/job_network.hpp"
 #include "api/model/pool.hpp"
+#include "api/model/size_limits.hpp"
 #include "api/model/uploads.hpp"
+#include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
 #include "api/pki/records.hpp"
 #include "api/wire/admin_messages.hpp"
@@ -77,7 +80,8 @@ void print_messages() {
   deploy.job.id = {};
   deploy.images.clear();
   deploy.image_problem.clear();
-  print_sample("admin", "deploy/receipt", wire::encode(wire::AdminMessage{.body = deploy}).view());
+  deploy.image_volumes.clear();
+  print_sample("admin", "deploy/receipt", wire::encode_for_receipt(deploy).view());
   print_named<ClusterCommand>("command", [](ClusterCommand command) {
     if (auto* raise = std::get_if<RaiseFormat>(&command)) raise->format = 8;
     return encode(command);
@@ -117,6 +121,10 @@ void print_documents() {
   print_document<EvacuationRecord>("evacuation/a", to_json);
   print_document<NoticeRecord>("notices", to_json);
   print_document<ApiSetting>("settings/apis/a", to_json);
+  print_document<JobNetworkRecord>("job-network/a", to_json);
+  print_document<SizeLimitsRecord>("settings/size-limits", to_json);
+  print_document<VolumeBackupHistory>("volume-backups/a", to_json);
+  print_document<VolumeRecovery>("volume-recovery/a", to_json);
   print_document<MigrationRecord>("migration/a", encode_migration);
   print_document<PoolRecord>(std::string(PoolRecord::prefix) + "a", encode_pool_document);
   print_document<PoolStatusRecord>(std::string(PoolStatusRecord::prefix) + "a",
