@@ -1,6 +1,7 @@
 // A program that includes <cluster/fields.hpp> has all its names. It only needs to compile.
 #include <cluster/fields.hpp>
 #include <cluster/log.hpp>
+#include <type_traits>
 
 enum class Side : std::uint8_t { left, right };
 template <>
@@ -16,7 +17,7 @@ static_assert(!cluster::HasWords<int>);
 constexpr cluster::FieldNote note = (1 | cluster::named("one") | cluster::may_be_empty).note;
 static_assert(note.name == "one" && note.is_lenient);
 static_assert(cluster::added_later.is_added && cluster::any_amount.is_lenient);
-static_assert(sizeof(cluster::NotedMember<int>) > 0);
+static_assert(std::is_class_v<cluster::NotedMember<int>>);
 
 struct Point {
   int x = 0;

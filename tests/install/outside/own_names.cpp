@@ -1,8 +1,9 @@
 // A program that uses the log may have these names itself. It only needs to compile.
 #include <cluster/log.hpp>
+#include <type_traits>
 
 // This header alone declares the interfaces of a state.
-static_assert(sizeof(cluster::ReplicatedState) > 0 && sizeof(cluster::DurableState) > 0);
+static_assert(std::is_base_of_v<cluster::ReplicatedState, cluster::DurableState>);
 
 #include <cluster/allocator.hpp>
 #include <cluster/formation.hpp>
