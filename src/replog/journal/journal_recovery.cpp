@@ -74,10 +74,11 @@ class JournalReader {
                                           "; this program knows format " +
                                           std::to_string(format_version)};
     }
-    const Identity& mine = options_.identity;
-    bool is_ours = !mine.cluster ||
-                   (header.cluster == mine.cluster.value() &&
-                    header.member == mine.member.value() && header.incarnation == mine.incarnation);
+    const Identity& mine = options_.identity;  // An incarnation of 0 accepts any.
+    bool is_ours =
+        !mine.cluster ||
+        (header.cluster == mine.cluster.value() && header.member == mine.member.value() &&
+         (mine.incarnation == 0 || header.incarnation == mine.incarnation));
     if (is_ours && header.sequence == sequence) return {};
     return Error{Errc::corrupt,
                  path +

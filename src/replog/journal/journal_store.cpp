@@ -85,7 +85,10 @@ class JournalStore final : public Store {
 };
 
 Result<void> JournalStore::open(bool is_new) {
-  auto recovered = recover_journal(*folder_, {.identity = identity_});
+  // An earlier attempt that stopped before it wrote the identity has drawn another incarnation.
+  Identity expected = identity_;
+  if (is_new) expected.incarnation = 0;
+  auto recovered = recover_journal(*folder_, {.identity = expected});
   if (!recovered) return std::move(recovered).error();
   if (recovered->fatal) return *recovered->fatal;
   if (is_new && recovered->groups > 1) {

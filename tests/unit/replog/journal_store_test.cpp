@@ -268,6 +268,22 @@ TEST_CASE("a journal of many segments is known by its catalogs", "[replog][journ
   }
 }
 
+TEST_CASE("a journal without an identity starts anew only if it was never used",
+          "[replog][journal]") {
+  Journal journal;
+  const bool is_used = GENERATE(false, true);
+  if (is_used) fill(journal, 1, 3);
+  journal.store.reset();
+  Identity next = mine;
+  ++next.incarnation;
+
+  const auto opened =
+      open_journal_on(std::make_unique<FaultyFolder>(journal.disk), next, true, small());
+
+  REQUIRE(opened.has_value() == !is_used);
+  if (is_used) CHECK_THAT(opened.error().context, Contains("beside a journal that was in use"));
+}
+
 TEST_CASE("a segment that is cut short is never taken for the end", "[replog][journal]") {
   Journal journal;
   fill(journal, 1, 20);
