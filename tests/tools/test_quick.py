@@ -73,10 +73,13 @@ class Quick(unittest.TestCase):
 
     def test_a_bug_fails_the_near_tests_and_nothing_else_is_built(self):
         self.put("src/a/f01.cpp", "int f1() { return 2; }\n")
-        self.assertEqual({"unit_a: short", "system_a"}, self.quick(code=1))
+        self.assertEqual({"unit_a: short"}, self.quick(code=1))
         self.assertIn("1 long cases are left to the complete run", self.output)
         self.assertIn("checks: --preset dev --no-sim --changed=HEAD", self.output)
-        self.assertTrue(self.output.endswith("1 passed, 1 failed\n"), self.output)
+        self.assertTrue(self.output.endswith("0 passed, 1 failed\n"), self.output)
+        self.put("src/a/f01.cpp", "int f1() { return 2 - 1; }\n")
+        self.assertEqual({"unit_a: short", "system_a"}, self.quick())
+        self.assertTrue(self.output.endswith("2 passed, 0 failed\n"), self.output)
         self.assertFalse((self.root / "build/dev/unit_b").exists())
 
     def test_edited_and_new_sources_are_compiled_alone_until_a_complete_run(self):

@@ -1,7 +1,7 @@
 """Selects the tests that lie near changed files, for `tools/test --quick`.
 
   quick.py targets BUILD REVISION   takes the changed sources out of their unity groups, and prints what to build
-  quick.py tests BUILD REVISION     after that build, prints an argument for `ctest -I`
+  quick.py tests BUILD REVISION     after that build, prints an argument for `ctest -I` for each round of tests
 
 Near a file are the tests that tests/quick.txt names for it, and those that are made of it.
 """
@@ -113,14 +113,16 @@ class Selection:
         return (not is_case or seconds.get(test.name, 0) <= CASE_SECONDS_MAX
                 or test.name.partition(": ")[2][:40] in self.edited_text)
 
-    def numbers(self) -> set[int]:
+    def rounds(self) -> list[set[int]]:
+        """Cases of programs come first, because a system test that fails often waits for its deadline."""
         seconds, near = durations.read(), self.program_tests()
         short = [test for test in near if self.is_short_or_edited(test, seconds)]
         if len(short) < len(near):
             print(f"{len(near) - len(short)} long cases are left to the complete run", file=sys.stderr)
         for word in unknown_words(self.words, self.tests):
             print(f"{quick_table.TABLE} names {word}, for which this build has no test", file=sys.stderr)
-        return {test.number for test in short + self.named_tests()}
+        first = {test.number for test in short}
+        return [first, {test.number for test in self.named_tests()} - first]
 
 
 def main(step: str, build: str, revision: str) -> None:
@@ -131,8 +133,9 @@ def main(step: str, build: str, revision: str) -> None:
     if step == "targets":
         separate(build, changed)
         print(*sorted(Selection(build, changed).targets()))
-    elif numbers := Selection(build, changed).numbers():
-        print("0,0,0", *sorted(numbers), sep=",")
+    else:
+        for numbers in filter(None, Selection(build, changed).rounds()):
+            print("0,0,0", *sorted(numbers), sep=",")
 
 
 if __name__ == "__main__":
