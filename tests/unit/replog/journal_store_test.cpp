@@ -287,7 +287,7 @@ TEST_CASE("a journal without an identity starts anew only if it was never used",
 TEST_CASE("a segment that is cut short is never taken for the end", "[replog][journal]") {
   Journal journal;
   fill(journal, 1, 20);
-  const std::string name = GENERATE(first_segment, std::string("000000000002.segment"));
+  const std::string name = GENERATE(true, false) ? first_segment : "000000000002.segment";
   const std::size_t written = journal.bytes(name).find_last_not_of('\0') / 4096 * 4096 + 4096;
   const std::size_t size = GENERATE(0u, 100u, 4096u, 8192u, 8292u, 12288u, 20000u);
   CAPTURE(name, size);
