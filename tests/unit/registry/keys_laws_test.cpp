@@ -283,6 +283,7 @@ TEST_CASE("no command does more than its limits", "[registry][keys]") {
   limits.operations_max = 4;
   limits.lease_keys_max = 2;
   limits.value_size_max = 8;
+  CHECK(Keys(limits)(put(std::string(limits.key_size_max, 'k'), "12345678")));
   Keys keys(limits);
   CHECK(keys(put("a", "123456789")).error().code == Errc::too_large);
   CHECK(keys(put(std::string(5000, 'k'), "")).error().code == Errc::too_large);
