@@ -25,7 +25,7 @@ class CliNode : public CLI::App {
 
   // Like `App::parse`, but each value reaches its option as it is written. Call it only once.
   void parse_literally(std::vector<std::string> words);
-  std::vector<std::string> unused_words() const;  // Those that no option or argument has taken.
+  std::vector<std::string> unused_words() const;  // No option or argument has taken these.
   // After parsing, gives the values of another command's option to one of this program.
   static void copy_values(const CLI::Option& from, CLI::Option& to);
 

@@ -12,7 +12,7 @@
 namespace cluster::calls {
 namespace {
 
-// One that was stopped on purpose looks the same, so it matters only if a route depends on it.
+// An ingress may have been stopped on purpose, so it matters only if a route depends on it.
 bool is_missed(const wire::IngressReport& ingress, const wire::InstanceRows& routes) {
   return std::ranges::any_of(routes.exposed, [&](const wire::ExposedService& route) {
     return have_common_group(route.expose.groups, ingress.groups) &&

@@ -1,4 +1,4 @@
-// What the leader knows of ingresses, from their reports. Pure.
+// The leader keeps the last report of each ingress here. Pure.
 //
 // None of this is stored: running ingresses report to a new leader within seconds.
 #pragma once

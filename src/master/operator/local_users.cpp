@@ -27,7 +27,7 @@ bool is_local_user(const ClusterState& state, const std::string& name) {
 
 }  // namespace
 
-// Those who log in with a provider need tokens for the command line. So it takes a token that
+// Users who log in with a provider need tokens for the command line. So it takes a token that
 // somebody else has made, for a name that is no address.
 bool shows_local_user(const TokenRecord& token) {
   return token.principal.find('@') == std::string::npos && token.made_by != token.principal &&

@@ -49,7 +49,7 @@ constexpr std::string_view command_options =
     "value var var-file verbose version volume volumes voters vxlan-port wait weight who "
     "wireguard-port witness workload wrap-docker yes zk ";
 
-// What follows a dot is the key of a value, as in "param.date".
+// The text after a dot is the key of a value, as in "param.date".
 std::string plain_option_name(std::string_view name) {
   std::string plain = lower_case(name.substr(0, name.find('.')));
   std::erase_if(plain, [](char one) { return one == '-' || one == '_'; });

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t read_at_once = 8u << 20;
 
-// What the kept entries tell about a replica.
+// The kept entries show these facts about a replica.
 struct Traces {
   bool of_witness = false;
   bool of_data = false;        // It has data, or a role that keeps data.

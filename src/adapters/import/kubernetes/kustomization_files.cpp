@@ -82,7 +82,7 @@ class KustomizedFiles {
   }
 
  private:
-  // One that was found below another counts only if that lists it.
+  // A kustomization below another counts only if the outer one lists it.
   std::vector<const InputFile*> find_roots() const {
     std::vector<const InputFile*> all;
     for (const InputFile& file : request_.files) {

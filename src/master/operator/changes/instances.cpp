@@ -90,7 +90,7 @@ void Instances::on(Request request, Reply reply) {
   if (!waits_) return reply(wire::AdminRedirect{master_.leader()});
   const auto& get = request.body.get<wire::GetInstances>();
   if (get.ingress) {
-    // Whoever may only view services must not reserve ports.
+    // A caller that may only view services must not reserve ports.
     if (is_for_ingress(registry_.state(), request.caller, get))
       ingresses_.on(host_.now(), *get.ingress);
     return reply(wire::InstanceRows{});
