@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::uint32_t segment_magic = 0x4753'4a43;  // "CJSG"
 constexpr std::uint32_t group_magic = 0x5247'4a43;    // "CJGR"
+constexpr std::uint32_t seal_magic = 0x4c53'4a43;     // "CJSL"
+constexpr std::size_t seal_offset = sector_bytes;
 constexpr std::size_t payload_alignment = 8;
 constexpr std::uint8_t bare_bit = 0x80;
 
@@ -25,6 +27,18 @@ std::uint32_t checksum_of(const T& record) {
 std::uint32_t checksum_of(const Row& row, ByteView payload) {
   ByteView head(reinterpret_cast<const char*>(&row), sizeof(row) - sizeof(row.checksum));
   return crc32c(payload, crc32c(head));
+}
+
+struct Seal {
+  std::uint32_t checksum = 0;
+  std::uint32_t magic = seal_magic;
+  std::uint64_t nonce = 0;  // Nonce of the sealed segment.
+};
+
+Seal seal_of(const SegmentHeader& header) {
+  Seal seal{.nonce = header.nonce};
+  seal.checksum = checksum_of(seal);
+  return seal;
 }
 
 std::size_t aligned(std::size_t bytes, std::size_t to) { return (bytes + to - 1) / to * to; }
@@ -192,6 +206,17 @@ std::optional<SegmentHeader> parse_segment_header(ByteView block) {
     if (header.magic == segment_magic && header.checksum == checksum_of(header)) return header;
   }
   return std::nullopt;
+}
+
+void add_seal(const SegmentHeader& header, char* block) {
+  const Seal seal = seal_of(header);
+  std::memcpy(block + seal_offset, &seal, sizeof(seal));
+}
+
+bool has_seal(const SegmentHeader& header, ByteView block) {
+  const Seal seal = seal_of(header);
+  return block.size() >= block_bytes &&
+         std::memcmp(block.data() + seal_offset, &seal, sizeof(seal)) == 0;
 }
 
 std::optional<GroupHeader> parse_group_header(ByteView bytes, std::uint64_t nonce,

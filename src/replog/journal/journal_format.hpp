@@ -19,7 +19,7 @@
 
 namespace cluster::replog::journal {
 
-inline constexpr std::size_t block_bytes = 4096;  // Blocks are written whole, and never twice.
+inline constexpr std::size_t block_bytes = 4096;  // Blocks are written whole.
 inline constexpr std::size_t sector_bytes = 512;  // A sector reaches the disk whole or not at all.
 inline constexpr std::uint32_t format_version = 1;
 
@@ -162,6 +162,11 @@ class GroupWriter {
 
 void finish(SegmentHeader&, char* block);  // Writes both copies of the header into a zeroed block.
 std::optional<SegmentHeader> parse_segment_header(ByteView block);
+
+// A seal in block 0 records that the next segment is durably in use, so a journal never ends with a
+// sealed segment. It has a sector of its own: adding it changes no sector of the headers.
+void add_seal(const SegmentHeader&, char* block);
+bool has_seal(const SegmentHeader&, ByteView block);
 
 // Parse the header at the beginning of a group, or its copy in the group's last block. They return
 // it only if it is sound, has this nonce, and is consistent for a segment of `segment_blocks`.

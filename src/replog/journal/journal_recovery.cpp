@@ -28,7 +28,10 @@ class JournalReader {
   Result<Recovery> run() {
     if (auto listed = list(); !listed) return std::move(listed).error();
     if (auto found = find_last(); !found) return std::move(found).error();
-    if (!last_) return std::move(recovery_);
+    if (!last_) {
+      if (!options_.is_new && !recovery_.fatal) fail_for_lost_end();
+      return std::move(recovery_);
+    }
     take_state();
     if (recovery_.fatal && !options_.reads_everything) return std::move(recovery_);
     if (auto read = read_sealed(); !read) return std::move(read).error();
@@ -38,6 +41,7 @@ class JournalReader {
       fail("the newest list of members cannot be read", segment_name(last_), 0);
     }
     if (auto looked = look_at_next(); !looked) return std::move(looked).error();
+    check_seals();
     return std::move(recovery_);
   }
 
@@ -178,7 +182,8 @@ class JournalReader {
               folder_.path(file) + ", offset " + std::to_string(offset) + ": " + what +
                   ". A promise may have been lost with it, so this replica must not vote again: "
                   "remove this member and add a new one with an empty directory (`cluster members "
-                  "remove`, `cluster members add`). `cluster log verify` shows all of the damage"};
+                  "remove`, `cluster members add`). `cluster log verify` shows all of the damage. "
+                  "If the directory is an incomplete copy, copy it again instead"};
   }
 
   void find_configuration(const SegmentScan& scan, ByteView segment) {
@@ -401,6 +406,21 @@ class JournalReader {
       if (!is_known) dirty.push_back(sequence);
     }
     return {};
+  }
+
+  void check_seals() {
+    for (const auto& [sequence, segment] : recovery_.segments) {
+      const OpenedSegment& opened = opened_.at(sequence);
+      if (!has_seal(*opened.header, opened.head.view())) {
+        recovery_.unsealed.push_back(*opened.header);
+      } else if (sequence == last_ && !recovery_.fatal) {
+        fail_for_lost_end();
+      }
+    }
+  }
+
+  void fail_for_lost_end() {
+    fail("this segment and all after it are missing or empty", segment_name(last_ + 1), 0);
   }
 
   Folder& folder_;

@@ -38,6 +38,9 @@ struct LastGroup {
 struct Recovery {
   // Segments in use, by sequence; empty: the journal is new.
   std::map<std::uint64_t, Segment> segments;
+  // Headers of the segments without a seal, in order: the last one, and those whose successor was
+  // started just before a crash or by an earlier release.
+  std::vector<SegmentHeader> unsealed;
   State state;
   Bytes configuration;  // Encoded; empty if there is none.
   Index index;
@@ -59,6 +62,7 @@ struct Recovery {
 struct RecoveryOptions {
   Identity identity;              // Segments of another identity are an error; all 0: accept any.
   bool reads_everything = false;  // Read every group and payload, even if a catalog describes them.
+  bool is_new = false;            // The directory has no identity yet, so it needs no segment.
 };
 
 Result<Recovery> recover_journal(Folder&, const RecoveryOptions&);

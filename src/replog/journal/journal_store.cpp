@@ -56,6 +56,7 @@ class JournalStore final : public Store {
   Result<void> wipe(File&, std::uint64_t from, std::uint64_t to);
   Result<void> make_first();
   Result<void> start_segment(GroupWriter* group, GroupHeader* header);
+  Result<void> seal_full_segments();
   void gather(const std::vector<Change>&);
   Result<void> write_group(GroupHeader&);
   void place(GroupHeader&, std::uint32_t block, std::uint64_t nonce) const;
@@ -77,6 +78,7 @@ class JournalStore final : public Store {
   State next_;
   Bytes next_configuration_;
   LastGroup last_;
+  std::vector<SegmentHeader> unsealed_;  // The last one belongs to the active segment.
   std::uint32_t end_block_ = 1;
   std::uint64_t oldest_needed_ = 1;
 
@@ -88,7 +90,7 @@ Result<void> JournalStore::open(bool is_new) {
   // An earlier attempt that stopped before it wrote the identity has drawn another incarnation.
   Identity expected = identity_;
   if (is_new) expected.incarnation = 0;
-  auto recovered = recover_journal(*folder_, {.identity = expected});
+  auto recovered = recover_journal(*folder_, {.identity = expected, .is_new = is_new});
   if (!recovered) return std::move(recovered).error();
   if (recovered->fatal) return *recovered->fatal;
   if (is_new && recovered->groups > 1) {
@@ -96,12 +98,6 @@ Result<void> JournalStore::open(bool is_new) {
                                     " is missing beside a journal that was in use; it must "
                                     "not vote: remove the member and add a new one with an "
                                     "empty directory"};
-  }
-  if (!is_new && recovered->segments.empty()) {
-    return Error{Errc::corrupt, folder_->path(segment_name(1)) +
-                                    " and all after it are missing; what this replica promised is "
-                                    "lost, so it must not vote: remove the member and add a new "
-                                    "one with an empty directory"};
   }
   if (is_new) {
     for (auto& [sequence, segment] : recovered->segments) {
@@ -123,6 +119,8 @@ Result<void> JournalStore::open(bool is_new) {
   contents_.index = std::move(recovered->index);
   contents_.state = recovered->state;
   contents_.configuration = recovered->configuration;
+  unsealed_ = std::move(recovered->unsealed);
+  if (auto sealed = seal_full_segments(); !sealed) return sealed;
   last_ = recovered->last;
   end_block_ = recovered->end_block;
   oldest_needed_ = contents_.state.oldest_segment;
@@ -249,6 +247,8 @@ Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header
                 start_.data() + (1 + head_blocks) * block_bytes);
   }
   if (auto written = (*file)->write_durably(0, start_.view()); !written) return written;
+  unsealed_.push_back(segment);
+  if (auto sealed = seal_full_segments(); !sealed) return sealed;
   std::unique_lock lock(contents_.mutex);
   contents_.segments[sequence] = {.sequence = sequence,
                                   .nonce = segment.nonce,
@@ -257,6 +257,23 @@ Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header
                                   .positions = {},
                                   .written_end = 1 + head_blocks};
   end_block_ = 1 + head_blocks;
+  return {};
+}
+
+// Seals all segments before the active one. Call it when the active one is durable, and before
+// anything in it is acknowledged.
+Result<void> JournalStore::seal_full_segments() {
+  while (unsealed_.size() > 1) {
+    SegmentHeader& header = unsealed_.front();
+    BlockBuffer block(1);
+    finish(header, block.data());
+    add_seal(header, block.data());
+    // Unlike `write_durably`, these calls leave the active segment as the file that is kept open.
+    File& file = *contents_.segments.at(header.sequence).file;
+    if (auto written = file.write(0, block.view()); !written) return written;
+    if (auto synced = file.sync(); !synced) return synced;
+    unsealed_.erase(unsealed_.begin());
+  }
   return {};
 }
 

@@ -74,8 +74,9 @@ Result<void> inspect_journal(const std::string& path, InspectionDepth depth,
         *folder, {.identity = {}, .reads_everything = depth == InspectionDepth::complete});
   };
   auto recovery = read();
-  // The process that uses the directory may create, rename and remove files meanwhile.
-  for (int again = 0; !recovery && inspection.is_in_use && again < looks_again_max; ++again) {
+  // The process that uses the directory may create, seal, rename and remove files meanwhile.
+  for (int again = 0; inspection.is_in_use && again < looks_again_max; ++again) {
+    if (recovery && !recovery->fatal) break;
     recovery = read();
   }
   if (!recovery) return std::move(recovery).error();

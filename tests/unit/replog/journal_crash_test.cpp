@@ -64,6 +64,15 @@ class History {
     return true;
   }
 
+  // Removes a random file and all that sort after it, like an interrupted copy.
+  void lose_newest_files() {
+    auto at = disk_.names.begin();
+    std::advance(at, random_.below(disk_.names.size()));
+    disk_.names.erase(at, disk_.names.end());
+    disk_.durable_names = disk_.names;
+    may_be_damaged = true;
+  }
+
   // Opens the journal and compares its content. Returns false if the replica cannot continue or
   // does not exist yet.
   bool open() {
@@ -190,6 +199,21 @@ TEST_CASE("a journal on a disk that flips bits reports what it lost, or stops",
   CHECK(damages > 50);
   CHECK(stops > 5);
   CHECK(stops < 390);
+}
+
+TEST_CASE("a journal that loses its newest files after power cuts is complete, or stops",
+          "[replog][journal][crash]") {
+  int stops = 0;
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+    INFO("seed " << seed);
+    History history(seed);
+    for (std::uint64_t i = 0; i <= seed % 4; ++i) history.round();
+    history.lose_newest_files();
+    stops += history.open() ? 0 : 1;
+    CHECK(history.damages == 0);
+  }
+  CHECK(stops > 100);
+  CHECK(stops < 380);  // The others have lost only spares and ready segments.
 }
 
 TEST_CASE("a segment whose header was lost is never taken for one that was not used",

@@ -1,6 +1,9 @@
 // Tests how a journal handles each kind of damage.
 #include "replog/journal/journal_store.hpp"
 
+#include <filesystem>
+
+#include "replog/journal/journal_keeper.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "tests/unit/replog/faulty_files.hpp"
 #include "tests/unit/replog/store_model.hpp"
@@ -62,6 +65,9 @@ void fill(Journal& journal, std::uint64_t from, std::uint64_t to, std::size_t si
         {PutEntry{entry(at, ballot(at), std::string(size, static_cast<char>('a' + at % 26)))}});
   }
 }
+
+// Leaves a segment as a crash before its seal does, or as release 1.0.0 wrote it.
+void remove_seal(std::string& segment) { std::fill_n(segment.begin() + 512, 512, '\0'); }
 
 }  // namespace
 
@@ -167,11 +173,18 @@ TEST_CASE(
   };
 
   SECTION("what was written with it may have been cut off by the crash, as a whole") {
+    journal.change(first_segment, remove_seal);
     lose_header();
     auto recovered = journal.open();
     REQUIRE(recovered.has_value());
     CHECK(recovered->entries.back().position == Position(first_in_it - 1));
     CHECK(journal.bytes("000000000002.segment").find_first_not_of('\0') == std::string::npos);
+  }
+  SECTION("the seal of the segment before shows that the write was completed") {
+    lose_header();
+    auto recovered = journal.open();
+    REQUIRE_FALSE(recovered.has_value());
+    CHECK_THAT(recovered.error().context, Contains("000000000002.segment"));
   }
   SECTION("one group more was durable only after it") {
     fill(journal, at, at + 1);
@@ -305,6 +318,49 @@ TEST_CASE("a segment that is cut short is never taken for the end", "[replog][jo
     CHECK(recovered.error().code == Errc::corrupt);
     CHECK_THAT(recovered.error().context, Contains(name) && Contains("cut short"));
   }
+}
+
+TEST_CASE("a journal that lacks its newest segments does not open", "[replog][journal]") {
+  Journal journal;
+  fill(journal, 1, 50);  // The last entry is in the fourth segment.
+  const std::uint64_t first_lost = GENERATE(1u, 2u, 3u, 4u);
+  const bool is_zeroed = GENERATE(false, true);
+  const bool is_upgraded = GENERATE(false, true);
+  CAPTURE(first_lost, is_zeroed, is_upgraded);
+  if (is_upgraded) {
+    for (std::uint64_t at = 1; at < 4; ++at) journal.change(journal::segment_name(at), remove_seal);
+    CHECK(differs(journal.open().value(), journal.model).empty());
+  }
+  journal.store.reset();
+  journal.disk.restart();
+  for (std::uint64_t at = first_lost; journal.disk.names.contains(journal::segment_name(at));
+       ++at) {
+    const std::string name = journal::segment_name(at);
+    journal.change(name, [](std::string& bytes) { std::ranges::fill(bytes, '\0'); });
+    if (!is_zeroed) journal.disk.names.erase(name);
+  }
+
+  auto recovered = journal.open();
+
+  REQUIRE_FALSE(recovered.has_value());
+  CHECK(recovered.error().code == Errc::corrupt);
+  CHECK_THAT(recovered.error().context, Contains(journal::segment_name(first_lost)) &&
+                                            Contains("missing or empty") &&
+                                            Contains("copy it again"));
+  CHECK(journal.disk.operations == 0);  // Nothing was changed, so the copy can be completed.
+}
+
+TEST_CASE("an inspection reports a journal without any segment", "[replog][inspection]") {
+  TemporaryFolder folder;
+  commit(*open_or_fail(folder / "log", StoreKind::journal), {SetPromise{ballot(7)}});
+  REQUIRE(std::filesystem::remove(folder / ("log/" + first_segment)));
+
+  auto found = inspect_directory(folder / "log",
+                                 GENERATE(InspectionDepth::quick, InspectionDepth::complete));
+
+  REQUIRE(found.has_value());
+  REQUIRE(found->fatal.has_value());
+  CHECK_THAT(found->fatal->context, Contains(first_segment) && Contains("missing"));
 }
 
 TEST_CASE("a segment that has lost only unused blocks is used to its end", "[replog][journal]") {
