@@ -4,17 +4,15 @@
 There a source can use what an earlier one has declared or included, which breaks every other build.
 """
 import concurrent.futures
-import json
 import os
-import re
+import pathlib
 import shlex
 import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import compile_commands
 import tree
-
-SOURCE = re.compile(r'^#include "([^"]+\.cpp)"', re.M)
 
 
 def problems_of(entry: dict[str, str], source: str) -> list[str]:
@@ -32,11 +30,9 @@ def check(build: str) -> list[str]:
     commands = os.path.join(build, "compile_commands.json")
     if not os.path.exists(commands):
         return [f"{commands} is missing: run tools/test first"]
-    with open(commands, encoding="utf-8") as file:
-        units = [entry for entry in json.load(file) if "/Unity/" in entry["file"]]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = [pool.submit(problems_of, entry, source)
-                   for entry in units for source in SOURCE.findall(tree.read(build, os.path.abspath(entry["file"])))]
+        results = [pool.submit(problems_of, entry, source) for source, entry in compile_commands.read(pathlib.Path(commands))
+                   if compile_commands.is_unity(entry) and source.endswith(".cpp")]
     return [problem for result in results for problem in result.result()]
 
 

@@ -8,7 +8,6 @@ cache directory, so a fresh clone has them too. The files of the last release ha
 """
 import concurrent.futures
 import hashlib
-import json
 import os
 import pathlib
 import re
@@ -18,7 +17,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import sources
+import compile_commands
 import tree
 
 PROGRAM = shutil.which("clang-tidy-19") or shutil.which("clang-tidy")
@@ -27,13 +26,8 @@ FOREIGN_ERROR = re.compile(r"\S*/capnp/blob\.h:.*invalid operands")
 
 
 def commands_by_source(database: pathlib.Path) -> dict[str, str]:
-    commands = {}
-    for entry in json.loads(database.read_text()):
-        file = entry["file"]
-        for source in sources.SOURCE.findall(pathlib.Path(file).read_text()) if "/Unity/" in file else [file]:
-            if source.endswith(".cpp"):
-                commands[os.path.realpath(source)] = entry["command"]
-    return commands
+    return {os.path.realpath(source): entry["command"] for source, entry in compile_commands.read(database)
+            if source.endswith(".cpp")}
 
 
 def nearest_command(path: pathlib.Path, commands: dict[str, str]) -> str:

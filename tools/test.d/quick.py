@@ -20,11 +20,13 @@ import affected
 import durations
 import quick_table
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "check.d"))
+import compile_commands  # noqa: E402
+
 # Longer cases of the programs in the table are left to the complete run.
 CASE_SECONDS_MAX = 3
 # The files of these folders make their own tests.
 OWN_PROGRAMS = ("tests/", "examples/", "bench/")
-UNITY_SOURCE = re.compile(r'^#include "([^"]+)"', re.M)
 
 
 @dataclasses.dataclass
@@ -52,12 +54,8 @@ def unknown_words(words: set[str], tests: list[Test]) -> list[str]:
 
 
 def targets_by_source(build: str) -> dict[str, str]:
-    targets = {}
-    for entry in json.loads(pathlib.Path(build, "compile_commands.json").read_text(encoding="utf-8")):
-        file, target = entry["file"], re.findall(r"CMakeFiles/([^/]+)\.dir/", entry["command"])[-1]
-        for source in UNITY_SOURCE.findall(pathlib.Path(file).read_text(encoding="utf-8")) if "/Unity/" in file else [file]:
-            targets[os.path.relpath(source)] = target
-    return targets
+    return {os.path.relpath(source): re.findall(r"CMakeFiles/([^/]+)\.dir/", entry["command"])[-1]
+            for source, entry in compile_commands.read(pathlib.Path(build, "compile_commands.json"))}
 
 
 def separate(build: str, changed: set[str]) -> None:
