@@ -1,4 +1,6 @@
 """A cluster's state is backed up while it changes, restored elsewhere, and shown as it was."""
+import base64
+import glob
 import json
 import os
 import shutil
@@ -111,6 +113,32 @@ class BackupTest(unittest.TestCase):
         # there.
         jobs = {row["id"] for row in ask(endpoint, "jobs")}
         self.assertEqual(jobs, {row["id"] for row in told[0]["jobs"]})
+
+    def test_a_directory_without_its_newest_segments_is_refused_until_they_are_back(self):
+        base = self.folder()
+        cluster = Cluster("--masters", "1", "--agents", "0", "--insecure")
+        self.addCleanup(cluster.remove)
+        directory = f"{cluster.directory}/master-1"
+        for _ in range(22):  # These fill more than one segment.
+            value = base64.b64encode(os.urandom(700_000)).decode()
+            program("kv", "put", "--dir", cluster.directory, "key", "-", input=value, check=True)
+        cluster("down", "--keep", check=True)
+        first, *later = sorted(glob.glob(f"{directory}/*.segment"))
+
+        for lost in (later, [first]):
+            for path in lost:
+                shutil.move(path, base)
+            for command in (("log", "verify"), ("log", "replay"), ("backup", f"{base}/no", "--stopped"), ("recover",),
+                            ("doctor",), ("master", "--insecure", "--dir")):
+                done = program(*command, directory)
+                self.assertEqual(done.returncode, 1, command)
+                self.assertIn(os.path.basename(lost[0]), done.stdout + done.stderr, command)
+        self.assertFalse(os.path.exists(f"{base}/no"))
+
+        for path in glob.glob(f"{base}/*.segment"):
+            shutil.move(path, directory)
+        cluster.up()
+        self.assertTrue(program("kv", "get", "--dir", cluster.directory, "--raw", "key", check=True).stdout == value)
 
     def test_a_stopped_master_is_backed_up_and_tells_what_changed_between_two_positions(self):
         base = self.folder()
