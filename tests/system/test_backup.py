@@ -46,6 +46,13 @@ def replayed(directory, *arguments):
     return json.loads(program("log", "replay", directory, "--json", *arguments, check=True).stdout)
 
 
+def put_large(cluster):
+    """Sets `key` to a value of almost 1 MB. Returns the value and its revision."""
+    value = base64.b64encode(os.urandom(700_000)).decode()
+    done = program("kv", "put", "--dir", cluster.directory, "--json", "key", "-", input=value, check=True)
+    return value, json.loads(done.stdout)["revision"]
+
+
 class BackupTest(unittest.TestCase):
     def folder(self):
         base = tempfile.mkdtemp(prefix="cluster-backup-")
@@ -120,8 +127,7 @@ class BackupTest(unittest.TestCase):
         self.addCleanup(cluster.remove)
         directory = f"{cluster.directory}/master-1"
         for _ in range(22):  # These fill more than one segment.
-            value = base64.b64encode(os.urandom(700_000)).decode()
-            program("kv", "put", "--dir", cluster.directory, "key", "-", input=value, check=True)
+            value, _revision = put_large(cluster)
         cluster("down", "--keep", check=True)
         first, *later = sorted(glob.glob(f"{directory}/*.segment"))
 
@@ -139,6 +145,31 @@ class BackupTest(unittest.TestCase):
             shutil.move(path, directory)
         cluster.up()
         self.assertTrue(program("kv", "get", "--dir", cluster.directory, "--raw", "key", check=True).stdout == value)
+
+    def test_verify_reports_a_damaged_or_missing_snapshot(self):
+        cluster = Cluster("--masters", "1", "--agents", "0", "--insecure")
+        self.addCleanup(cluster.remove)
+        directory = f"{cluster.directory}/master-1"
+        for _ in range(200):
+            revision = put_large(cluster)[1]
+            program("kv", "compact", "--dir", cluster.directory, str(revision), check=True)
+            if not os.path.exists(f"{directory}/000000000001.segment"):  # Only a snapshot has its entries now.
+                break
+        cluster("down", "--keep", check=True)
+        program("log", "verify", directory, check=True)
+        [snapshot] = glob.glob(f"{directory}/snapshots/*.snapshot")
+
+        def overwrite(path):
+            with open(path, "r+b") as file:
+                file.write(b"damaged")
+
+        for damage, files in ((overwrite, [snapshot]), (lambda path: os.truncate(path, 1000), [snapshot]), (os.remove, [])):
+            damage(snapshot)
+            done = program("log", "verify", "--json", directory)
+            self.assertEqual(done.returncode, 1, done.stdout)
+            found = json.loads(done.stdout)
+            self.assertEqual([one["file"] for one in found["damage"]], files)
+            self.assertIn("no sound snapshot", found["fatal"])
 
     def test_a_stopped_master_is_backed_up_and_tells_what_changed_between_two_positions(self):
         base = self.folder()

@@ -1,11 +1,16 @@
 #include "replog/recovery/inspection.hpp"
 
+#include <algorithm>
+#include <filesystem>
 #include <limits>
 #include <utility>
 
+#include "base/text/hex.hpp"
 #include "replog/journal/journal_disk.hpp"
 #include "replog/journal/journal_view.hpp"
+#include "replog/recovery/new_cluster.hpp"
 #include "replog/storage/lmdb_store.hpp"
+#include "replog/storage/snapshot_files.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -131,6 +136,27 @@ Result<void> inspect_lmdb(const std::string& path, InspectionDepth depth, Inspec
   return {};
 }
 
+// Reports damaged snapshots, and the lack of one that the log needs.
+Result<void> inspect_snapshots(const std::string& path, Inspection& inspection) {
+  const std::string folder = path + "/snapshots";
+  const auto sound = list_snapshots(folder);
+  if (!sound) return sound.error();
+  std::error_code missing;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, missing)) {
+    const auto is_this = [&](const auto& one) { return entry.path().stem() == hex_of(one.id); };
+    if (entry.path().extension() != ".snapshot" || std::ranges::any_of(*sound, is_this)) continue;
+    inspection.damage.push_back(
+        {.file = entry.path().string(), .what = "the snapshot is damaged or cut short"});
+  }
+  const Recovered& recovered = inspection.recovered;
+  const bool is_reached = !sound->empty() && sound->front().end >= recovered.kept_from;
+  if (is_reached || inspection.fatal || !check_not_witness(path, *inspection.store, recovered))
+    return {};
+  if (auto elsewhere = has_state_elsewhere(path, *inspection.store, recovered); !elsewhere)
+    inspection.fatal = std::move(elsewhere).error();
+  return {};
+}
+
 }  // namespace
 
 Result<Inspection> inspect_directory(const std::string& path, InspectionDepth depth) {
@@ -144,6 +170,9 @@ Result<Inspection> inspect_directory(const std::string& path, InspectionDepth de
   inspection.is_in_use = is_directory_in_use(path);
   auto looked = directory->kind == StoreKind::lmdb ? inspect_lmdb(path, depth, inspection)
                                                    : inspect_journal(path, depth, inspection);
+  // A running member replaces its snapshots at any time.
+  if (looked && depth == InspectionDepth::complete && !inspection.is_in_use)
+    looked = inspect_snapshots(path, inspection);
   if (!looked) return std::move(looked).error();
   return inspection;
 }

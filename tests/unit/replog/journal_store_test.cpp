@@ -363,6 +363,27 @@ TEST_CASE("an inspection reports a journal without any segment", "[replog][inspe
   CHECK_THAT(found->fatal->context, Contains(first_segment) && Contains("missing"));
 }
 
+TEST_CASE("an inspection misses a snapshot only if the member must have one",
+          "[replog][inspection]") {
+  TemporaryFolder folder;
+  Identity identity = mine;
+  identity.content = GENERATE(LogContent::registry, LogContent::unknown);
+  const MemberRole role = GENERATE(MemberRole::voter, MemberRole::witness);
+  const StoreKind kind = GENERATE(StoreKind::journal, StoreKind::lmdb);
+  const Member leader{.id = NodeId(1), .incarnation = 1, .endpoint = {"h", 1}};
+  const Member self{
+      .id = mine.member, .incarnation = mine.incarnation, .role = role, .endpoint = {"h", 2}};
+  commit(*open_store(folder / "log", identity, kind, test_bytes_max).value(),
+         {SetConfiguration{Configuration(Position(1), {leader, self}, NodeId(9))},
+          SetChosenEnd{Position(5), 1}, TruncatePrefix{Position(5), 1}});
+
+  auto found = inspect_directory(folder / "log", InspectionDepth::complete);
+
+  REQUIRE(found.has_value());
+  CHECK(found->fatal.has_value() ==
+        (identity.content == LogContent::registry && role == MemberRole::voter));
+}
+
 TEST_CASE("a segment that has lost only unused blocks is used to its end", "[replog][journal]") {
   Journal journal;
   fill(journal, 1, 4);
