@@ -1,7 +1,5 @@
 #include "replog/recovery/inspection.hpp"
 
-#include <algorithm>
-#include <filesystem>
 #include <limits>
 #include <utility>
 
@@ -141,12 +139,16 @@ Result<void> inspect_snapshots(const std::string& path, Inspection& inspection) 
   const std::string folder = path + "/snapshots";
   const auto sound = list_snapshots(folder);
   if (!sound) return sound.error();
-  std::error_code missing;
-  for (const auto& entry : std::filesystem::directory_iterator(folder, missing)) {
-    const auto is_this = [&](const auto& one) { return entry.path().stem() == hex_of(one.id); };
-    if (entry.path().extension() != ".snapshot" || std::ranges::any_of(*sound, is_this)) continue;
-    inspection.damage.push_back(
-        {.file = entry.path().string(), .what = "the snapshot is damaged or cut short"});
+  if (has_directory(folder)) {
+    const auto files = journal::open_folder(folder, journal::Access::read_only);
+    auto names = files->list();
+    if (!names) return std::move(names).error();
+    for (const SnapshotOffered& one : *sound) std::erase(*names, hex_of(one.id) + ".snapshot");
+    for (const std::string& name : *names) {
+      if (!name.ends_with(".snapshot")) continue;
+      inspection.damage.push_back(
+          {.file = files->path(name), .what = "the snapshot is damaged or cut short"});
+    }
   }
   const Recovered& recovered = inspection.recovered;
   const bool is_reached = !sound->empty() && sound->front().end >= recovered.kept_from;
