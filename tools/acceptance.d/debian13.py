@@ -34,7 +34,8 @@ def run(_build: pathlib.Path, cache: installation.Cache) -> None:
         root.clone()
         demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo" + NO_SERVERS)
         print(demo.splitlines()[-1])
-        root.run("tools/setup --build", "/src/tools/setup --build")
+        # Without the programs of agents, the system tests of networks and the ingress would be skipped.
+        root.run("tools/setup --build --runtime", "/src/tools/setup --build --runtime")
         root.install(*TEST_PACKAGES)
         targets = root.run("configuring the tests", "cd /src; cmake --preset dev; ninja -C build/dev -t targets all")
         root.run("building the tests",
