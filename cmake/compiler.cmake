@@ -28,6 +28,12 @@ if(CLUSTER_WERROR STREQUAL "TESTED" AND NOT "${os_ID} ${os_VERSION_ID}" MATCHES 
 endif()
 if(CLUSTER_WERROR)
   add_compile_options($<${is_cxx}:-Werror>)
+  # These depend on inlining, and so on the members of a unity group. Only gcc 12 compiles every change.
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    foreach(warning array-bounds free-nonheap-object maybe-uninitialized stringop-overflow stringop-overread)
+      add_compile_options($<${is_gcc}:-Wno-error=${warning}>)
+    endforeach()
+  endif()
 endif()
 if(CLUSTER_SANITIZE)
   add_compile_options(-fsanitize=${CLUSTER_SANITIZE} -fno-omit-frame-pointer)

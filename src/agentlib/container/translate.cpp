@@ -195,7 +195,8 @@ class Translator {
       plan_.groups = map_image_ids(groups);
     } else {
       // The machine's files belong to the machine's ids.
-      plan_.users = plan_.groups = {{.inside = 0, .outside = 0, .count = UINT32_MAX}};
+      const std::vector<IdRange> all{{.inside = 0, .outside = 0, .count = UINT32_MAX}};
+      plan_.users = plan_.groups = all;
     }
   }
 
