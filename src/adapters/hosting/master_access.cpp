@@ -50,6 +50,7 @@ MasterAccess::MasterAccess(const gateway::MasterParts& parts, gateway::Admission
       tls_(std::move(tls)),
       logger_(parts.host.logger().with_part("apis")),
       parts_(parts),
+      streams_(std::make_unique<gateway::MasterStreamGuard>(parts)),
       keys_(connect({}, [this](runtime::Host&) { return trusted_backend(); })) {}
 
 void MasterAccess::leave() {
@@ -57,6 +58,7 @@ void MasterAccess::leave() {
     if (const auto connection = weak.lock()) connection->close();
   }
   clients_.clear();
+  streams_.reset();
   parts_.reset();
 }
 

@@ -14,6 +14,7 @@
 #include "client/connection.hpp"
 #include "cluster/client.hpp"
 #include "node/gateway/http_api.hpp"
+#include "node/gateway/stream_guard.hpp"
 
 namespace cluster::hosting {
 
@@ -24,6 +25,7 @@ class MasterAccess {
   // These are for the node thread.
   void leave();  // Ends all calls. Later ones fail with `closed`.
   void close_idle_clients();
+  gateway::MasterStreamGuard& streams() { return *streams_; }  // Valid until `leave`.
   // Returns a client that finds the leader from any master. The requests of one caller share its
   // connections and its exec sessions, as long as somebody keeps the pointer.
   Result<std::shared_ptr<Client>> client_for(const Caller& sender, bool is_plain);
@@ -61,6 +63,7 @@ class MasterAccess {
   const std::optional<Tls> tls_;
   const Logger logger_;
   std::optional<gateway::MasterParts> parts_;
+  std::unique_ptr<gateway::MasterStreamGuard> streams_;
   std::vector<std::weak_ptr<calls::Connection>> connections_;
   const std::shared_ptr<calls::Connection> keys_;
   std::map<std::pair<std::string, bool>, CachedClient> clients_;  // By token and `is_plain`.

@@ -1,5 +1,7 @@
 // Serves one request of an optional API on its own thread.
+#include <algorithm>
 #include <exception>
+#include <map>
 #include <utility>
 
 #include "adapters/hosting/enabled_api.hpp"
@@ -28,7 +30,10 @@ class ServedRequest final : public Exchange {
       : enabled_(enabled),
         master_(enabled.master),
         request_(std::move(request)),
-        transfer_(std::make_shared<Transfer>(std::move(reply), request_.incoming, stop_)) {}
+        transfer_(std::make_shared<Transfer>(
+            gateway::observe_stream(std::move(reply),
+                                    [this](const auto& stream) { guard(stream); }),
+            request_.incoming, stop_)) {}
 
   void run() {
     const std::stop_callback on_disabled(enabled_.stop.get_token(), [&] { stop_.request_stop(); });
@@ -141,7 +146,20 @@ class ServedRequest final : public Exchange {
                               !master_.tls() && !is_loopback(Endpoint{request_.address, 0}));
   }
 
-  // The token is verified each time, so that removing it also ends streams.
+  // A stream ends with the token, or with any right that its request has needed.
+  void guard(const std::weak_ptr<http::HttpStream>& stream) const {
+    static_cast<void>(master_.with_master([&](const MasterParts& parts) {
+      const auto has_rights = [&replica = parts.registry,
+                               used = used_rights_](const Caller& caller) {
+        return std::ranges::all_of(*used, [&](const auto& one) {
+          return check_project_right(replica.state(), caller, one.first, one.second).has_value();
+        });
+      };
+      master_.streams().add(stream, sender_, has_rights);
+      return Result<void>();
+    }));
+  }
+
   Result<void> require_for(const ProjectRecord& project, Right right) const {
     if (project.name.empty()) return Error{Errc::permission, "this request concerns no project"};
     return master_.with_master([&](const MasterParts& parts) -> Result<void> {
@@ -149,6 +167,7 @@ class ServedRequest final : public Exchange {
       if (!caller) return caller.error();
       const auto allowed = check_project_right(parts.registry.state(), *caller, right, project);
       if (!allowed) return audited(parts, *caller, allowed.error());
+      used_rights_->try_emplace(right, project);
       return right == Right::run ? check_unfenced(parts, project.name) : Result<void>();
     });
   }
@@ -201,6 +220,8 @@ class ServedRequest final : public Exchange {
   const std::shared_ptr<Transfer> transfer_;
   Caller sender_;  // It still has its token.
   ProjectRecord project_;
+  using UsedRights = std::map<Right, ProjectRecord>;  // Node thread only.
+  const std::shared_ptr<UsedRights> used_rights_ = std::make_shared<UsedRights>();
   bool is_authenticated_ = false;
   bool is_stream_ = false;
 };

@@ -15,6 +15,7 @@
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
+#include "node/gateway/authentication.hpp"
 #include "runtime/http/parameters.hpp"
 #include "runtime/http/warning.hpp"
 
@@ -76,7 +77,7 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
     if (kind == "events") {
       return events_.open(call->reply->stream({.content_type = "text/event-stream",
                                                .headers = {{"Cache-Control", "no-store"}}}),
-                          call->caller, values_of(call->request, "event_type"),
+                          gateway::caller_of(call->request), values_of(call->request, "event_type"),
                           call->request.address);
     }
     Page page = page_for(call->path, call->request);

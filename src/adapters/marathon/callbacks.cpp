@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/state/revoked_users.hpp"
+
 namespace cluster::marathon {
 namespace {
 
@@ -12,6 +14,17 @@ constexpr Duration rest_min = std::chrono::seconds(1);
 constexpr Duration rest_max = std::chrono::minutes(1);
 
 }  // namespace
+
+std::vector<Callback> active_callbacks(const ClusterState& state, WallTime now) {
+  std::vector<Callback> all = documents::marathon_callbacks.find(state).or_empty();
+  std::erase_if(all, [&](const Callback& one) {
+    if (one.token.empty())
+      return state.documents().contains(registry::revoked_user_document(one.principal));
+    const TokenRecord* token = state.tokens().get(one.token);
+    return token == nullptr || token->expires_at <= now;
+  });
+  return all;
+}
 
 EventCallbacks::EventCallbacks(runtime::Host& host, services::HttpClient http)
     : host_(host), logger_(host.logger().with_part("marathon")), http_(std::move(http)) {}

@@ -19,6 +19,9 @@
 
 namespace cluster::marathon {
 
+// Returns the stored callbacks without those whose token or user is revoked or has expired.
+std::vector<Callback> active_callbacks(const ClusterState&, WallTime now);
+
 // Node thread only.
 class EventCallbacks {
  public:

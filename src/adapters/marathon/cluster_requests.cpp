@@ -8,13 +8,14 @@
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::marathon {
 
 void MarathonApi::respond_subscriptions(const Call& call) const {
-  const auto callbacks = documents::marathon_callbacks.find(parts_.registry.state());
+  const auto callbacks = active_callbacks(parts_.registry.state(), parts_.host.wall_now());
   Json urls = Json::array();
-  for (const Callback& one : callbacks.or_empty()) urls.push_back(one.url);
+  for (const Callback& one : callbacks) urls.push_back(one.url);
   call.reply->respond(answer({{"callbackUrls", std::move(urls)}}));
 }
 
@@ -31,9 +32,12 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
     return call->reply->respond(refusal(501, "This master cannot send requests; use /v2/events"));
   }
   const auto parameter = request.parameters.find("callbackUrl");
+  const Caller sender = gateway::caller_of(request);
+  const auto token = registry::parse_token(sender.token);
   const Callback callback{.url = parameter == request.parameters.end() ? "" : parameter->second,
                           .principal = call->caller.name,
-                          .groups = call->caller.groups};
+                          .groups = call->caller.groups,
+                          .token = std::string(token ? token->id : "")};
   auto on_done = lifeline_.guard([this, call, callback, is_new](const Result<void>& result) {
     if (!result) return call->reply->respond(refusal(result.error(), call->caller));
     const AppEvent event{
@@ -45,15 +49,17 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
     page["timestamp"] = operators::iso_text(parts_.host.wall_now());
     call->reply->respond(answer(page));
   });
+  const auto edit = [callback, is_new, parts = parts_](std::string_view text) {
+    if (!is_new) return remove_callback(text, callback.url);
+    // Callbacks that have ended must not fill the list.
+    const auto active = active_callbacks(parts.registry.state(), parts.host.wall_now());
+    return add_callback(callbacks_text(active), callback);
+  };
   change_document(parts_,
                   {.document = callbacks_document,
                    .what = is_new ? "send events to a callback URL" : "remove a callback URL",
                    .caller = call->caller,
-                   .edit =
-                       [callback, is_new](std::string_view text) {
-                         return is_new ? add_callback(text, callback)
-                                       : remove_callback(text, callback.url);
-                       }},
+                   .edit = edit},
                   std::move(on_done));
 }
 

@@ -14,6 +14,7 @@
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/revoked_users.hpp"
 #include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {
@@ -188,6 +189,7 @@ KnownApps compare(const Reading& reading, const KnownApps& before, std::vector<A
 
 MarathonEvents::MarathonEvents(const gateway::MasterParts& parts)
     : parts_(parts),
+      guard_(parts),
       callbacks_(parts.host, parts.http),
       look_alarm_(parts.host.make_alarm([this] { look(); })),
       beat_alarm_(parts.host.make_alarm([this] { beat(); })) {
@@ -210,9 +212,8 @@ void MarathonEvents::begin() {
 
 void MarathonEvents::read_callbacks() {
   const ClusterState& state = parts_.registry.state();
-  const auto callbacks = documents::marathon_callbacks.find(state);
   const bool had_listeners = has_listeners();
-  callbacks_.set(callbacks.or_empty(), [&](const Callback& callback) {
+  callbacks_.set(active_callbacks(state, parts_.host.wall_now()), [&](const Callback& callback) {
     return registry::AccessControl(state).rights_of(
         {.name = callback.principal, .groups = callback.groups});
   });
@@ -221,7 +222,7 @@ void MarathonEvents::read_callbacks() {
   look_soon();
 }
 
-void MarathonEvents::open(std::shared_ptr<gateway::HttpStream> stream, const Caller& caller,
+void MarathonEvents::open(std::shared_ptr<gateway::HttpStream> stream, const Caller& sender,
                           std::vector<std::string> types, const std::string& from) {
   if (listeners_.size() >= listeners_max) {
     listeners_.front().stream->close();
@@ -232,13 +233,16 @@ void MarathonEvents::open(std::shared_ptr<gateway::HttpStream> stream, const Cal
   auto on_gone = lifeline_.guard([this, id] { drop(id); });
   stream->on_closed([&host = parts_.host, on_gone = std::move(on_gone)] { host.post(on_gone); });
   stream->write(":\n\n");  // So that the client sees the response at once.
-  listeners_.push_back(
-      {.id = id,
-       .stream = std::move(stream),
-       .caller = caller,
-       .rights = registry::AccessControl(parts_.registry.state()).rights_of(caller),
-       .types = std::move(types),
-       .from = from});
+  const auto rights = std::make_shared<registry::CallerRights>();
+  guard_.add(stream, sender, [this, rights](const Caller& caller) {
+    *rights = registry::AccessControl(parts_.registry.state()).rights_of(caller);
+    return rights->allows_some(Right::view);
+  });
+  listeners_.push_back({.id = id,
+                        .stream = std::move(stream),
+                        .rights = rights,
+                        .types = std::move(types),
+                        .from = from});
   send({.type = "event_stream_attached", .fields = {{"remoteAddress", from}}});
   look_soon();
 }
@@ -259,28 +263,19 @@ void MarathonEvents::send(const AppEvent& event) {
   for (const std::string& service : event.services) {
     services.push_back(registry::object_of_service(parts_.registry.state(), service));
   }
+  if (!callbacks_.empty()) read_callbacks();  // A token may have expired.
   callbacks_.send(json, [&](const auto& rights) { return may_see(rights, services); });
   for (auto one = listeners_.begin(); one != listeners_.end();) {
     const bool is_wanted =
         (one->types.empty() || std::ranges::find(one->types, event.type) != one->types.end()) &&
-        may_see(one->rights, services);
+        may_see(*one->rights, services);
     const bool is_open = !is_wanted || one->stream->write(text);
     one = is_open ? std::next(one) : listeners_.erase(one);
   }
 }
 
-// Also ends the streams of callers who have lost their token.
 void MarathonEvents::beat() {
-  for (auto one = listeners_.begin(); one != listeners_.end();) {
-    const auto caller = parts_.master.identify(one->caller);
-    if (!caller) {
-      one->stream->close();
-      one = listeners_.erase(one);
-      continue;
-    }
-    one->rights = registry::AccessControl(parts_.registry.state()).rights_of(*caller);
-    one = one->stream->write(":\n\n") ? std::next(one) : listeners_.erase(one);
-  }
+  std::erase_if(listeners_, [](const Listener& one) { return !one.stream->write(":\n\n"); });
   if (!callbacks_.empty()) read_callbacks();
   if (has_listeners()) beat_alarm_->set(parts_.host.now() + beat_pause);
 }
@@ -288,10 +283,10 @@ void MarathonEvents::beat() {
 void MarathonEvents::on_applied(const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
-    if (event.kind == Kind::document_changed && event.document == callbacks_document &&
-        parts_.master.is_leading()) {
-      read_callbacks();
-    }
+    const bool concerns_callbacks = event.kind == Kind::access_changed ||
+                                    event.document == callbacks_document ||
+                                    event.document.starts_with(registry::revoked_user_document(""));
+    if (concerns_callbacks && parts_.master.is_leading()) read_callbacks();
     if (!has_listeners()) continue;
     if (event.kind == Kind::task_launched || event.kind == Kind::task_ended) {
       const TaskRecord* task = parts_.registry.state().find(event.task);

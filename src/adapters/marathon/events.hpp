@@ -17,6 +17,7 @@
 #include "master/state/access_control.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/gateway/http.hpp"
+#include "node/gateway/stream_guard.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::marathon {
@@ -50,9 +51,9 @@ class MarathonEvents {
  public:
   explicit MarathonEvents(const gateway::MasterParts&);
 
-  // `types` selects events; empty: all. `from` is the client's address.
-  void open(std::shared_ptr<gateway::HttpStream>, const Caller&, std::vector<std::string> types,
-            const std::string& from);
+  // `types` selects events; empty: all. `from` is the client's address, and `sender` has its token.
+  void open(std::shared_ptr<gateway::HttpStream>, const Caller& sender,
+            std::vector<std::string> types, const std::string& from);
   void on_report(const TaskKey&, const TaskStatus&);
   void send(const AppEvent&);
   void on_removal(const std::string& service, const std::string& deployment);
@@ -61,8 +62,7 @@ class MarathonEvents {
   struct Listener {
     std::uint64_t id = 0;
     std::shared_ptr<gateway::HttpStream> stream;
-    Caller caller;
-    registry::CallerRights rights;
+    std::shared_ptr<registry::CallerRights> rights;  // The guard keeps them current.
     std::vector<std::string> types;
     std::string from;
   };
@@ -77,6 +77,7 @@ class MarathonEvents {
   void drop(std::uint64_t id);
 
   gateway::MasterParts parts_;
+  gateway::MasterStreamGuard guard_;
   std::list<Listener> listeners_;
   EventCallbacks callbacks_;  // Only while this master leads.
   std::uint64_t last_id_ = 0;

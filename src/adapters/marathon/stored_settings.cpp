@@ -41,14 +41,6 @@ std::string problem_of_url(std::string_view url) {
   return is_printable ? "" : "callbackUrl has spaces or other characters that no URL has";
 }
 
-std::string text_of(const std::vector<Callback>& callbacks) {
-  Json all = Json::object();
-  for (const Callback& one : callbacks) {
-    all[one.url] = {{"principal", one.principal}, {"groups", one.groups}};
-  }
-  return printed(all);
-}
-
 }  // namespace
 
 GroupDependencies read_groups(std::string_view text) {
@@ -85,11 +77,22 @@ std::vector<Callback> read_callbacks(std::string_view text) {
   for (const auto& [url, owner] : stored.items()) {
     if (!owner.is_object()) continue;
     const Json principal = owner.value("principal", Json());
+    const Json token = owner.value("token", Json());
     callbacks.push_back({.url = url,
                          .principal = principal.is_string() ? principal.get<std::string>() : "",
-                         .groups = texts_in(owner.value("groups", Json()))});
+                         .groups = texts_in(owner.value("groups", Json())),
+                         .token = token.is_string() ? token.get<std::string>() : ""});
   }
   return callbacks;
+}
+
+std::string callbacks_text(const std::vector<Callback>& callbacks) {
+  Json all = Json::object();
+  for (const Callback& one : callbacks) {
+    all[one.url] = {{"principal", one.principal}, {"groups", one.groups}};
+    if (!one.token.empty()) all[one.url]["token"] = one.token;
+  }
+  return printed(all);
 }
 
 Result<std::string> add_callback(std::string_view text, const Callback& callback) {
@@ -102,7 +105,7 @@ Result<std::string> add_callback(std::string_view text, const Callback& callback
     return Error{Errc::invalid_argument, "there are 50 callback URLs already; remove one first"};
   }
   callbacks.push_back(callback);
-  return text_of(callbacks);
+  return callbacks_text(callbacks);
 }
 
 Result<std::string> remove_callback(std::string_view text, const std::string& url) {
@@ -110,7 +113,7 @@ Result<std::string> remove_callback(std::string_view text, const std::string& ur
   if (std::erase_if(callbacks, [&](const Callback& one) { return one.url == url; }) == 0) {
     return Error{Errc::not_found, "there is no callback URL '" + url + "'"};
   }
-  return text_of(callbacks);
+  return callbacks_text(callbacks);
 }
 
 }  // namespace cluster::marathon

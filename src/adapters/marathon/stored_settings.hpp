@@ -37,9 +37,11 @@ struct Callback {
   std::string url{};
   std::string principal{};  // Empty: somebody who has not logged in.
   std::vector<std::string> groups{};
+  std::string token{};  // The id of the access token that has subscribed, if any.
   friend bool operator==(const Callback&, const Callback&) = default;
 };
 std::vector<Callback> read_callbacks(std::string_view text);
+std::string callbacks_text(const std::vector<Callback>&);
 
 // Returns the changed text. Adding fails if the URL is not valid, or if there are too many.
 Result<std::string> add_callback(std::string_view text, const Callback&);

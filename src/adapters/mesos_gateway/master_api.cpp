@@ -17,8 +17,10 @@
 #include "agentlib/limits/machine.hpp"
 #include "cluster/text.hpp"
 #include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
 #include "node/gateway/authentication.hpp"
 #include "node/gateway/on_server.hpp"
+#include "node/gateway/stream_guard.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -86,6 +88,7 @@ class MesosMasterApi final : public HttpApi {
   }
 
   void serve(const MasterParts& parts) override {
+    streams_.emplace(parts);
     tools_ = std::make_unique<MasterEndpoints>(
         MasterEndpointParts{
             .host = parts.host,
@@ -121,6 +124,7 @@ class MesosMasterApi final : public HttpApi {
     groups_.reset();
     run_on_server(context_->server, [this] { used_tools_ = nullptr; });
     tools_.reset();
+    streams_.reset();
   }
 
   void on_leader(const LeaderNews& news) override {
@@ -144,6 +148,7 @@ class MesosMasterApi final : public HttpApi {
       if (!scheduler_) return reply->respond(refusal(503, "The master is starting"));
       return scheduler_->handle(std::move(request), std::move(reply));
     }
+    reply = guarded(std::move(reply), caller_of(request));
     if (used_tools_ != nullptr && used_tools_->handle(request, reply)) return;
     if (path == "/version") {
       return reply->respond({.content_type = "application/json",
@@ -153,12 +158,25 @@ class MesosMasterApi final : public HttpApi {
                                           : refusal(404, "No such endpoint"));
   }
 
+  // Schedulers need no guard: they are sessions of the master, which ends them with an error.
+  std::shared_ptr<HttpReply> guarded(std::shared_ptr<HttpReply> reply, Caller sender) {
+    return observe_stream(std::move(reply), [this, sender = std::move(sender)](const auto& stream) {
+      context_->node->run([this, sender, stream](const MasterParts* parts) {
+        if (parts == nullptr) return;
+        streams_->add(stream, sender, [&replica = parts->registry](const Caller& caller) {
+          return registry::AccessControl(replica.state()).allows(caller, Right::view, {});
+        });
+      });
+    });
+  }
+
   const ApiContext* context_ = nullptr;
   MasterFacts facts_;  // Does not change once the server runs.
 
   // These are used on the node thread.
   std::unique_ptr<zookeeper::MasterRegistration> registration_;  // None without ZooKeeper.
   LeaderNews latest_news_;
+  std::optional<MasterStreamGuard> streams_;
   std::unique_ptr<MasterEndpoints> tools_;
   std::unique_ptr<TaskGroups> groups_;
   std::unique_ptr<MaintenanceWatch> maintenance_;

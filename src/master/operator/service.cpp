@@ -78,6 +78,40 @@ std::vector<Endpoint> master_listeners(Service& service, const std::vector<Peer>
   return endpoints;
 }
 
+// Returns the rights that the caller has for anything at all.
+Rights held_rights(const ClusterState& state, const Caller& caller) {
+  const registry::CallerRights rights = registry::AccessControl(state).rights_of(caller);
+  Rights held;
+  for (std::size_t i = 0; i < right_count; ++i) {
+    if (rights.allows_some(static_cast<Right>(i))) held.add(static_cast<Right>(i));
+  }
+  return held;
+}
+
+// A query that waits for news must not get those from after its sender has lost access. The
+// request is admitted, and `sender` still has its token.
+Reply checked_after_wait(runtime::Host& host, const ServiceParts& parts,
+                         const runtime::Lifeline& lifeline, const Caller& sender,
+                         const Request& request, Reply reply) {
+  if (sender.token.empty() && (sender.is_trusted || is_agent(sender))) return reply;
+  const wire::RequestDescriptor kind = wire::describe_request(request.body);
+  if (!kind.is_read_only || kind.wait <= Duration()) return reply;
+  const Rights before = held_rights(parts.registry.state(), request.caller);
+  auto conclude = lifeline.guard([&parts, sender, request, before, reply](wire::AdminBody news) {
+    const ClusterState& state = parts.registry.state();
+    const auto caller = parts.master.identify(sender);
+    // The news may be that the object is gone, and then no grant for its role would cover it.
+    if (caller && held_rights(state, *caller) == before) return reply(std::move(news));
+    Request again = request;
+    const auto admitted = admit(again, caller, state);
+    reply(admitted ? std::move(news) : wire::Failure{admitted.error()});
+  });
+  return [&host, reply, conclude](wire::AdminBody response) {
+    if (response.is<wire::Failure, wire::AdminRedirect>()) return reply(std::move(response));
+    host.post([next = conclude, news = std::move(response)]() mutable { next(std::move(news)); });
+  };
+}
+
 }  // namespace
 
 Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts parts,
@@ -178,6 +212,7 @@ void Service::handle(Request request, Reply reply) {
                 handle(std::move(request), reply);
               }));
         }
+        reply = checked_after_wait(host_, parts_, lifeline_, sender, request, std::move(reply));
         if (request.body.is<wire::GetChanges>()) {
           return changes_.on(std::move(request), std::move(reply));
         }
@@ -227,6 +262,7 @@ void Service::answer_here(Request request, Reply reply, bool is_current) {
     return reply(wire::MetricsAnswer{parts_.metrics ? parts_.metrics() : Metrics{}});
   }
   if (registry::is_about_keys(body)) {
+    reply = checked_after_wait(host_, parts_, lifeline_, sender, request, std::move(reply));
     return parts_.keys->answer(body, [reply = std::move(reply)](Result<wire::AdminBody> result) {
       reply(result ? *std::move(result) : wire::Failure{std::move(result).error()});
     });

@@ -3,6 +3,7 @@
 // Callers need rights, about which the agent asks the leading master.
 #include <utility>
 
+#include "agentlib/access_gate.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "api/wire/member_messages.hpp"
 #include "cluster/gateway.hpp"
@@ -11,6 +12,7 @@
 #include "node/gateway/http_api.hpp"
 #include "node/gateway/on_server.hpp"
 #include "node/gateway/own_address.hpp"
+#include "node/gateway/stream_guard.hpp"
 #include "node/gateway/web/metrics_page.hpp"
 #include "runtime/http/server.hpp"
 
@@ -56,6 +58,7 @@ class HttpAgentGateway final : public AgentGateway {
   void serve(Agent& agent, const AgentOptions& of_agent) override {
     agent_ = &agent;
     host_ = &agentlib::AgentParts::host(agent);
+    streams_.emplace(*host_);
     if (api_) {
       api_->serve({.agent = agent,
                    .options = of_agent,
@@ -73,6 +76,7 @@ class HttpAgentGateway final : public AgentGateway {
     if (agent_ == nullptr) return;
     if (server_) run_on_server(*server_, [this] { is_serving_ = false; });
     lifeline_ = {};
+    streams_.reset();
     if (api_) api_->leave();
     agent_ = nullptr;
   }
@@ -99,19 +103,54 @@ class HttpAgentGateway final : public AgentGateway {
                                  reply = std::move(reply), then = std::move(then)] {
       agentlib::AgentParts::check(
           *agent_, caller_of(request), right, {},
-          lifeline_.guard([this, request, reply, then](const std::string& why) {
+          lifeline_.guard([this, right, request, reply, then](const std::string& why) {
             if (!why.empty()) return reply->respond(refusal(403, why));
             if (!then) return serve_metrics(reply);
-            server_->executor()->execute(
-                [this, request = HttpRequest(request), reply, then]() mutable {
-                  if (!is_serving_) return reply->respond(refusal(503, "The agent is stopping"));
-                  then(std::move(request), reply);
-                });
+            server_->executor()->execute([this, admitted = guard_input(right, request),
+                                          to = guard_output(right, request, reply),
+                                          then]() mutable {
+              if (!is_serving_) return to->respond(refusal(503, "The agent is stopping"));
+              then(std::move(admitted), to);
+            });
           }));
     }));
   }
 
-  // Node thread only.
+  // The remaining functions are for the node thread.
+  HttpRequest guard_input(Right right, HttpRequest request) {
+    if (!request.incoming) return request;
+    const auto body = std::make_shared<RevocableBody>(request.incoming);
+    request.incoming = body;
+    end_on_refusal(body, caller_of(request), right, [this, weak = std::weak_ptr(body)] {
+      if (auto open = weak.lock()) server_->executor()->execute([open] { open->revoke(); });
+    });
+    return request;
+  }
+
+  std::shared_ptr<HttpReply> guard_output(Right right, const HttpRequest& request,
+                                          std::shared_ptr<HttpReply> reply) {
+    auto add = lifeline_.guard(
+        [this, right, sender = caller_of(request)](const std::weak_ptr<HttpStream>& stream) {
+          end_on_refusal(stream, sender, right, [stream] {
+            if (const auto open = stream.lock()) open->abort();
+          });
+        });
+    return observe_stream(std::move(reply), [host = host_, add](const auto& stream) {
+      host->post([next = add, stream]() mutable { next(stream); });
+    });
+  }
+
+  // While no master answers, the stream stays open, so that a failover kills no shell.
+  void end_on_refusal(std::weak_ptr<void> stream, Caller sender, Right right,
+                      std::function<void()> end) {
+    auto on_verdict = lifeline_.guard([end = std::move(end)](const std::string& why) {
+      if (!why.empty() && !agentlib::AccessGate::is_undecided(why)) end();
+    });
+    streams_->add(std::move(stream), [this, sender = std::move(sender), right, on_verdict] {
+      agentlib::AgentParts::check(*agent_, sender, right, {}, on_verdict);
+    });
+  }
+
   void serve_metrics(const std::shared_ptr<HttpReply>& reply) {
     agentlib::AgentParts::ask(*agent_, wire::GetMetrics{}, [reply](const wire::AdminBody& answer) {
       const auto* all = answer.get_if<wire::MetricsAnswer>();
@@ -124,6 +163,7 @@ class HttpAgentGateway final : public AgentGateway {
   const std::unique_ptr<AgentApi> api_;  // None in a build without APIs.
   const OwnNames own_names_ = own_names(options_);
   std::unique_ptr<http::HttpServer> server_;
+  std::optional<StreamGuard> streams_;
   bool is_serving_ = false;  // Used on the server's thread.
   // The server's thread uses these while `is_serving_`, except for the agent itself.
   runtime::Host* host_ = nullptr;

@@ -154,7 +154,8 @@ void ContainerSessions::on_output(const std::string& id, const wire::AdminBody& 
 }
 
 void ContainerSessions::finish(Session& session, wire::ExecOutput result) {
-  session.stream->close();
+  // The caller is checked for as long as the stream exists.
+  std::exchange(session.stream, nullptr)->close();
   session.result = std::make_shared<const wire::ExecOutput>(std::move(result));
   for (const Waiting& one : std::exchange(session.waiting, {})) {
     answer_waiting(one.format, *one.reply, *session.result);

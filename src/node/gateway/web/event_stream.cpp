@@ -88,8 +88,6 @@ void EventStreams::read_next(const std::shared_ptr<Stream>& stream) {
   if (stream->gone.stop_requested()) return;
   operators::Request request = stream->call.request_for(
       wire::GetChanges{.cursor = stream->cursor, .wait = heartbeat}, stream->gone.get_token());
-  // The token may have expired since the last answer, or was removed.
-  request.caller = stream->call.sender;
   parts_.operators.handle(
       std::move(request), [&host = parts_.host, on_answer = lifeline_.guard(
                                                     [this, stream](const wire::AdminBody& answer) {
