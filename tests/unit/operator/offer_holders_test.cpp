@@ -34,6 +34,8 @@ TEST_CASE("a task that waits for offered resources hears who has the offer", "[o
   OfferedCluster cluster("cpus:3");
   CHECK(cluster.why("cpus:2") == std::string(no_room) + ": framework Spark (f) holds offers of it");
   CHECK(cluster.why("cpus:4") == no_room);  // Even without the offer, there is no room.
+  CHECK(cluster.why("cpus:2", "no agent has that much free or reclaimable at present")
+            .ends_with("at present: framework Spark (f) holds offers of it"));
   CHECK(cluster.why("cpus:2", "launching") == "launching");
   CHECK(OfferedCluster("cpus:1").why("cpus:2") == no_room);  // It will be launched in a moment.
 }

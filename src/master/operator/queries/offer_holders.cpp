@@ -16,7 +16,7 @@ constexpr std::size_t named_max = 3;
 // Returns the place for the holders in a reason of the job scheduler, which knows no offers of
 // others (src/master/jobs/pending.cpp). 0: the task does not wait for room.
 std::size_t place_of_holders(const std::string& why) {
-  constexpr std::string_view end = "free at present";
+  constexpr std::string_view end = " at present";
   if (!why.starts_with("no agent has that much")) return 0;
   const std::size_t found = why.find(end);
   return found == std::string::npos ? 0 : found + end.size();
