@@ -105,7 +105,7 @@ class JobReader : public TomlReader {
     const std::string known_kind = lower_case(without_spaces(kind));
     if (known_kind == "service") {
       job.kind = JobKind::service;
-      may_scale_to_zero_ = use_ == JobUse::deploy;
+      may_scale_to_zero_ = use_ != JobUse::submit;
     } else if (known_kind != "batch") {
       refuse(*root.get("kind"), "kind is '" + kind + "'; write \"batch\" or \"service\"");
     }
@@ -541,7 +541,7 @@ class JobReader : public TomlReader {
       if (!is_stage_key && std::ranges::find(job_keys(), name) != job_keys().end()) {
         what = fmt::format("'{}' is a key of the job; write it above the first [[stage]]", name);
       }
-      refuse_at(key.source().begin, what);
+      return refuse_at(key.source().begin, what);
     }
   }
 

@@ -31,6 +31,7 @@ struct JobFile {
 enum class JobUse : std::uint8_t {
   deploy,  // Services must have names that `cluster deploy` takes.
   submit,  // Services are started as jobs, which may have any name.
+  any,     // Accepts what either accepts. The master checks the rest.
 };
 
 // Returns the job that `bytes` describe, with a new id. Errors begin with "NAME:LINE:COLUMN: ".

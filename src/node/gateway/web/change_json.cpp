@@ -80,7 +80,7 @@ Result<wire::DeployRequest> job_file_in(const WebCall& call, const ReadJobFile& 
 Result<wire::DeployRequest> parse_posted_job(std::string_view text,
                                              const std::map<std::string, std::string>& parameters) {
   // Jobs may have any name. Those of services are checked when they are deployed.
-  auto file = jobfile::parse_job_file(text, "job", jobfile::JobUse::submit, parameters);
+  auto file = jobfile::parse_job_file(text, "job", jobfile::JobUse::any, parameters);
   if (!file) return std::move(file).error();
   file->job.host_network_stages = std::move(file->host_network_stages);
   return wire::DeployRequest{.job = std::move(file->job),
