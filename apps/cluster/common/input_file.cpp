@@ -12,6 +12,8 @@
 namespace cluster::app {
 namespace {
 
+constexpr std::size_t input_size_max = 256u << 20;
+
 Error unreadable(const std::string& path, int why) {
   return {Errc::invalid_argument, file_name_of(path) + ": cannot be read: " + std::strerror(why)};
 }
@@ -34,10 +36,12 @@ Result<std::string> read_bytes(const std::string& path) {
   ssize_t got = 0;
   do {
     got = ::read(file, part.data(), part.size());
+    if (got > 0 && bytes.size() + static_cast<std::size_t>(got) > input_size_max) break;
     if (got > 0) bytes.append(part.data(), static_cast<std::size_t>(got));
   } while (got > 0 || (got < 0 && errno == EINTR));
   const int why = errno;
   if (file != STDIN_FILENO) ::close(file);
+  if (got > 0) return Error{Errc::too_large, file_name_of(path) + ": is larger than 256 MiB"};
   if (got < 0) return unreadable(path, why);
   return bytes;
 }

@@ -52,7 +52,7 @@ constexpr SettingFlag setting_flags[] = {
 
 Json port_value(const std::string& text) {
   const Json value = parse_json(text);
-  return value.is_discarded() ? Json(text) : value;
+  return value.is_primitive() ? value : Json(text);
 }
 
 // "8080/health", "/health" or "8080".

@@ -10,6 +10,7 @@
 #include "adapters/dcos/package.hpp"
 #include "adapters/dcos/package_service.hpp"
 #include "adapters/dcos/router.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::dcos {
 namespace {
@@ -28,6 +29,7 @@ HttpResponse json_response(const Json& body, const char* type = "application/jso
 
 // The password is an access token, which also serves as the session's token.
 std::string login_token(const HttpRequest& request) {
+  if (request.body.size() > gateway::strangers_body_max) return {};
   const auto body = marathon::parse_json(request.body);
   return body ? text_of(*body, body->contains("password") ? "password" : "token") : std::string();
 }

@@ -13,6 +13,21 @@ namespace {
 
 // Aliases repeat values, so a short file could stand for more than fits into memory.
 constexpr std::size_t repeated_max = 200'000;
+constexpr std::size_t repeated_bytes_max = 64u << 20;
+// An alias within an anchor adds its levels to those that are written.
+constexpr std::size_t aliased_levels_max = 128;
+
+// Adds the size of the value's texts and keys to `bytes`, and returns its number of levels.
+std::size_t measure_value(const Json& value, std::size_t& bytes) {
+  if (value.is_string()) bytes += value.get_ref<const std::string&>().size();
+  if (!value.is_structured()) return 0;
+  std::size_t levels = 0;
+  for (auto inner = value.begin(); inner != value.end(); ++inner) {
+    if (value.is_object()) bytes += inner.key().size();
+    levels = std::max(levels, measure_value(*inner, bytes));
+  }
+  return levels + 1;
+}
 
 // A value in quotes is a text, any other may be a number or a word such as "true".
 Json plain_scalar(std::string_view text) {
@@ -140,7 +155,7 @@ class YamlReader {
         builder_.tag(text_of(event.data.mapping_start.tag));
         return open(event, true, text_of(event.data.mapping_start.anchor));
       case YAML_SEQUENCE_END_EVENT:
-      case YAML_MAPPING_END_EVENT: return close();
+      case YAML_MAPPING_END_EVENT: return close(event);
       default: return;
     }
   }
@@ -178,7 +193,10 @@ class YamlReader {
     if (anchor == anchors_.end()) return fail(event.start_mark, "nothing is marked as &" + name);
     if (needs_key()) return fail(event.start_mark, "a key is a text");
     repeated_ += anchor->second.count;
-    if (repeated_ > repeated_max) return fail(event.start_mark, "aliases repeat too many values");
+    if (levels_.size() + measure_value(anchor->second.value, repeated_bytes_) > aliased_levels_max)
+      return fail(event.start_mark, "the values are nested too deeply");
+    if (repeated_ > repeated_max || repeated_bytes_ > repeated_bytes_max)
+      return fail(event.start_mark, "aliases repeat too many values");
     builder_.value(anchor->second.value, static_cast<int>(event.start_mark.line) + 1);
     end_value();
   }
@@ -194,11 +212,14 @@ class YamlReader {
     if (!is_open) fail(event.start_mark, "the values are nested too deeply");
   }
 
-  void close() {
+  void close(const yaml_event_t& event) {
     const Json& value = builder_.close();
     const Level level = std::move(levels_.back());
     levels_.pop_back();
     if (!level.anchor.empty()) {
+      measure_value(value, repeated_bytes_);  // An anchor is a copy too.
+      if (repeated_bytes_ > repeated_bytes_max)
+        return fail(event.start_mark, "anchors repeat too many values");
       anchors_[level.anchor] = {.value = value, .count = count() - level.count_before};
     }
     end_value();
@@ -212,6 +233,7 @@ class YamlReader {
   std::vector<Level> levels_;
   std::map<std::string, Anchor> anchors_;
   std::size_t repeated_ = 0;  // The number of values that aliases stand for.
+  std::size_t repeated_bytes_ = 0;
   std::string error_;
 };
 

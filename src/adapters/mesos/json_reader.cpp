@@ -198,9 +198,10 @@ std::string read_object(const Json& json, Message& message, int depth) {
 }  // namespace
 
 std::string read_json(std::string_view json, Message& message) {
-  const Json parsed = json_from<Json>(json);
-  if (parsed.is_discarded()) return "the text is not valid JSON";
-  std::string problem = read_object(parsed, message, 0);
+  const Result<Json> parsed = checked_json_from<Json>(json);
+  if (!parsed && parsed.error().code == Errc::too_large) return parsed.error().context;
+  if (!parsed) return "the text is not valid JSON";
+  std::string problem = read_object(*parsed, message, 0);
   return problem.starts_with(": ") ? problem.substr(2) : problem;
 }
 

@@ -11,6 +11,7 @@
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "node/gateway/agent_address.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -22,6 +23,8 @@ Right right_for(const HttpRequest& request) {
   if (endpoint.starts_with("/files/")) return Right::output;
   if (endpoint != "/api/v1") return Right::view;
   if (is_compressed(request)) return Right::view;  // `answer` asks again when it knows the call.
+  // Only commands and their input are large, and nobody has checked the sender yet.
+  if (request.body.size() > strangers_body_max) return Right::exec;
   Call call;
   if (request.incoming || read_call(request, call)) return Right::exec;
   const std::string& name = Call::Type_Name(call.type());

@@ -32,8 +32,8 @@ Result<std::string> read_job_text(const std::string& path) {
     std::clearerr(file);
     const std::size_t size = std::fread(part.data(), 1, part.size(), file);
     if (std::ferror(file) != 0 && errno != EINTR) why = errno;
-    text.append(part.data(), size);
-    if (text.size() > job_file_size_max) why = EFBIG;
+    if (text.size() + size > job_file_size_max) why = EFBIG;
+    if (why == 0) text.append(part.data(), size);
   }
   static_cast<void>(std::fclose(file));
   if (why != 0) return unreadable(why);
@@ -47,6 +47,11 @@ Result<JobSpec> JobSpec::parse(std::string_view text, const JobFileOptions& opti
       text, options.file_name.empty() ? "job" : options.file_name,
       options.any_service_name ? jobfile::JobUse::submit : jobfile::JobUse::deploy,
       options.parameters);
+  if (!file && (text.starts_with("#!") || text.find("#SBATCH") != text.npos)) {
+    return Error{file.error().code, file.error().context +
+                                        "; if this is a script, convert it with `cluster import` "
+                                        "(Slurm) or start it with `cluster run --upload`"};
+  }
   if (!file) return std::move(file).error();
   JobSpec spec = std::move(file->job);
   // Each submission gets its own id and deadline.

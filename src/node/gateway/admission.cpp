@@ -7,6 +7,16 @@
 #include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
+namespace {
+
+bool has_any_right(const registry::CallerRights& rights) {
+  for (std::size_t i = 0; i < right_count; ++i) {
+    if (rights.allows_some(static_cast<Right>(i))) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 Result<Caller> admit(HttpRequest& request, const AdmissionRules& rules, const ClusterState& state,
                      WallTime now, SecretBox* keys) {
@@ -23,6 +33,12 @@ Result<Caller> admit(HttpRequest& request, const AdmissionRules& rules, const Cl
     return Error{Errc::permission,
                  "this cluster has no permissions yet: show a certificate, or create them with "
                  "`cluster rights grant`"};
+  }
+  if (caller && request.body.size() > strangers_body_max &&
+      !has_any_right(access.rights_of(*caller))) {
+    return Error{
+        Errc::permission,
+        "a request of over 64 KiB needs the token or certificate of a user with permissions"};
   }
   return caller;
 }

@@ -14,6 +14,10 @@ namespace cluster::gateway {
 // The cookie with the token of somebody who has logged in to the web UI.
 inline constexpr std::string_view session_cookie = "cluster-session";
 
+// A body is often parsed before the permission is checked, because it names the object.
+// So this limits the body of a login, and that of a sender without any permission.
+inline constexpr std::size_t strangers_body_max = 64u << 10;
+
 // Returns the sender as the request shows it: with the token of "Authorization: Bearer", of the
 // password in "Authorization: Basic" with any user, or of the cookie. Without a token it is the
 // owner of the client's certificate, or nobody. Nothing is verified yet.

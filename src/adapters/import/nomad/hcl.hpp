@@ -107,6 +107,7 @@ class HclEvaluator {
   std::vector<std::string> pending_;  // The locals that are being evaluated.
   std::vector<std::pair<std::string, Json>> names_;
   std::vector<std::string> missing_;
+  int level_ = 0;
   std::size_t steps_ = 0;  // Counts evaluated expressions and copied values.
 };
 

@@ -11,6 +11,15 @@ using Kind = HclExpression::Kind;
 
 constexpr std::size_t hcl_steps_max = 200'000;
 constexpr std::size_t locals_depth_max = 64;
+// The parser limits one expression, but locals join several.
+constexpr int evaluation_levels_max = 200;
+
+bool is_deeper_than(const Json& value, int levels) {
+  if (!value.is_structured()) return false;
+  return levels == 0 || std::any_of(value.begin(), value.end(), [&](const Json& inner) {
+           return is_deeper_than(inner, levels - 1);
+         });
+}
 
 Error hcl_error(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
 
@@ -62,7 +71,13 @@ Json HclEvaluator::copy_of(const Json& value) {
 
 Result<Json> HclEvaluator::evaluate(const HclExpression& expression) {
   if (++steps_ > hcl_steps_max) return hcl_error("the file takes too long to evaluate");
-  return value_of(expression);
+  if (level_ == evaluation_levels_max) return hcl_error("the values are nested too deeply");
+  ++level_;
+  Result<Json> value = value_of(expression);
+  --level_;
+  if (value && is_deeper_than(*value, evaluation_levels_max))
+    return hcl_error("the values are nested too deeply");
+  return value;
 }
 
 Result<Json> HclEvaluator::value_of(const HclExpression& expression) {

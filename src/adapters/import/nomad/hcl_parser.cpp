@@ -23,6 +23,13 @@ constexpr HclOperator hcl_operators[] = {{"||", 1}, {"&&", 2}, {"==", 3}, {"!=",
                                          {"<=", 4}, {">", 4},  {"<", 4},  {"+", 5},  {"-", 5},
                                          {"*", 6},  {"/", 6},  {"%", 6}};
 
+// In "1 + 1 + 1" and "a.b.c", the tree grows although the parser does not recurse.
+bool has_excess_levels(const HclExpression& expression, int levels_left = 2 * hcl_nesting_max) {
+  return levels_left == 0 || std::ranges::any_of(expression.parts, [&](const HclExpression& part) {
+           return has_excess_levels(part, levels_left - 1);
+         });
+}
+
 class HclParser : HclScanner {
  public:
   explicit HclParser(std::string_view text) : HclScanner(text) {}
@@ -111,6 +118,7 @@ class HclParser : HclScanner {
       both.parts.push_back(std::move(left));
       both.parts.push_back(read_binary(sign->rank, depth + 1));
       left = std::move(both);
+      if (has_excess_levels(left)) fail("the expression has too many operators; split it");
     }
     return left;
   }
@@ -156,6 +164,7 @@ class HclParser : HclScanner {
       }
       outer.source = since(begin);
       value = std::move(outer);
+      if (has_excess_levels(value)) fail("the value has too many members");
     }
     return value;
   }

@@ -138,6 +138,8 @@ std::string Sessions::cookie(std::string_view name, std::string_view value, Dura
 }
 
 void Sessions::log_in(const WebCall& call) const {
+  if (call.request.body.size() > strangers_body_max)
+    return call.refuse(Errc::too_large, "a login has at most 64 KiB");
   const auto json = json_from<nlohmann::json>(call.request.body);
   const auto found = json.is_object() ? json.find("token") : json.end();
   if (found == json.end() || !found->is_string()) {
