@@ -18,6 +18,8 @@ void add_commands(CliCommand program, std::string_view only) {
       "  cluster deploy web.toml                    # `cluster submit --help` shows a job file\n"
       "  cluster tasks\n"
       "  cluster down\n\n"
+      "Jobs, services and other objects share verbs: `cluster jobs list`, `show NAME`, `remove "
+      "NAME`.\n"
       "`cluster COMMAND --help` has examples for each command.\n"
       "Exit codes: 0 done, 1 failed, 2 wrong usage. `run`, `lock` and `elect` exit with the code "
       "of\n"
@@ -37,13 +39,24 @@ void add_commands(CliCommand program, std::string_view only) {
   ADD(exec);
   ADD(kill);
   ADD(why);
+  ADD(log_in);
+  ADD(ui);
+  ADD(secrets);
+  ADD(volumes);
+  ADD(import);
+  program.group("Batch jobs");
+  ADD(job);
+  ADD(retry);
+  ADD(outputs);
+  ADD(schedules);
+  program.group("Changing a service");
+  ADD(plan);
+  ADD(service_changes);
   program.group("Operating a cluster");
   ADD(create);
   ADD(join);
   ADD(leave);
-  ADD(log_in);
   ADD(context);
-  ADD(ui);
   ADD(init);
   ADD(master);
   ADD(agent);
@@ -53,7 +66,6 @@ void add_commands(CliCommand program, std::string_view only) {
   ADD(agents);
   ADD(pools);
   ADD(doctor);
-  ADD(secrets);
   ADD(teams);
   ADD(rights);
   ADD(tokens);
@@ -68,24 +80,16 @@ void add_commands(CliCommand program, std::string_view only) {
   ADD(apis);
   ADD(restore);
   program.group("Jobs and tasks", true);
-  ADD(job);
   ADD(result);
-  ADD(outputs);
   ADD(build);
-  ADD(retry);
   ADD(mpirun);
-  ADD(schedules);
   ADD(task);
   ADD(attach);
   ADD(copy);
   ADD(top);
   ADD(usage);
-  ADD(volumes);
-  ADD(plan);
-  ADD(import);
   program.group("Services", true);
   ADD(versions);
-  ADD(service_changes);
   ADD(scaling);
   ADD(instances);
   ADD(dns);

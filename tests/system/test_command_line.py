@@ -87,7 +87,7 @@ class CommandLine(ClusterTest):
         with socket.create_server(("127.0.0.1", 0)) as silent:
             line = f"cluster services --insecure --timeout 1h -m 127.0.0.1:{silent.getsockname()[1]} "
             done = program("__complete", line, timeout=4, check=True)
-        self.assertEqual([row.split("\t")[0] for row in done.stdout.splitlines()], ["list", "remove"])
+        self.assertEqual([row.split("\t")[0] for row in done.stdout.splitlines()], ["list", "remove", "show"])
 
     def test_completion_omits_names_that_a_shell_would_interpret(self):
         job = self.cluster.submit('name = "odd $(name)"\ncpus = 0.01\ncommand = ["true"]\n')
@@ -112,6 +112,32 @@ class CommandLine(ClusterTest):
                 self.assertEqual(self.cluster(kind, check=True).stdout.split()[:2],
                                  self.cluster(kind, "list", check=True).stdout.split()[:2])
                 self.assertEqual(type(self.cluster.json(kind)), type(self.cluster.json(kind, "list")))
+
+    def test_objects_may_be_called_show(self):
+        self.deploy("show")
+        self.addCleanup(self.cluster.json, "services", "remove", "show", "--wait=5m")
+        self.assertEqual(self.services("show"), ["show"])
+        self.assertEqual(self.services("list", "show"), ["show"])
+        self.assertEqual(len(self.cluster.json("tasks", "show")), 1)
+        self.assertEqual(self.cluster.json("services", "show", "show")["name"], "show")
+
+    def test_a_wrong_command_or_option_names_the_right_one(self):
+        job = self.cluster.submit('name = "long"\ncpus = 0.01\nshell = "exec sleep 600"\n')
+        self.cluster("run", "--schedule", "@yearly", "--name", "yearly", "--", "true", check=True)
+        with open(self.cluster.base + "/job.sh", "w", encoding="utf-8") as script:
+            script.write("#!/bin/sh\n#SBATCH --time=1\necho hello\n")
+        for line, advice in {
+                "run --memory 1G -- ls -l": "did you mean --mem?", "run --gpus 1 -- true": "--resources gpus:1",
+                "run --array 1-3 -- true": "--set array=1-3", "scale --replicas=3 webshop": "no option --replicas",
+                "jobs -o json": "--json", "jobs ls": "'list'", "agents describe a": "'show'", "jobs rm a": "'remove'",
+                "schedules yearly": "'show yearly'", "schedules show yerly": "did you mean yearly?",
+                "log webshop": "cluster logs", "node ls": "cluster agents",
+                "cancel long": f"cluster kill {job}", "pause yearly": "cluster schedules pause",
+                "run -- ./job.sh": "--upload ./job.sh", "submit job.sh": "cluster import"}.items():
+            with self.subTest(line):
+                done = program(*line.split(), cwd=self.cluster.base, env=os.environ | {"CLUSTER_DIR": self.cluster.directory})
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(advice, done.stderr)
 
     def test_wait_takes_a_limit(self):
         def submit(option):

@@ -61,14 +61,17 @@ REJECTING = commands("""
 WARNING = commands("""
     agents, apis, apis enable, audit, backup-schedule, build, ca, ca show, demand, dns, doctor, elect, frameworks,
     identities, ingress, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
-    kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui""")
+    kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
+    identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
+    tokens show""")
 # Their result or their error names an object of the project.
 NAMING = commands("""
     attach, cancel, cp, deploy, exec, job, jobs remove, kill, logs, outputs, pause, promote, restart, result, resume,
     retry, rights grant, rights remove, rights revoke, rollback, run, scale, scaling, schedules pause, schedules remove,
     schedules resume, schedules run, secrets remove, secrets set, services remove, submit, task, tasks remove, usage,
     versions, volumes assign, volumes backup, volumes copy, volumes forget-backup, volumes grow, volumes move,
-    volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, why""")
+    volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, why,
+    jobs show, schedules show, secrets show, services show, tasks show, volumes show""")
 # They print this text for the project shop, and not for blog.
 SHOWING = dict.fromkeys(commands("""
     events, instances, jobs, rights, routes, schedules, secrets, services, tasks, top, volumes, volumes backups,

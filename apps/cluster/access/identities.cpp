@@ -8,6 +8,7 @@
 #include "client.hpp"
 #include "cluster/client/json.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -60,6 +61,10 @@ void add_identities(CliCommand program) {
   const CliCommand identities = program.add_kind(
       "identities", "List and revoke machines and users",
       [options] { return run_identities(*options, false); }, common);
+  add_show(identities, {.noun = "identity", .keys = {"id", "name"}},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.identities().get());
+           });
   const auto revoke = [options] { return run_identities(*options, true); };
   for (const CliCommand& command :
        {identities.add("revoke", "Lock a user or an agent out, and close its connections", revoke),

@@ -10,6 +10,7 @@
 #include "cluster/client/json.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -101,6 +102,10 @@ void add_join_tokens(CliCommand program) {
   const CliCommand tokens = program.add_kind(
       "join-tokens", "Let machines join and users log in",
       [options] { return list_join_tokens(*options); }, common);
+  add_show(tokens, {.noun = "join token", .keys = {"id"}},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.join_tokens().get());
+           });
   const CliCommand create = tokens.add("create", "Create a token, and print it once",
                                        [options] { return create_join_token(*options); });
   create.option("kind", options->kind, "Who may use it")

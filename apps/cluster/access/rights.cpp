@@ -12,6 +12,7 @@
 #include "cluster/text.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -160,6 +161,9 @@ void add_rights(CliCommand program) {
   const auto options = std::make_shared<RightsOptions>();
   const auto list = [options] { return cmd_rights(*options); };
   const CliCommand rights = program.add("rights", "Show and change permissions (RBAC)", list);
+  add_show(
+      rights, {.noun = "grant", .keys = {"principal", "id"}, .has_namesakes = true},
+      [](const Client& client, const std::string&) { return json_of_list(client.grants().get()); });
   for (const CliCommand& command :
        {rights, rights.add("list", "List them (the default subcommand)", list)}) {
     command.json(options->json);

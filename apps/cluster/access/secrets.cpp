@@ -15,6 +15,7 @@
 #include "input_file.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -132,6 +133,10 @@ void add_secrets(CliCommand program) {
   const CliCommand reseal = secrets.add("reseal", "Re-encrypt all secrets after a key rotation",
                                         [options] { return cmd_reseal_secrets(*options); });
   const CliCommand again = secrets.add("list", "List secrets without values", list);
+  add_show(secrets, {.noun = "secret", .keys = {"name"}, .is_in_project = true},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.secrets().get());
+           });
   for (const CliCommand& command : {secrets, set, remove, reseal, again}) {
     command.json(options->json);
     add_client(command, options->client);  // Accepts these options before and after the subcommand.

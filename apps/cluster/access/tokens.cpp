@@ -11,6 +11,7 @@
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -73,6 +74,9 @@ void add_tokens(CliCommand program) {
   const auto options = std::make_shared<TokensOptions>();
   const auto list = [options] { return cmd_tokens(*options); };
   const CliCommand tokens = program.add("tokens", "Create, list and revoke access tokens", list);
+  add_show(tokens, {.noun = "token", .keys = {"id"}}, [](const Client& client, const std::string&) {
+    return json_of_list(client.tokens().get());
+  });
   for (const CliCommand& command :
        {tokens, tokens.add("list", "List them (the default subcommand)", list)}) {
     command.json(options->json);

@@ -107,7 +107,7 @@ std::string unknown_argument(const CLI::App& command, const std::string& word) {
   if (!word.starts_with("-")) {
     const auto commands = names_in(command);
     if (!commands.empty() && describe_command(command).arguments.empty())
-      return unknown_command(word, commands);
+      return unknown_command(word, commands) + node_of(command).about_extra_argument;
     return "'" + word + "' is one argument too many" + node_of(command).about_extra_argument;
   }
   std::vector<std::string> known;
@@ -125,6 +125,10 @@ std::string words_of(const CLI::App& program, const CLI::ParseError& error) {
   if (lacks_value) return words.substr(0, words.find(':')) + " needs a value";
   const auto rest = node_of(program).unused_words();
   const CLI::App& command = innermost(program);
+  // An unknown option explains the other errors, because its value is taken as an argument.
+  const auto own = node_of(command).unused_words();
+  if (!own.empty() && own.front().starts_with('-') && own.front() != "--")
+    return unknown_argument(command, own.front());
   // CLI11 reports a misspelt command as a missing one.
   const bool is_about_rest =
       dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr ||
@@ -195,12 +199,13 @@ void parse_words(CliNode& program, std::vector<std::string> words) {
   if (!problem.empty()) throw CLI::ValidationError(problem);
 }
 
-// Runs a command line that is valid only if its `list` or `remove` is the name of an object:
-// `roles list --weight 2`. `failed` is the subcommand that has rejected it.
+// Runs a command line that is valid only if its `list`, `show` or `remove` is the name of an
+// object: `roles list --weight 2`. `failed` is the subcommand that has rejected it.
 std::optional<int> run_with_verb_as_name(const CLI::App& failed,
                                          const std::vector<std::string>& words) {
   const CLI::App* kind = failed.get_parent();
-  const bool is_verb = failed.get_name() == "list" || failed.get_name() == "remove";
+  const bool is_verb =
+      failed.get_name() == "list" || failed.get_name() == "show" || failed.get_name() == "remove";
   if (!is_verb || kind == nullptr || kind->get_name() != words.front()) return std::nullopt;
   const auto program = make_program();
   try {

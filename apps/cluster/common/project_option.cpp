@@ -24,7 +24,8 @@ ProjectUse project_use_of(std::string_view command) {
                  "volumes forget-backup", "volumes grow", "volumes move", "volumes protection",
                  "volumes recover", "volumes remove", "volumes remove-backups", "volumes restore",
                  "volumes snapshot", "volumes use"}) ||
-      is_one_of({"secrets set", "secrets remove", "events", "can-i", "services"});
+      is_one_of({"secrets set", "secrets remove", "events", "can-i", "services"}) ||
+      is_one_of({"jobs show", "secrets show"});
   if (takes_names) return ProjectUse::names;
   if (is_one_of({"status", "projects", "jobs", "routes", "secrets", "migrations"}) ||
       is_one_of({"quota", "quota show", "roles", "reservations", "apis env"}) ||
@@ -41,7 +42,11 @@ ProjectUse project_use_of(std::string_view command) {
       is_one_of({"kv", "kv del", "kv get", "kv leases", "kv namespaces", "kv put", "kv range",
                  "kv remove", "kv txn", "kv watch", "lock", "elect"}))
     return ProjectUse::harmless;
-  return ProjectUse::none;
+  constexpr std::string_view show = " show";
+  if (!command.ends_with(show)) return ProjectUse::none;
+  // The name selects the object, so a project that only filters the list has no effect.
+  const ProjectUse of_list = project_use_of(command.substr(0, command.size() - show.size()));
+  return of_list == ProjectUse::scope ? ProjectUse::harmless : of_list;
 }
 
 }  // namespace cluster::app

@@ -35,18 +35,56 @@ std::string command_for(std::string_view word) {
   return found == others.end() ? std::string() : std::string(found->second);
 }
 
+// Returns the subcommand for which other systems use this word, or nothing.
+std::string verb_for(std::string_view word) {
+  static const std::map<std::string_view, std::string_view> others{
+      {"create", "make"}, {"del", "remove"},  {"delete", "remove"}, {"describe", "show"},
+      {"get", "show"},    {"info", "show"},   {"inspect", "show"},  {"kill", "remove"},
+      {"ls", "list"},     {"make", "create"}, {"revoke", "remove"}, {"rm", "remove"},
+      {"status", "show"}, {"stop", "remove"}};
+  const auto found = others.find(word);
+  return found == others.end() ? std::string() : std::string(found->second);
+}
+
+// Returns what replaces an option of Docker, kubectl or Slurm, or nothing.
+std::string option_for(std::string_view name) {
+  static const std::map<std::string_view, std::string_view> others{{"--array", "--set array=1-3"},
+                                                                   {"--chdir", "--directory"},
+                                                                   {"--cpus-per-task", "--cpus"},
+                                                                   {"--format", "--json"},
+                                                                   {"--gpus", "--resources gpus:1"},
+                                                                   {"--gres", "--resources gpus:1"},
+                                                                   {"--job-name", "--name"},
+                                                                   {"--memory", "--mem"},
+                                                                   {"--mount", "--volume"},
+                                                                   {"--namespace", "--project"},
+                                                                   {"--ntasks", "--instances"},
+                                                                   {"--output", "--json"},
+                                                                   {"--publish", "--port"},
+                                                                   {"--replicas", "--instances"},
+                                                                   {"--time", "--time-max"},
+                                                                   {"--workdir", "--directory"},
+                                                                   {"-o", "--json"}};
+  const auto found = others.find(name);
+  return found == others.end() ? std::string() : std::string(found->second);
+}
+
 }  // namespace
 
 std::string unknown_command(const std::string& word, const std::vector<std::string>& known) {
   std::string meant = command_for(word);
-  if (std::ranges::find(known, meant) == known.end()) meant = nearest(word, known);
+  if (std::ranges::count(known, meant) == 0) meant = verb_for(word);
+  if (std::ranges::count(known, meant) == 0) meant = nearest(word, known);
+  if (meant.empty() && std::ranges::count(known, "show") > 0) meant = "show " + word;
   return "'" + word + "' is no command" + (meant.empty() ? "" : "; did you mean '" + meant + "'?");
 }
 
 std::string unknown_option(const std::string& word, const std::vector<std::string>& known,
                            bool runs_program) {
   const std::string name = word.substr(0, word.find('='));
-  const std::string meant = nearest(name, known);
+  std::string meant = option_for(name);
+  const bool is_offered = std::ranges::count(known, meant.substr(0, meant.find(' '))) > 0;
+  if (!is_offered || std::ranges::count(known, name) > 0) meant = nearest(name, known);
   const std::string text = "there is no option " + word;
   // An option of the chosen command stood before it.
   if (meant == name) return text + " at this place; write it after the command";

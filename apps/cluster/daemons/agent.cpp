@@ -83,6 +83,7 @@ void add_agent(CliCommand program) {
   const auto options = std::make_shared<AgentCommand>();
   const CliCommand command = program.add("agent", "Run this machine's agent, until SIGTERM",
                                          [options] { return cmd_agent(*options); });
+  command.explain_extra_argument("; `cluster agents show NAME` shows an agent");
   command.option("--masters", options->masters, "HOST:PORT of the masters, separated by commas");
   command
       .option("--dir", options->directory,

@@ -112,10 +112,11 @@ int cmd_job(const ShowJobOptions& options) {
 
 }  // namespace
 
-void add_job(CliCommand program) {
+// Adds `job` or `jobs show`.
+void add_job_details(CliCommand parent, const std::string& name) {
   const auto options = std::make_shared<ShowJobOptions>();
-  const CliCommand command = program.add("job", "Show a job, its stages and their settings",
-                                         [options] { return cmd_job(*options); });
+  const CliCommand command = parent.add(name, "Show a job, its stages and their settings",
+                                        [options] { return cmd_job(*options); });
   command.option("job", options->job, "The job's id, or its name for the latest one")
       .not_empty()
       .required();
@@ -129,5 +130,7 @@ void add_job(CliCommand program) {
       "Examples:\n  cluster job web\n  cluster job web-1f0c9a3b --json\n"
       "  cluster job web.2 --file > web.toml        # version 2 of the service web");
 }
+
+void add_job(CliCommand program) { add_job_details(program, "job"); }
 
 }  // namespace cluster::app

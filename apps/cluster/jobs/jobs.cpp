@@ -20,8 +20,11 @@ int cmd_jobs(const ListOptions& options) {
 
 }  // namespace
 
+void add_job_details(CliCommand parent, const std::string& name);  // In job.cpp.
+
 void add_jobs(CliCommand program) {
   const CliCommand jobs = add_list(program, "jobs", "List jobs and their progress", cmd_jobs);
+  add_job_details(jobs, "show");
   add_removal(jobs, "Stop a job with all its tasks; its record stays in the history",
               "  cluster jobs remove report-1f0c9a3b --wait", stop_job);
 }

@@ -156,6 +156,14 @@ void explain(const Client& client, const JobInfo& job) {
                        job.message.empty() ? "" : ": " + job.message));
 }
 
+void suggest_upload(const StageSpec& stage) {
+  if (stage.command.argv.empty() || !stage.settings.uploads.empty()) return;
+  const std::string& program = stage.command.argv.front();
+  if (program.starts_with('/') || ::access(program.c_str(), F_OK) != 0) return;
+  complain(
+      fmt::format("{0} is a file of this machine; add --upload {0} to send it along", program));
+}
+
 void warn_of_oom_kills(const Client& client, const JobInfo& job, const TaskSettings& settings) {
   const auto history = client.with({.timeout = std::chrono::seconds(2)})
                            .event_history({.job = job.id, .kind = "task_oom_killed"})
@@ -209,6 +217,7 @@ int cmd_run(const RunOptions& options) {
   const int code = (*end)->exit_code.value_or(1);
   warn_of_oom_kills(**client, **end, job->stages.front().settings);
   if (code != 0) explain(**client, **end);
+  if (code == 127) suggest_upload(job->stages.front());
   return code == 0 && options.fails_on_gap && session.has_lost_output() ? 1 : code;
 }
 

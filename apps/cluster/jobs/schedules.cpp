@@ -14,6 +14,7 @@
 #include "jobs/progress.hpp"
 #include "json.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -201,6 +202,10 @@ void add_schedules(CliCommand program) {
         command.json(options->json);
         add_client(command, options->client);
       });
+  add_show(schedules, {.noun = "schedule", .keys = {"name"}, .is_in_project = true},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.schedules().get());
+           });
   add_schedule_change(schedules, options, "pause", "Pause a schedule", cmd_pause_schedule);
   add_schedule_change(schedules, options, "resume", "Resume a schedule; missed runs are skipped",
                       cmd_resume_schedule);

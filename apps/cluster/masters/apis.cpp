@@ -13,6 +13,7 @@
 #include "cluster/client/json.hpp"
 #include "cluster/text.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -87,6 +88,9 @@ void add_apis(CliCommand program) {
   };
   const CliCommand apis = program.add_kind(
       "apis", "List the APIs for clients of Docker, ECS and DC/OS", run(list_apis), describe);
+  add_show(apis, {.noun = "API", .keys = {"name"}}, [](const Client& client, const std::string&) {
+    return json_of_list(client.apis().get());
+  });
   const CliCommand enable = apis.add(
       "enable", "Serve an API, and print the variables that its clients need", run(enable_api));
   const CliCommand disable =

@@ -1,18 +1,17 @@
 // `cluster masters`: asks each master for its status.
+#include <algorithm>
+
 #include "client.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-int cmd_masters(const ListOptions& options) {
-  auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  const auto timeout = std::min<Duration>(options.client.timeout, std::chrono::seconds(3));
-  const auto masters = (*client)->masters({.response_timeout = timeout}).get();
-  if (!masters) return fail(masters.error());
+constexpr Duration master_response_max = std::chrono::seconds(3);
 
+Listing master_list(const std::vector<MasterInfo>& masters) {
   Listing list({{"id", "MASTER"},
                 {"endpoint", "ENDPOINT"},
                 {"role", "ROLE"},
@@ -24,15 +23,13 @@ int cmd_masters(const ListOptions& options) {
                 {"pid", "PID"},
                 {"version", "VERSION"},
                 {"problem", "PROBLEM"}});
-  bool any = false;
-  for (const MasterInfo& status : *masters) {
+  for (const MasterInfo& status : masters) {
     Cell endpoint = to_string(status.endpoint);
     if (!status.is_up) {
       list.add({Cell::none(), endpoint, "silent", Cell::none(), Cell::none(), Cell::none(),
                 Cell::none(), Cell::none(), Cell::none(), Cell::none(), status.problem});
       continue;
     }
-    any = true;
     auto number = [](std::uint64_t n) { return Cell::number(static_cast<std::int64_t>(n)); };
     list.add({number(status.id.value()), endpoint,
               status.leader == status.id && status.id ? "leader" : "follower", number(status.term),
@@ -40,7 +37,17 @@ int cmd_masters(const ListOptions& options) {
               number(status.applied), to_hex(ClusterUid(status.digest)), Cell::number(status.pid),
               status.version, Cell::none("")});
   }
-  print(list, options.json);
+  return list;
+}
+
+int cmd_masters(const ListOptions& options) {
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto timeout = std::min<Duration>(options.client.timeout, master_response_max);
+  const auto masters = (*client)->masters({.response_timeout = timeout}).get();
+  if (!masters) return fail(masters.error());
+  print(master_list(*masters), options.json);
+  const bool any = std::ranges::any_of(*masters, &MasterInfo::is_up);
   if (!any) complain("no master answers");
   return any ? 0 : 1;
 }
@@ -50,8 +57,15 @@ int cmd_masters(const ListOptions& options) {
 void add_member_removal(CliCommand parent);  // In members.cpp.
 
 void add_masters(CliCommand program) {
-  add_member_removal(add_list(
-      program, "masters", "List masters: which one leads, and how far each log is", cmd_masters));
+  const CliCommand masters = add_list(
+      program, "masters", "List masters: which one leads, and how far each log is", cmd_masters);
+  add_show(masters, {.noun = "master", .keys = {"id", "endpoint"}},
+           [](const Client& client, const std::string&) -> Result<std::string> {
+             const auto all = client.masters({.response_timeout = master_response_max}).get();
+             if (!all) return all.error();
+             return master_list(*all).json();
+           });
+  add_member_removal(masters);
 }
 
 }  // namespace cluster::app

@@ -9,6 +9,7 @@
 #include "client.hpp"
 #include "json.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -45,7 +46,7 @@ std::string ids_text(const std::vector<std::uint64_t>& ids) {
 }
 
 // Prints what was done and the members that remain.
-void print_members(const MembershipInfo& answer, bool json) {
+Listing member_list(const MembershipInfo& answer) {
   Position leaders_end;
   for (const MemberInfo& member : answer.members) {
     if (member.id == answer.leader) leaders_end = member.chosen_end;
@@ -76,7 +77,7 @@ void print_members(const MembershipInfo& answer, bool json) {
               to_string(member.endpoint), std::string(to_string(member.role)), Cell::truth(leads),
               Cell::truth(member.has_joined), Cell::truth(member.is_heard), state, end, behind});
   }
-  print(list, json);
+  return list;
 }
 
 // Says why it waits, if a learner has not caught up.
@@ -96,7 +97,7 @@ int cmd_members(const ListOptions& options) {
   if (!client) return fail(client.error());
   auto answer = (*client)->members().get();
   if (!answer) return fail(answer.error());
-  print_members(*answer, options.json);
+  print(member_list(*answer), options.json);
   if (!answer->leader) complain("there is no leader: the data about other members is old");
   return 0;
 }
@@ -155,7 +156,7 @@ int cmd_change_members(const ChangeMembersOptions& options) {
   const auto answer = change_or_wait(**client, change, options.wait);
   if (!answer) return fail(answer.error());
   if (options.json) {
-    print_members(*answer, true);
+    print(member_list(*answer), true);
     return 0;
   }
   if (!options.promote.empty()) std::printf("promoted: %s\n", ids_text(options.promote).c_str());
@@ -173,7 +174,7 @@ int cmd_change_members(const ChangeMembersOptions& options) {
     std::printf("%s is at %s from now on: start it there with its directory.\n",
                 std::to_string(options.move).c_str(), to_string(endpoint).c_str());
   }
-  print_members(*answer, false);
+  print(member_list(*answer), false);
   return 0;
 }
 
@@ -279,6 +280,12 @@ void add_member_removal(CliCommand parent) {
 void add_members(CliCommand program) {
   const CliCommand members =
       add_list(program, "members", "List and change the masters of the cluster", cmd_members);
+  add_show(members, {.noun = "member", .keys = {"id", "endpoint"}},
+           [](const Client& client, const std::string&) -> Result<std::string> {
+             const auto all = client.members().get();
+             if (!all) return all.error();
+             return member_list(*all).json();
+           });
   members.footer(
       "Examples:\n"
       "  cluster members list\n"

@@ -12,6 +12,7 @@
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -268,6 +269,15 @@ void add_agents(CliCommand program) {
                      "List what each agent supports for tasks, and why it lacks the rest");
         add_client(command, list->client);
       });
+  add_show(agents, {.noun = "agent", .keys = {"id", "endpoint", "hostname"}},
+           [](const Client& client, const std::string& name) -> Result<std::string> {
+             const auto agent = client.agent(name).get();
+             if (!agent) return agent.error();
+             std::vector one{*agent};
+             if (const auto reserved = client.reservations().get())
+               note_reservations(one, *reserved);
+             return list_of(one, wall_now()).json();
+           });
   agents.footer(
       "Examples:\n  cluster agents\n  cluster agents --json\n"
       "  cluster agents drain --wait 10m web-7");

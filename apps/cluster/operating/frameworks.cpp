@@ -8,6 +8,7 @@
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -59,6 +60,10 @@ void add_frameworks(CliCommand program) {
   const CliCommand command = program.add_kind(
       "frameworks", "List frameworks (schedulers) and the resources that each uses",
       [options] { return cmd_frameworks(*options); }, add_shared);
+  add_show(command, {.noun = "framework", .keys = {"id", "name"}},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.frameworks().get());
+           });
   command.footer(
       "Examples:\n  cluster frameworks\n  cluster frameworks --json\n"
       "  cluster frameworks remove framework-000007");

@@ -11,6 +11,7 @@
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -146,6 +147,10 @@ void add_reservations(CliCommand program) {
         list.json(options->json);
         add_client(list, options->client);
       });
+  add_show(command, {.noun = "reservation", .keys = {"name"}},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.reservations().get());
+           });
   command.option("--remove", options->remove, "Remove the reservation with this name").not_empty();
   const CliCommand remove = command.add("remove", "Release the machines of a reservation", run);
   remove.option("name", options->remove, "Its name").not_empty().required();

@@ -7,6 +7,7 @@
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -66,6 +67,9 @@ void add_roles(CliCommand program) {
   const CliCommand command = program.add_kind(
       "roles", "List roles, or change the share of one", [options] { return cmd_roles(*options); },
       add_shared);
+  add_show(
+      command, {.noun = "role", .keys = {"name"}},
+      [](const Client& client, const std::string&) { return json_of_list(client.roles().get()); });
   command.option("role", options->role, "The role to change; default: list all");
   command.amount("--weight", options->weight,
                  "Its share relative to that of other roles, which is 1", Scalar::thousandths(1),

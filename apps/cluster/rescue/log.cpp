@@ -216,6 +216,7 @@ void add_log_replay(CliCommand log);  // In log_replay.cpp.
 
 void add_log(CliCommand program) {
   const CliCommand log = program.add("log", "Inspect a replica's directory without changing it");
+  log.explain_extra_argument("; `cluster logs NAME` prints the output of tasks");
   log.footer(
       "Examples:\n"
       "  cluster log inspect /var/lib/cluster/log\n"

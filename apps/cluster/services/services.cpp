@@ -10,6 +10,7 @@
 #include "listing.hpp"
 #include "service_wait.hpp"
 #include "several_contexts.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -32,12 +33,21 @@ struct ServicesOptions {
   bool json = false;
 };
 
-// Services of `cluster submit` are jobs without versions. Says so if one has this name.
+// Services of `cluster submit` are jobs without versions. Says so if one has this name,
+// and likewise for a batch or a schedule.
 Error with_hint(const Client& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
+  if (client.schedule(name).get()) {
+    error.context += "; it is a schedule: use `cluster schedules pause`, `resume` or `remove`";
+    return error;
+  }
   const auto jobs = client.find_jobs(name).get();
   if (!jobs) return with_project_hint(client, name, error);
   for (const JobInfo& job : *jobs) {
+    if (job.kind == JobKind::batch && !is_terminal(job.state)) {
+      error.context += "; it is a batch job, which `cluster kill " + job.id + "` stops";
+      break;
+    }
     // A service that was removed may still have versions that stop.
     const bool is_submitted = job.kind == JobKind::service && job.service.empty();
     if (!is_submitted || is_terminal(job.state)) continue;
@@ -211,6 +221,10 @@ void add_services(CliCommand program) {
         list.json(options->json);
         add_client(list, options->client);
       });
+  add_show(command, {.noun = "service", .keys = {"name"}, .is_in_project = true},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.services().get());
+           });
   add_removal(command, "Stop all instances of a service and remove it; its volumes stay",
               "  cluster services remove web --wait", remove_service);
   command.footer(

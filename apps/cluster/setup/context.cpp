@@ -8,6 +8,7 @@
 #include "join_token.hpp"
 #include "json.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "system.hpp"
 #include "text.hpp"
 
@@ -78,7 +79,7 @@ int cmd_add_context(const ContextCommand& options) {
   return save_context(options, {.adopt = options.certificates, .masters = *masters});
 }
 
-int cmd_contexts(const ContextCommand& options) {
+Listing context_list() {
   const auto mark = [current = default_context()](const std::string& name) {
     return Cell::truth(name == current);
   };
@@ -97,7 +98,11 @@ int cmd_contexts(const ContextCommand& options) {
       masters += (masters.empty() ? "" : ",") + to_string(master);
     list.add({name, mark(name), credentials->identity().name, masters});
   }
-  print(list, options.json);
+  return list;
+}
+
+int cmd_contexts(const ContextCommand& options) {
+  print(context_list(), options.json);
   return 0;
 }
 
@@ -154,6 +159,15 @@ void add_context(CliCommand program) {
       "context", "List the clusters that you use, and switch between them",
       [options] { return cmd_contexts(*options); },
       [&options](CliCommand command) { command.json(options->json); });
+  const CliCommand show = contexts.add("show", "Show one context", [options] {
+    return show_object({.noun = "context", .keys = {"name"}}, context_list().json(), options->name,
+                       options->json);
+  });
+  show.option("name", options->name, "Its name")
+      .not_empty()
+      .required()
+      .completes({Names::contexts});
+  show.json(options->json);
   const auto add = [&](const char* name, const char* help, int (*run)(const ContextCommand&)) {
     const CliCommand command = contexts.add(name, help, [options, run] { return run(*options); });
     command.option("name", options->name, "The name of the context")

@@ -230,6 +230,7 @@ void add_node(CliCommand program) {
   const CliCommand command =
       program.add("node", "Run the node that `create` or `join` has set up, until SIGTERM",
                   [path] { return cmd_node(*path); });
+  command.explain_extra_argument("; `cluster agents` lists and changes machines");
   add_machine_directory(command, *path);
   command.footer(
       "Examples:\n  cluster node --dir /var/lib/cluster/node\n\nThis is the command for an init "

@@ -132,11 +132,12 @@ int cmd_task(const TaskOptions& options) {
 
 }  // namespace
 
-void add_task(CliCommand program) {
+// Adds `task` or `tasks show`.
+void add_task_details(CliCommand parent, const std::string& name) {
   const auto options = std::make_shared<TaskOptions>();
   const CliCommand command =
-      program.add("task", "Show one task, why it is pending, and its launch latency",
-                  [options] { return cmd_task(*options); });
+      parent.add(name, "Show one task, why it is pending, and its launch latency",
+                 [options] { return cmd_task(*options); });
   command.option("task", options->task, "Its id, or FRAMEWORK/ID if several have the same")
       .not_empty()
       .required();
@@ -146,5 +147,7 @@ void add_task(CliCommand program) {
       "Examples:\n  cluster task web-1f0c9a3b.web.0.1\n"
       "  cluster task jobs/web-1f0c9a3b.web.0.1 --json");
 }
+
+void add_task(CliCommand program) { add_task_details(program, "task"); }
 
 }  // namespace cluster::app

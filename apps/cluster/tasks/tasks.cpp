@@ -32,6 +32,8 @@ int cmd_tasks(const TasksOptions& options) {
 
 }  // namespace
 
+void add_task_details(CliCommand parent, const std::string& name);  // In task.cpp.
+
 void add_tasks(CliCommand program) {
   const auto options = std::make_shared<TasksOptions>();
   const auto describe = [options](CliCommand command) {
@@ -48,6 +50,7 @@ void add_tasks(CliCommand program) {
   const CliCommand tasks = program.add_kind(
       "tasks", "List running, pending and ended tasks", [options] { return cmd_tasks(*options); },
       describe);
+  add_task_details(tasks, "show");
   add_task_removal(tasks);
   tasks.footer("Examples:\n  cluster tasks --open\n  cluster tasks web --json");
 }

@@ -5,6 +5,7 @@
 #include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "tasks/task_options.hpp"
 #include "text.hpp"
 #include "volumes/subcommands.hpp"
@@ -53,6 +54,14 @@ void add_volumes(CliCommand program) {
   };
   const CliCommand command =
       program.add_kind("volumes", "List, move, copy and back up persistent volumes", run, describe);
+  add_show(command,
+           {.noun = "volume", .keys = {"name"}, .is_in_project = true, .has_namesakes = true},
+           [](const Client& client, const std::string&) -> Result<std::string> {
+             const auto list = client.volumes().get();
+             if (!list) return list.error();
+             complain_of_agents(list->skipped);
+             return list_of(list->volumes, wall_now()).json();
+           });
   command.option("--remove", options->remove, "The same as `cluster volumes remove`")
       .not_empty()
       .completes({Names::volumes});

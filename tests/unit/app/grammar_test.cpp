@@ -40,7 +40,7 @@ Candidates completing(const std::string& line) {
   return candidates_for(whole_program(), "cluster " + line);
 }
 
-TEST_CASE("every kind of object can be listed and removed", "[app][grammar]") {
+TEST_CASE("every kind of object can be listed, shown and removed", "[app][grammar]") {
   // Every other plural is a kind. These are parts of other objects, or no objects of a cluster.
   const std::set<std::string> others{"apis",      "certs",  "dns",     "events",     "ingress",
                                      "instances", "logs",   "metrics", "migrations", "outputs",
@@ -55,6 +55,7 @@ TEST_CASE("every kind of object can be listed and removed", "[app][grammar]") {
     const CommandInfo* list = command->command("list");
     const CommandInfo* remove = command->command("remove");
     CHECK_FALSE(command->is_group);
+    CHECK((path.starts_with("kv ") || command->command("show") != nullptr));
     CHECK((list != nullptr && list->option("--json") != nullptr));
     CHECK((remove != nullptr && !remove->arguments.empty() && remove->arguments[0].is_required));
   }
