@@ -3,6 +3,7 @@
 // object, which they also copy whenever it grows. Only json_text.cpp includes this header.
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
