@@ -139,6 +139,10 @@ class CommandLine(ClusterTest):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(advice, done.stderr)
 
+    def test_advice_neither_deletes_unasked_nor_names_a_wrong_command(self):
+        self.assertNotIn("remove", program("agents", "stop", "a").stderr)
+        self.assertNotIn("show", program("ca", "something").stderr)
+
     def test_wait_takes_a_limit(self):
         def submit(option):
             return self.cluster("submit", option, "-", input='name = "slow"\ncpus = 0.01\nshell = "exec sleep 600"\n')

@@ -38,10 +38,9 @@ std::string command_for(std::string_view word) {
 // Returns the subcommand for which other systems use this word, or nothing.
 std::string verb_for(std::string_view word) {
   static const std::map<std::string_view, std::string_view> others{
-      {"create", "make"}, {"del", "remove"},  {"delete", "remove"}, {"describe", "show"},
-      {"get", "show"},    {"info", "show"},   {"inspect", "show"},  {"kill", "remove"},
-      {"ls", "list"},     {"make", "create"}, {"revoke", "remove"}, {"rm", "remove"},
-      {"status", "show"}, {"stop", "remove"}};
+      {"create", "make"}, {"del", "remove"},    {"delete", "remove"}, {"describe", "show"},
+      {"get", "show"},    {"info", "show"},     {"inspect", "show"},  {"ls", "list"},
+      {"make", "create"}, {"revoke", "remove"}, {"rm", "remove"},     {"status", "show"}};
   const auto found = others.find(word);
   return found == others.end() ? std::string() : std::string(found->second);
 }
@@ -75,7 +74,8 @@ std::string unknown_command(const std::string& word, const std::vector<std::stri
   std::string meant = command_for(word);
   if (std::ranges::count(known, meant) == 0) meant = verb_for(word);
   if (std::ranges::count(known, meant) == 0) meant = nearest(word, known);
-  if (meant.empty() && std::ranges::count(known, "show") > 0) meant = "show " + word;
+  const bool is_kind = std::ranges::count(known, "list") + std::ranges::count(known, "show") == 2;
+  if (meant.empty() && is_kind) meant = "show " + word;
   return "'" + word + "' is no command" + (meant.empty() ? "" : "; did you mean '" + meant + "'?");
 }
 
