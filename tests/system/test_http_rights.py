@@ -151,6 +151,12 @@ class HttpRightsTest(unittest.TestCase):
         kill = '{"type": "KILL_CONTAINER", "kill_container": {"container_id": {"value": "x"}}}'
         for path in ("/api/v1", "/api/v1/files/api/v1"):
             self.assertEqual(self.status(agent, Request("", "POST", path, kill), token), 403, path)
+        # A large body needs `exec` in addition to the right of its call.
+        cluster("rights", "grant", "shell", "exec", check=True)
+        padded = Request("", "POST", "/api/v1", '{"type": "GET_STATE"}' + " " * 70_000)
+        for name, status in (("shell", 403), ("local", 200)):
+            own = cluster("tokens", "make", name, check=True).stdout.strip()
+            self.assertEqual(self.status(agent, padded, own), status, name)
         for path in ("/health", "/version", "/slave(1)/health"):
             self.assertEqual(self.status(agent, Request("", "GET", path), ""), 200, path)
 

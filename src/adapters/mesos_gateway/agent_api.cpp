@@ -23,8 +23,6 @@ Right right_for(const HttpRequest& request) {
   if (endpoint.starts_with("/files/")) return Right::output;
   if (endpoint != "/api/v1") return Right::view;
   if (is_compressed(request)) return Right::view;  // `answer` asks again when it knows the call.
-  // Only commands and their input are large, and nobody has checked the sender yet.
-  if (request.body.size() > strangers_body_max) return Right::exec;
   Call call;
   if (request.incoming || read_call(request, call)) return Right::exec;
   const std::string& name = Call::Type_Name(call.type());
@@ -68,7 +66,17 @@ class MesosAgentApi final : public AgentApi {
   }
 
  private:
+  // Only commands and their input are large, so such a body is parsed only for those who may run
+  // commands.
   void ask(HttpRequest request, const std::shared_ptr<HttpReply>& reply) {
+    if (request.body.size() <= strangers_body_max) return ask_for_call(std::move(request), reply);
+    check_(Right::exec, std::move(request), reply,
+           [this](HttpRequest large, const std::shared_ptr<HttpReply>& to) {
+             ask_for_call(std::move(large), to);
+           });
+  }
+
+  void ask_for_call(HttpRequest request, const std::shared_ptr<HttpReply>& reply) {
     const Right right = right_for(request);
     check_(right, std::move(request), reply,
            [this](HttpRequest admitted, const std::shared_ptr<HttpReply>& to) {
