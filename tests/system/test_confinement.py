@@ -228,6 +228,23 @@ class ConfinedTasks(team_cluster.TeamTest):
                 executor_probe.call_agent(reports[0]["endpoint"], reports[0]["framework"], "a", {"type": "SUBSCRIBE", "subscribe": {}})
             self.doCleanups()
 
+    def test_settings_may_rely_on_the_namespaces_of_confinement(self):
+        job = {"hostname": "own", "sysctls": {"net.core.somaxconn": "99", "kernel.msgmax": "9999"},
+               "shell": "cd /proc/sys; echo $(cat kernel/hostname net/core/somaxconn kernel/msgmax)"}
+        status, text = self.alice.http("/cluster/v1/jobs?project=shop", job)
+        self.assertEqual(status, 200, text)
+        for one in (json.loads(text)["id"], self.alice("submit", "-", input=json.dumps(job)).stdout.strip()):
+            until(lambda one=one: "own 99 9999" in self.alice("logs", one, check=False).stdout, 30, "it has its settings")
+        run = ("--set", 'sysctls={"net.core.somaxconn":"99"}', "--", "cat", "/proc/sys/net/core/somaxconn")
+        self.assertEqual(self.alice("run", *run).stdout, "99\n")
+
+        self.assertIn("machine's network", self.alice.refused("run", "--network", "host", *run))
+        self.assertIn("machine's network", self.admin.refused("run", *run))
+        unconfined = {"name": "open", "shell": "true", "sysctls": {"net.core.somaxconn": "99"}}
+        for route, more in (("jobs", {}), ("jobs", {"schedule": "@yearly"}), ("services", {"kind": "service"})):
+            status, text = self.admin.http("/cluster/v1/" + route, unconfined | more)
+            self.assertEqual((status, "machine's network" in text), (400, True), text)
+
     def test_malformed_options_are_refused(self):
         for option, value in (("--blocked-range", "198.51.100.0/33"), ("--confined-path", "/")):
             refusal = self.admin.refused("agent", "--insecure", "--masters", "127.0.0.1:1", "--dir", self.base / "other",

@@ -10,6 +10,7 @@
 #include "api/calendar/times.hpp"
 #include "api/jobfile/batch_settings.hpp"
 #include "api/jobfile/volume_targets.hpp"
+#include "api/model/host_privileges.hpp"
 #include "api/model/service.hpp"
 #include "base/task/task_disk.hpp"
 #include "base/task/task_ports.hpp"
@@ -41,12 +42,21 @@ Result<void> complete_stage(StageSpec& stage) {
   return {};
 }
 
+TaskSettings as_confined_in_project(TaskSettings settings, bool keeps_network) {
+  if (!settings.executor.empty()) return settings;
+  settings.confined = true;
+  NetworkMode& mode = settings.network.mode;
+  if (!keeps_network && (mode == NetworkMode::host || mode == NetworkMode::bridge))
+    mode = NetworkMode::cluster;
+  return settings;
+}
+
 std::string problem_of_spec(JobSpec spec) {
   if (spec.id.empty()) spec.id = JobId("job");
   const bool is_service = spec.kind == JobKind::service;
   // A service may be deployed without instances.
   if (is_service) spec.stages.front().instances = std::max(spec.stages.front().instances, 1u);
-  std::string problem = problem_of(spec);
+  std::string problem = problem_before_admission(spec);
   if (problem.empty()) problem = problem_of(spec.service_settings);
   if (problem.empty())
     problem = problem_of_exposed_port(spec.service_settings, spec.stages.front());
@@ -107,6 +117,21 @@ void choose_network(TaskSettings& settings) {
       !settings.network.search.empty() || settings.network.route_unready) {
     settings.network.mode = NetworkMode::cluster;
   }
+}
+
+std::string problem_before_admission(const TaskSettings& settings, bool names_network_mode) {
+  if (problem_of(settings).empty()) return {};
+  return problem_of(as_confined_in_project(settings, names_network_mode));
+}
+
+std::string problem_before_admission(const JobSpec& job) {
+  if (problem_of(job).empty()) return {};
+  JobSpec admitted = job;
+  for (StageSpec& stage : admitted.stages) {
+    if (problem_of(stage.settings).empty()) continue;
+    stage.settings = as_confined_in_project(stage.settings, asks_for_host_network(job, stage));
+  }
+  return problem_of(admitted);
 }
 
 WallTime system_time() {

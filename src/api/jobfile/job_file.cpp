@@ -142,7 +142,7 @@ class JobReader : public TomlReader {
     if (error()) return *std::move(error());
     file.warnings = std::move(warnings_);
     job.id = new_job_id(job.name);
-    if (auto problem = problem_of(job); !problem.empty()) {
+    if (auto problem = problem_before_admission(job); !problem.empty()) {
       return error_at(place_of(problem, root), problem);
     }
     std::string problem = problem_of_exposed_port(file.service, job.stages.front());
@@ -470,7 +470,8 @@ class JobReader : public TomlReader {
     if (object.empty()) return {};
     ReadSettings read = read_settings(printed(object));
     const auto network = object.find("network");
-    if (network == object.end() || !network->contains("mode")) {
+    const bool names_mode = network != object.end() && network->contains("mode");
+    if (!names_mode) {
       choose_network(read.settings);
       // In other modes, the checks below would demand ports.
       if (is_in_project_ && !read.settings.allow_from.empty())
@@ -481,7 +482,7 @@ class JobReader : public TomlReader {
     }
     std::string problem = read.problem;
     if (!problem.empty() && !read.place.empty()) problem = read.place + ": " + problem;
-    if (problem.empty()) problem = problem_of(read.settings);
+    if (problem.empty()) problem = problem_before_admission(read.settings, names_mode);
     if (!problem.empty()) {
       const toml::node& own = value_at(table, problem);
       refuse(&own == &table && root_ != nullptr ? value_at(*root_, problem) : own, problem);

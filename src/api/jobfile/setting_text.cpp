@@ -87,10 +87,10 @@ Result<ParsedSettings> parse_setting_texts(const std::vector<SettingText>& texts
     const std::string origin = given.origin.empty() ? given.key + "=" + given.value : given.origin;
     return Error{Errc::invalid_argument, fmt::format("{}: {}", origin, problem)};
   }
-  if (!task.contains("network") || !task["network"].contains("mode"))
-    jobfile::choose_network(parsed.task);
+  const bool names_mode = task.contains("network") && task["network"].contains("mode");
+  if (!names_mode) jobfile::choose_network(parsed.task);
   parsed.warnings = jobfile::resolve_volume_targets(parsed.task);
-  if (std::string problem = problem_of(parsed.task); !problem.empty()) {
+  if (auto problem = jobfile::problem_before_admission(parsed.task, names_mode); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }
   return parsed;

@@ -23,12 +23,6 @@ bool is_machine_capability(std::string_view name) {
              "SYS_NICE", "SYS_RAWIO", "SYS_RESOURCE", "SYS_TIME", "SYS_TTY_CONFIG", "WAKE_ALARM"});
 }
 
-bool has_own_namespace(const TaskSettings& settings, LinuxNamespace name) {
-  if (std::ranges::count(settings.isolate, name) > 0) return true;
-  return name == LinuxNamespace::network ? settings.network.mode != NetworkMode::host
-                                         : !settings.image.empty();
-}
-
 std::string problem_of_uts_names(const TaskSettings& settings) {
   const std::string& domain = settings.domainname;
   if (!domain.empty() && (domain.size() > 253 || !rules::is_id(domain))) {
@@ -76,6 +70,12 @@ std::string problem_of_process_lists(const TaskSettings& settings) {
 }
 
 }  // namespace
+
+bool has_own_namespace(const TaskSettings& settings, LinuxNamespace name) {
+  if (std::ranges::count(settings.isolate, name) > 0) return true;
+  return name == LinuxNamespace::network ? settings.network.mode != NetworkMode::host
+                                         : !settings.image.empty() || settings.confined;
+}
 
 bool uses_discovery(const TaskSettings& settings) {
   const NetworkSettings& network = settings.network;

@@ -11,6 +11,9 @@ namespace cluster {
 // True if the task or one of its containers has an image.
 bool has_images(const TaskSettings& settings);
 
+// True if the task does not share the machine's namespace. `name` is `network`, `ipc` or `uts`.
+bool has_own_namespace(const TaskSettings& settings, LinuxNamespace name);
+
 // True if the task resolves the names of services, or its templates may list their instances.
 bool uses_discovery(const TaskSettings& settings);
 

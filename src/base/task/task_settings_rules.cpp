@@ -128,8 +128,7 @@ std::string problem_of_identity(const TaskSettings& settings) {
     return "hostname is " + quoted_setting(settings.hostname) +
            "; write 1 to 64 letters, digits, '-' and '.'";
   }
-  const bool has_uts =
-      !settings.image.empty() || std::ranges::count(settings.isolate, LinuxNamespace::uts) > 0;
+  const bool has_uts = has_own_namespace(settings, LinuxNamespace::uts);
   return has_uts ? "" : "hostname would change the machine's name; add \"uts\" to isolate";
 }
 

@@ -435,8 +435,7 @@ TEST_CASE("a wrong setting is refused at its place", "[jobfile][job_file]") {
         "job.toml:4:8: network.port: there is no such setting; did you mean ports?");
   CHECK(refusal_of("shell = 'x'\nimgae = 'alpine'") ==
         "job.toml:2:1: unknown key 'imgae'; did you mean 'image'?");
-  CHECK(refusal_of("shell = 'x'\nhostname = 'web'")
-            .starts_with("job.toml:2:12: hostname would change the machine's name"));
+  CHECK(refusal_of("shell = 'x'\nhostname = 'a b'").starts_with("job.toml:2:12: hostname is"));
   CHECK(refusal_of("shell = 'x'\ntime_max = 2026-01-01")
             .starts_with("job.toml:2:12: time_max: write a duration"));
   CHECK(refusal_of("[[stage]]\nname = 'a'\nshell = 'x'\nvolumes = ['/a:/b', 'c']")
