@@ -28,6 +28,19 @@ class QuotaTest(team_cluster.TeamTest):
         return [task["id"] for task in self.alice.json("tasks")
                 if task["state"] == "running" and task["id"].startswith(f"shop~{name}.")]
 
+    def test_an_update_at_a_full_quota_gets_advice_that_works(self):
+        self.limit("cpus:0.3")
+        job = {"name": "full", "kind": "service", "instances": 3, "cpus": 0.1, "mem": 32, "deployment": {"healthy_for": "50ms"}}
+        self.addCleanup(self.alice, "services", "remove", "--wait", "full")
+        self.alice("deploy", "--wait", "-", input=json.dumps(job | {"shell": "exec sleep 600"}))
+        job["shell"] = "exec sleep 601"
+        self.assertNotIn("healthy_min", self.alice("plan", "-", input=json.dumps(job | {"cpus": 0.2}), check=False).stdout)
+        self.assertIn("healthy_min = 66", self.alice("plan", "-", input=json.dumps(job), check=False).stdout)
+        self.alice("deploy", "-", input=json.dumps(job))
+        until(lambda: "healthy_min = 66" in self.alice("why", "full", check=False).stdout, 20, "the advice")
+        job["deployment"]["healthy_min"] = 66
+        self.alice("deploy", "--wait", "-", input=json.dumps(job))
+
     def test_defaults_of_a_project_replace_only_what_was_not_requested(self):
         self.limit("none")
         self.assertIn("not gpus:1", self.alice.refused("projects", "set", "shop", "--default-resources", "gpus:1"))

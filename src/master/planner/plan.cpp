@@ -15,6 +15,7 @@
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/instances.hpp"
 #include "master/jobs/homes.hpp"
+#include "master/planner/quota_notes.hpp"
 #include "master/planner/simulation.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/quota_rules.hpp"
@@ -148,6 +149,16 @@ std::string outcome_of(const ClusterState& state, const std::string& name) {
     case DeploymentState::cancelled: break;
   }
   return version + " would not be deployed completely" + why;
+}
+
+// Says what would help a deployment that does not succeed.
+std::string update_advice_of(const ClusterView& before, const ClusterState& after, JobSpec next) {
+  const auto service = documents::services.find(after, next.name);
+  if (!service || !service->deployment || service->deployment->state == DeploymentState::succeeded)
+    return {};
+  next.version = service->deployment->to;
+  const std::string advice = full_quota_advice(before, *service, next);
+  return advice.empty() ? "" : "; " + advice;
 }
 
 // A task that is stopped on a drained agent moves if another one of its stage starts, whether
@@ -324,6 +335,7 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   if (request.deploy && request.deploy->job.kind == JobKind::service && !answer.steps.empty()) {
     const std::string outcome = outcome_of(simulation.state(), request.deploy->job.name);
     if (!outcome.empty()) answer.summary = outcome + "; " + answer.summary;
+    answer.summary += update_advice_of(view, simulation.state(), request.deploy->job);
   }
   answer.summary += interruptions_of(answer.steps, simulation.state());
   const auto is_site = [](const std::string& name) { return name.find('=') != std::string::npos; };
