@@ -93,6 +93,20 @@ class CommandLine(ClusterTest):
         job = self.cluster.submit('name = "odd $(name)"\ncpus = 0.01\ncommand = ["true"]\n')
         self.assertEqual(program("__complete", f"cluster job --dir {self.cluster.directory} odd").stdout, job + "\n")
 
+    def test_completion_of_stages_and_classes(self):
+        self.cluster.submit('name = "staged"\n[[stage]]\nname = "train"\ncpus = 0.01\nshell = "true"\n')
+        job = f"--dir {self.cluster.directory} staged"
+        for line, word in {f"retry {job} --stage ": "train", f"result {job} t": "train", f"outputs {job} ": "train",
+                           "run --class be": "best-effort", "quota set a --class-max=n": "none"}.items():
+            self.assertEqual(program("__complete", "cluster " + line).stdout, word + "\n", line)
+
+    def test_events_prints_the_history_only_at_a_terminal(self):
+        terminal = Terminal("events", "--dir", self.cluster.directory)
+        self.addCleanup(terminal.wait)
+        self.addCleanup(terminal.process.kill)
+        terminal.read_until("SUBJECT")
+        self.assertNotIn("SUBJECT", self.cluster("events", check=True).stdout)
+
     def test_objects_may_be_called_list_and_remove(self):
         self.assertEqual(self.cluster("services", "remove").returncode, 2)
         self.deploy("list")

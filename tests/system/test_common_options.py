@@ -63,7 +63,7 @@ WARNING = commands("""
     identities, ingress, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
     kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
     identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
-    tokens show""")
+    tokens show, kv show, kv leases show, kv namespaces show, migrations show""")
 # Their result or their error names an object of the project.
 NAMING = commands("""
     attach, cancel, cp, deploy, exec, job, jobs remove, kill, logs, outputs, pause, promote, restart, result, resume,
@@ -71,7 +71,7 @@ NAMING = commands("""
     schedules resume, schedules run, secrets remove, secrets set, services remove, submit, task, tasks remove, usage,
     versions, volumes assign, volumes backup, volumes copy, volumes forget-backup, volumes grow, volumes move,
     volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, why,
-    jobs show, schedules show, secrets show, services show, tasks show, volumes show""")
+    jobs show, routes show, schedules show, secrets show, services show, tasks show, volumes show""")
 # They print this text for the project shop, and not for blog.
 SHOWING = dict.fromkeys(commands("""
     events, instances, jobs, rights, routes, schedules, secrets, services, tasks, top, volumes, volumes backups,

@@ -118,6 +118,7 @@ class MigrationTest(TwoClusters):
     def test_a_lost_link_stops_and_deletes_nothing(self):
         self.create("wiki", DB)
         ok("eu", "migrate", "wiki", "--to", "us", "--until", "copy")
+        self.assertEqual([rows("eu", "migrations", "show", "wiki")], rows("eu", "migrations", "--project", "wiki"))
         master = self.clusters["us"].daemons()["master-1"]["pid"]
         os.kill(master, signal.SIGSTOP)
         try:

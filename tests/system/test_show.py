@@ -11,7 +11,8 @@ class ShowTest(team_cluster.TeamTest):
         cls.alice("secrets", "set", "one", input="value")
         cls.alice("run", "--schedule", "@yearly", "--name", "yearly", "--", "true")
         cls.alice("run", "--name", "batch", "--volume", "one:data:10", "--", "true")
-        cls.alice("deploy", "-", input='name = "one"\nkind = "service"\ninstances = 0\nshell = "true"\n')
+        cls.alice("deploy", "-", input='name = "one"\nkind = "service"\ninstances = 0\nshell = "true"\n'
+                  'network.ports = [80]\nexpose.host = ["shop.example.org"]\n')
         cls.alice("tokens", "make")
         cls.admin("reserve", "team-a", "--agents", "1")
 
@@ -27,13 +28,21 @@ class ShowTest(team_cluster.TeamTest):
                 self.assertIn([key, str(row[key])], map(str.split, self.admin(kind, "show", row[key]).stdout.splitlines()))
                 self.assertIn("absent", self.admin.refused(kind, "show", "absent"))
 
+    def test_keys_namespaces_and_leases(self):
+        self.admin("kv", "put", "--lease", "10m", "colour", "blue")
+        self.assertEqual(self.admin("kv", "show", "colour").stdout, "blue\n")
+        for kind, key in (("namespaces", "name"), ("leases", "lease")):
+            row = self.admin.json("kv", kind)[0]
+            self.assertEqual(self.admin.json("kv", kind, "show", row[key]), row)
+            self.assertIn("absent", self.admin.refused("kv", kind, "show", "absent"))
+
     def test_jobs_and_tasks_are_shown_as_by_the_singular(self):
         self.assertEqual(self.alice.json("jobs", "show", "batch"), self.alice.json("job", "batch"))
         task = self.alice.json("tasks", "batch")[0]["id"]
         self.assertEqual(self.alice.json("tasks", "show", task), self.alice.json("task", task))
 
     def test_a_name_means_the_object_of_the_users_project(self):
-        for kind, name in (("services", "one"), ("secrets", "one"), ("volumes", "one"), ("schedules", "yearly")):
+        for kind, name in (("services", "one"), ("secrets", "one"), ("volumes", "one"), ("routes", "one"), ("schedules", "yearly")):
             with self.subTest(kind):
                 self.assertIn("shop~" + name, self.alice(kind, "show", name).stdout)
                 self.assertIn("shop~" + name, self.admin(kind, "show", name, "--project", "shop").stdout)

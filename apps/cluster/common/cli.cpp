@@ -154,6 +154,10 @@ CliOption CliOption::completes(std::vector<Names> names) const {
   node_->notes[option_].completes = std::move(names);
   return *this;
 }
+CliOption CliOption::suggests(std::vector<std::string> values) const {
+  node_->notes[option_].choices = std::move(values);
+  return *this;
+}
 CliOption CliOption::shows_default() const {
   return CliOption(node_, option_->capture_default_str());
 }

@@ -43,6 +43,8 @@ class CliOption {
   // The default follows from the name: `service` and `--job` complete services and jobs, and the
   // `name` of `secrets remove` completes secrets.
   CliOption completes(std::vector<Names>) const;
+  // Shells complete these values. Unlike `one_of`, it checks nothing.
+  CliOption suggests(std::vector<std::string> values) const;
 
   // The help shows:
   CliOption shows_default() const;  // The variable's value.

@@ -24,7 +24,8 @@ enum class Names : std::uint8_t {
   secrets,
   tokens,
   volumes,
-  members
+  members,
+  stages  // The argument `job` names their job.
 };
 
 struct OptionInfo {

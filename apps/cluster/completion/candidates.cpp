@@ -41,6 +41,8 @@ std::vector<Names> names_of_noun(std::string_view noun) {
       {"service", Names::services},
       {"job", Names::jobs},
       {"schedule", Names::schedules},
+      {"stage", Names::stages},
+      {"route", Names::services},
       {"task", Names::tasks},
       {"agent", Names::agents},
       {"framework", Names::frameworks},
@@ -84,7 +86,9 @@ struct LinePosition {
     } else {
       const bool is_help = kind.empty() && word == "help";
       const bool is_wait_limit = given.contains("--wait") && parse_duration(word);
-      if (!is_help && !is_wait_limit) ++arguments;
+      if (is_help || is_wait_limit) return;
+      if (const OptionInfo* known = argument()) given[known->names.back()] = word;
+      ++arguments;
     }
   }
 

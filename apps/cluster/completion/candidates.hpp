@@ -14,7 +14,7 @@ struct Candidates {
   std::string prefix{};                        // The last word, without a leading "--option=".
   std::map<std::string, std::string> words{};  // Maps each match to its description.
   std::vector<Names> names{};                  // The caller looks these up.
-  // The options before the last word, by their last names, with their values.
+  // The options and arguments before the last word, by their last names, with their values.
   std::map<std::string, std::string> given{};
 };
 

@@ -48,7 +48,7 @@ ConnectOptions connection_of(const Candidates& found) {
           .project = value("--project")};
 }
 
-std::set<std::string> names_in_cluster(const Client& client, Names kind) {
+std::set<std::string> names_in_cluster(const Client& client, Names kind, const std::string& job) {
   std::set<std::string> names;
   const auto add = [&names](auto op, auto... name_of) {
     const auto records = op.get();
@@ -73,6 +73,12 @@ std::set<std::string> names_in_cluster(const Client& client, Names kind) {
     case Names::volumes:
       if (const auto list = client.volumes().get()) {
         for (const VolumeInfo& volume : list->volumes) names.insert(volume.name);
+      }
+      break;
+    case Names::stages:
+      if (job.empty()) break;
+      if (const auto info = client.job(job).get()) {
+        for (const StageInfo& stage : info->stages) names.insert(stage.name);
       }
       break;
     case Names::members:
@@ -134,7 +140,7 @@ int print_completions(std::string_view line) {
   const auto client = CliClient::open(connection_of(found));
   if (!client) return 0;
   for (const Names kind : found.names) {
-    for (const std::string& name : names_in_cluster(**client, kind)) {
+    for (const std::string& name : names_in_cluster(**client, kind, found.given["job"])) {
       if (name.starts_with(found.prefix) && is_plain_word(name)) print_candidate(name);
     }
   }

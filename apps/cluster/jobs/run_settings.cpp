@@ -101,7 +101,10 @@ void add_settings(CliCommand command, std::vector<SettingOption>& given) {
     const auto add = [&given, known](const std::string& value) {
       given.push_back({known.flag, known.path, value, known.is_item});
     };
-    command.each(known.flag, add, known.help).under("Settings of the task");
+    const CliOption option =
+        command.each(known.flag, add, known.help).under("Settings of the task");
+    if (std::string_view(known.path) == "class")
+      option.suggests({"production", "batch", "best-effort"});
   }
 }
 

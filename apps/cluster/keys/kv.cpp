@@ -256,10 +256,9 @@ void add_put(CliCommand kv) {
       "The exit code is 1 if the condition does not hold.");
 }
 
-void add_get(CliCommand kv) {
+void add_get(CliCommand kv, const char* name, const char* help) {
   const auto options = std::make_shared<GetKeyOptions>();
-  const CliCommand command =
-      kv.add("get", "Print the value of a key", [options] { return cmd_kv_get(*options); });
+  const CliCommand command = kv.add(name, help, [options] { return cmd_kv_get(*options); });
   command.option("KEY", options->key, "The key").required();
   command.number("--revision", options->revision,
                  "The value at this revision, if it is still kept");
@@ -358,7 +357,8 @@ void add_kv(CliCommand program) {
       "  cluster kv del config/limit\n\n"
       "`cluster kv COMMAND --help` has examples for each command.");
   add_put(kv);
-  add_get(kv);
+  add_get(kv, "get", "Print the value of a key");
+  add_get(kv, "show", "The same as `get`");
   add_range(kv, "range", "List keys and values in the order of their bytes");
   add_range(kv, "list", "The same as `range`");
   add_del(kv, "del", "Delete a key, or all keys with a prefix");

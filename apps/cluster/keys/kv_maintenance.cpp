@@ -1,6 +1,7 @@
 // `cluster kv compact|namespace|namespaces|leases`: what operators do with the keys as a whole.
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "cli.hpp"
@@ -8,6 +9,7 @@
 #include "key_session.hpp"
 #include "key_text.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -24,6 +26,10 @@ struct KeySpaceOptions {
   std::uint64_t keys_max = 0;
   std::uint64_t bytes_max = 0;
   bool remove = false;
+};
+
+struct KeyListOptions : KeyOptions {
+  std::optional<std::string> shown;  // `show` prints only the object with this name.
 };
 
 struct RevokeLeaseOptions {
@@ -75,12 +81,12 @@ int cmd_kv_revoke(const RevokeLeaseOptions& options) {
   return 0;
 }
 
-int cmd_kv_namespaces(const KeyOptions& options) {
+int cmd_kv_namespaces(const KeyListOptions& options) {
   auto session = KeySession::open(options);
   if (!session) return fail(session.error());
   auto found = (*session)->wait((*session)->keys().list_namespaces());
   if (!found) return fail(found.error());
-  if (options.json) {
+  if (options.json || options.shown) {
     Json list = Json::array();
     for (const NamespaceInfo& one : *found) {
       Json row = Json::object();
@@ -91,6 +97,8 @@ int cmd_kv_namespaces(const KeyOptions& options) {
       row["bytes_max"] = one.quota.bytes;
       list.push_back(std::move(row));
     }
+    if (options.shown)
+      return show_object({"namespace", {"name"}}, dump_json(list), *options.shown, options.json);
     print_json(list);
     return 0;
   }
@@ -109,7 +117,7 @@ int cmd_kv_namespaces(const KeyOptions& options) {
   return 0;
 }
 
-int cmd_kv_leases(const KeyOptions& options) {
+int cmd_kv_leases(const KeyListOptions& options) {
   auto session = KeySession::open(options);
   if (!session) return fail(session.error());
   auto found = (*session)->wait((*session)->keys().list_leases());
@@ -120,6 +128,8 @@ int cmd_kv_leases(const KeyOptions& options) {
     listing.add({lease_text(one.id), Cell::real(seconds, to_text(one.ttl)),
                  Cell::number(static_cast<std::int64_t>(one.keys))});
   }
+  if (options.shown)
+    return show_object({"lease", {"lease"}}, listing.json(), *options.shown, options.json);
   print(listing, options.json);
   return 0;
 }
@@ -162,8 +172,8 @@ void add_namespace(CliCommand kv) {
 }
 
 CliCommand add_key_list(CliCommand kv, const char* name, const char* help, const char* footer,
-                        int (*run)(const KeyOptions&)) {
-  const auto options = std::make_shared<KeyOptions>();
+                        int (*run)(const KeyListOptions&)) {
+  const auto options = std::make_shared<KeyListOptions>();
   const auto describe = [&options](CliCommand command) {
     command.json(options->json);
     add_client(command, options->client);
@@ -171,6 +181,13 @@ CliCommand add_key_list(CliCommand kv, const char* name, const char* help, const
   const CliCommand kind = kv.add_kind(
       name, help, [options, run] { return run(*options); }, describe);
   kind.footer(footer);
+  const auto shown = std::make_shared<std::string>();
+  const CliCommand show = kind.add("show", "Show one of them", [options, shown, run] {
+    options->shown = *shown;
+    return run(*options);
+  });
+  show.option("name", *shown, "Its name or id, from the list").required();
+  describe(show);
   return kind;
 }
 

@@ -1,4 +1,6 @@
 // `cluster events`: prints the event history, or the cluster's state and its changes.
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
@@ -105,7 +107,9 @@ bool wants_history(const EventsOptions& options) {
        {"--since", "--until", "--service", "--job", "--agent", "--kind", "--severity", "--limit"}) {
     if (std::ranges::count(options.given, name) > 0) return true;
   }
-  return !options.client.project.empty() && !options.all && options.from.empty();
+  if (options.all || !options.from.empty()) return false;
+  const bool is_for_person = !options.json && !options.follow && ::isatty(STDOUT_FILENO) == 1;
+  return is_for_person || !options.client.project.empty();
 }
 
 Result<EventHistoryOptions> history_filter(const CliClient& client, const EventsOptions& options) {
@@ -210,10 +214,9 @@ void add_events(CliCommand program) {
   command.json(options->json);
   add_client(command, options->client);
   command.footer(
-      "With --since, --project or another filter, it prints the event history. Otherwise it "
-      "prints\n"
-      "the present agents, frameworks, jobs and tasks. --json prints one object on each line, but\n"
-      "an array for the history without --follow.\n\n"
+      "With --since, --project or another filter, or at a terminal without options, it prints the\n"
+      "event history. Otherwise it prints the present agents, frameworks, jobs and tasks. --json\n"
+      "prints one object on each line, but an array for the history without --follow.\n\n"
       "Examples:\n  cluster events --since 1h\n  cluster events --service web --severity error -f\n"
       "  cluster events --follow\n  cluster events --follow --all --json");
 }

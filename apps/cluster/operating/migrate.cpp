@@ -17,6 +17,7 @@
 #include "cluster/migration.hpp"
 #include "jobs/progress.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -111,11 +112,9 @@ int cmd_migrate(const MigrateCommand& options) {
   return 0;
 }
 
-int cmd_migrations(const ListOptions& options) {
-  const auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  const auto migrations = (*client)->migrations().get();
-  if (!migrations) return fail(migrations.error());
+Result<Listing> list_migrations(const Client& client) {
+  const auto migrations = client.migrations().get();
+  if (!migrations) return migrations.error();
   Listing list({{"project", "PROJECT"},
                 {"id", ""},
                 {"state", "STATE"},
@@ -126,7 +125,15 @@ int cmd_migrations(const ListOptions& options) {
     list.add({one.project, one.id, std::string(word_of(one.state)), one.peer, one.by,
               Cell(utc_text(one.changed_at), age_text(wall_now() - one.changed_at))});
   }
-  print(list, options.json);
+  return list;
+}
+
+int cmd_migrations(const ListOptions& options) {
+  const auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto list = list_migrations(**client);
+  if (!list) return fail(list.error());
+  print(*list, options.json);
   return 0;
 }
 
@@ -199,7 +206,14 @@ void add_migrate(CliCommand program) {
 }
 
 void add_migrations(CliCommand program) {
-  add_list(program, "migrations", "List the migrations from and to this cluster", cmd_migrations);
+  const CliCommand migrations = add_list(
+      program, "migrations", "List the migrations from and to this cluster", cmd_migrations);
+  add_show(migrations, {.noun = "migration", .keys = {"id", "project"}},
+           [](const Client& client, const std::string&) -> Result<std::string> {
+             const auto list = list_migrations(client);
+             if (!list) return list.error();
+             return list->json();
+           });
 }
 
 void add_project_export(CliCommand program) {

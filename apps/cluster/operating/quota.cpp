@@ -136,6 +136,7 @@ void add_quota(CliCommand program) {
       .not_empty();
   set.option("--class-max", options->class_max,
              "The highest class of their jobs: best-effort, batch, production, or none")
+      .suggests({"production", "batch", "best-effort", "none"})
       .not_empty();
   set.option("--priority-max", options->priority_max, "The highest priority of their jobs, or none")
       .not_empty();

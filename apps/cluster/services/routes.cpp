@@ -3,6 +3,7 @@
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
+#include "show.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -20,7 +21,11 @@ int cmd_routes(const ListOptions& options) {
 }  // namespace
 
 void add_routes(CliCommand program) {
-  add_list(program, "routes", "List ingress routes with their services and owners", cmd_routes);
+  const CliCommand routes =
+      add_list(program, "routes", "List ingress routes with their services and owners", cmd_routes);
+  add_show(
+      routes, {.noun = "route", .keys = {"service"}, .is_in_project = true, .has_namesakes = true},
+      [](const Client& client, const std::string&) { return json_of_list(client.routes().get()); });
 }
 
 }  // namespace cluster::app
