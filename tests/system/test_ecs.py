@@ -29,6 +29,11 @@ def signed(headers, body, keys):
                                        f"SignedHeaders={';'.join(headers)}, Signature={key.hex()}"}
 
 
+def headers_for(api, operation, body, keys=ANONYMOUS, retry=""):
+    return signed({"host": api.url.split("/")[2], "content-type": "application/x-amz-json-1.1", "amz-sdk-invocation-id": retry,
+                   "x-amz-target": f"AmazonEC2ContainerServiceV20141113.{operation}"}, body, keys)
+
+
 class EcsTest(ClusterTest):
     up = ("--masters", "3", "--agents", "1")
 
@@ -39,10 +44,9 @@ class EcsTest(ClusterTest):
 
     def call(self, operation, keys=ANONYMOUS, fails=None, retry="", **request):
         body = json.dumps(request).encode()
-        headers = {"host": self.api.url.split("/")[2], "content-type": "application/x-amz-json-1.1",
-                   "x-amz-target": f"AmazonEC2ContainerServiceV20141113.{operation}", "amz-sdk-invocation-id": retry}
+        headers = headers_for(self.api, operation, body, keys, retry)
         try:
-            response = urllib.request.urlopen(urllib.request.Request(self.api.url, body, signed(headers, body, keys)))
+            response = urllib.request.urlopen(urllib.request.Request(self.api.url, body, headers))
         except urllib.error.HTTPError as error:
             response = error
         with response:
