@@ -7,8 +7,9 @@ import resource
 import tempfile
 import unittest
 
-from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, Cluster, program
+from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, Cluster, program, until
 from optional_apis import enable_api
+from test_ecs import headers_for
 from test_web import address_of
 
 DEPTH = 200_000
@@ -66,6 +67,23 @@ class FileTest(unittest.TestCase):
         self.refuses_all("import", ".yaml", YAML_TEXTS)
         self.refuses_all("import", ".nomad", HCL_TEXTS)
 
+    def test_cdi_specifications(self):
+        cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(cluster.remove)
+        folder = pathlib.Path(cluster.base, "cdi")
+        folder.mkdir()
+        texts = JSON_TEXTS | YAML_TEXTS | {"many anchors": "".join(f"- &{i:x} x\n" for i in range(300_000))}
+        files = {name.replace(" ", "-") + ".yaml": text for name, text in texts.items()}
+        for name, text in files.items():
+            (folder / name).write_text(text)
+        cluster.kill("agent-1")
+        agent = cluster.start("agent-1", "--cdi-dir", folder, preexec_fn=confine)
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.kill)
+        log = pathlib.Path(cluster.directory, "log/agent-1.log")
+        until(lambda: all(name in log.read_text() for name in files), 10, "the agent warns of each file")
+        cluster("run", "--", "true", check=True)
+
     def test_options(self):
         deep = "[" * 20_000 + "]" * 20_000
         for option, value in (("--set", "limits=" + deep), ("--set", "a" + ".a" * 20_000 + "=1"), ("--check-tcp", deep),
@@ -109,6 +127,15 @@ class BodyTest(unittest.TestCase):
             for name, text in (texts | TOML_TEXTS if path.endswith("/jobs") else texts).items():
                 with self.subTest(path=path, text=name):
                     self.refused(path, text, address)
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
+    def test_ecs(self):
+        ecs = enable_api(self.cluster, "ecs")
+        for name, text in JSON_TEXTS.items():
+            with self.subTest(name):
+                headers = headers_for(ecs, "RegisterTaskDefinition", text.encode())
+                self.assertIn(ecs.request("POST", "/", text, headers=headers)[0], (400, 413))
+        self.assertEqual(ecs.request("POST", "/", "{}", headers=headers_for(ecs, "ListClusters", b"{}"))[0], 200)
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
     def test_protobuf(self):

@@ -196,10 +196,41 @@ class CdiReader {
   std::optional<Error> error_;
 };
 
+// The time that libyaml takes to load a text is quadratic in its depth and in its anchors. This
+// leaves syntax errors to the loader.
+Result<void> check_cdi_limits(std::string_view text) {
+  yaml_parser_t parser{};
+  yaml_parser_initialize(&parser);
+  yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(text.data()),
+                               text.size());
+  int seen[YAML_SCALAR_TOKEN + 1]{};  // Counts the tokens of each type.
+  std::string problem;
+  yaml_token_t token{};
+  for (int tokens = 0; problem.empty() && seen[YAML_STREAM_END_TOKEN] == 0 &&
+                       yaml_parser_scan(&parser, &token) == 1;
+       ++tokens) {
+    ++seen[token.type];
+    yaml_token_delete(&token);
+    const int depth = seen[YAML_BLOCK_SEQUENCE_START_TOKEN] + seen[YAML_BLOCK_MAPPING_START_TOKEN] +
+                      seen[YAML_FLOW_SEQUENCE_START_TOKEN] + seen[YAML_FLOW_MAPPING_START_TOKEN] -
+                      seen[YAML_BLOCK_END_TOKEN] - seen[YAML_FLOW_SEQUENCE_END_TOKEN] -
+                      seen[YAML_FLOW_MAPPING_END_TOKEN];
+    if (depth < 0) problem = "a closing bracket has no opening one";
+    if (depth > 64) problem = "values are nested more than 64 levels deep";
+    if (seen[YAML_ANCHOR_TOKEN] > 1000) problem = "there are more than 1000 anchors";
+    if (tokens > 500'000) problem = "there are too many values";
+  }
+  const std::size_t line = parser.mark.line + 1;
+  yaml_parser_delete(&parser);
+  if (problem.empty()) return {};
+  return Error{Errc::invalid_argument, std::to_string(line) + ": " + problem};
+}
+
 }  // namespace
 
 Result<CdiSpec> parse_cdi_spec(std::string_view text) {
   if (text.empty()) return Error{Errc::invalid_argument, "1: the file is empty"};
+  if (auto checked = check_cdi_limits(text); !checked) return std::move(checked).error();
   yaml_parser_t parser{};
   yaml_parser_initialize(&parser);
   yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(text.data()),
