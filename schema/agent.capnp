@@ -141,6 +141,8 @@ struct AccessQuestion {
   isFilter @12 :Bool;
   storedVolume @13 :Text;         # Not empty: it concerns this volume, which has `role`.
   entersTask @14 :Bool;
+  change @15 :Text;               # Not empty: a report for the audit trail.
+  isReported @16 :Bool;
 }
 
 struct AccessVerdict {

@@ -306,6 +306,7 @@ struct AuditRecord {
   from @4 :Text;                  # This and the next field: since format 8.
   refused @5 :Text;
   receipt @6 :ChangeReceipt;
+  lastEvicted @7 :UInt64;         # Since format 12.
 }
 
 struct GrantRecord {              # Since format 8, like TokenRecord.

@@ -56,4 +56,7 @@ type AuditEntry struct {
 	From string `json:"from"`
 	// Why it was refused; empty: it was done.
 	Refused string `json:"refused"`
+	// The position of the newest entry that was evicted between the previous one in the list and this
+	// one. 0: none was.
+	LastEvicted uint64 `json:"last_evicted"`
 }

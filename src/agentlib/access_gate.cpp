@@ -16,6 +16,7 @@ namespace {
 constexpr Duration verdict_lifetime = std::chrono::seconds(3);
 constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::size_t known_max = 1000;
+constexpr std::size_t unsent_reports_max = 1000;
 constexpr std::size_t access_query_size_max = 16u << 10;
 constexpr const char* undecided_refusal =
     "this agent cannot ask the leading master for your permissions: ";
@@ -23,6 +24,7 @@ constexpr const char* undecided_refusal =
 std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
   if (question.enters_task) key += " inside";
+  if (question.is_reported) key += " reported";
   for (const std::string* part :
        {&question.framework.value(), &question.task.value(), &question.reader.value(),
         &question.volume, &question.job, &question.role, &question.stored_volume,
@@ -132,11 +134,21 @@ void AccessGate::check_all(std::vector<wire::AccessQuery> queries,
   }
 }
 
+void AccessGate::report(wire::AccessQuery query) {
+  if (auto user = impersonated_caller(query.caller)) query.caller = *std::move(user);
+  if (query.caller.token.size() > access_query_size_max) query.caller.token.clear();
+  query.id = ++last_id_;
+  query.is_filter = true;  // Older masters take it for a question, and must record no refusal.
+  if (!master_.ask(query) && unsent_reports_.size() < unsent_reports_max)
+    unsent_reports_.push_back(std::move(query));
+}
+
 // A question without an id only asks whether there are permissions.
 void AccessGate::on_registration(bool is_registered) {
   is_told_ = false;
   if (is_registered) {
     master_.ask({});
+    for (wire::AccessQuery& query : std::exchange(unsent_reports_, {})) report(std::move(query));
   } else {
     give_up(time_never);
   }

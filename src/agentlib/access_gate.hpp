@@ -1,7 +1,7 @@
 // Decides whether somebody may use this agent, by asking the leading master. Node thread only.
 //
 // The master tells the agent whether there are permissions at all. While there are none, nobody is
-// refused, and the master only hears of commands in tasks, which it records. Verdicts are
+// refused, and the master only hears of changes and commands, which it records. Verdicts are
 // remembered for a few seconds. While no master answers, the agent serves everybody if there were
 // no permissions the last time that it heard of them, and nobody otherwise. Masters are not asked
 // about: the leader tells the agent which ones were removed.
@@ -49,6 +49,9 @@ class AccessGate {
   void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
   // True if the caller was refused only because no master has answered.
   static bool is_undecided(const std::string& refusal);
+  // Sends the `change` of an admitted request to the audit trail, without waiting. While there is
+  // no leader, a limited number of reports is kept for the next one.
+  void report(wire::AccessQuery);
 
   // The agent has registered with a master, or lost it.
   void on_registration(bool is_registered);
@@ -83,6 +86,7 @@ class AccessGate {
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Open> open_;  // Questions without an answer.
   std::map<std::string, Known> known_;
+  std::vector<wire::AccessQuery> unsent_reports_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };

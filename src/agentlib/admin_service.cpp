@@ -5,6 +5,7 @@
 
 #include "agentlib/access/file_requests.hpp"
 #include "agentlib/access/task_log.hpp"
+#include "agentlib/audit_texts.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/log_reader.hpp"
@@ -23,6 +24,7 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr std::size_t readers_max = 256;
+constexpr std::size_t reported_changes_max = 4096;  // For one request.
 constexpr std::uint32_t chunk_size_max = 1 << 20;
 constexpr Duration wait_max = std::chrono::seconds(60);
 constexpr Duration look_interval = std::chrono::milliseconds(100);
@@ -65,7 +67,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
     connections_.close(session);
     return on_close(session, decoded.error());
   }
-  const Need need = need_of(session, decoded->body);
+  Need need = need_of(session, decoded->body);
   if (!decoded->knows_projects) without_projects_.insert(session);
   Caller caller = sessions_[session];
   if (!decoded->token.empty()) caller.token = decoded->token;
@@ -73,10 +75,26 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
     questions_ += 1;
     return history_.serve(caller, decoded->body, answerer(session, decoded->id));
   }
+  std::vector<std::string> changes = audit_texts(caller, decoded->body);
+  if (changes.size() > reported_changes_max)
+    return refuse(session, decoded->id, Errc::invalid_argument, "name 1 to 4096 volumes");
+  if (!changes.empty()) need.is_reported = true;
+  const auto report = [this, caller, need, texts = std::move(changes)] {
+    wire::AccessQuery admitted{.right = need.right,
+                               .caller = caller,
+                               .framework = need.task.framework,
+                               .task = need.task.task};
+    for (const std::string& text : texts) {
+      admitted.change = text;
+      gate_.report(admitted);
+    }
+  };
   if (OwnedRequests::covers(decoded->body)) {
-    auto carry_out = [this, session, body = decoded->body](const OwnedRequests::Answer& respond) {
+    auto carry_out = [this, session, report,
+                      body = decoded->body](const OwnedRequests::Answer& respond) {
       if (!sessions_.contains(session)) return;
       questions_ += 1;
+      report();
       if (!copies_.operations().serve(session, body, respond)) monitor_.serve(body, respond);
     };
     return owned_.authorise(caller, decoded->body, lifeline_.guard(std::move(carry_out)),
@@ -87,7 +105,10 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
   const bool is_new = start != nullptr && started_[session].emplace(start->session, need).second;
   // The requests of a task may arrive with the certificate of its agent.
   const bool is_borrowed = is_task_token(caller.token) && ImageService::serves(decoded->body);
-  if (need.is_met && !is_borrowed) return serve(session, decoded->id, decoded->body);
+  if (need.is_met && !is_borrowed) {
+    report();
+    return serve(session, decoded->id, decoded->body);
+  }
   wire::AccessQuery query{.right = need.right,
                           .caller = caller,
                           .framework = need.task.framework,
@@ -95,12 +116,16 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                           .reader = need.reader,
                           .volume = need.volume,
                           .job = need.job,
-                          .enters_task = need.enters_task};
+                          .enters_task = need.enters_task,
+                          .is_reported = need.is_reported};
   gate_.check(std::move(query),
-              lifeline_.guard([this, session, is_new, id = decoded->id,
+              lifeline_.guard([this, session, is_new, report, id = decoded->id,
                                body = std::move(decoded->body)](const std::string& refusal) {
                 if (!sessions_.contains(session)) return;
-                if (refusal.empty()) return serve(session, id, body);
+                if (refusal.empty()) {
+                  report();
+                  return serve(session, id, body);
+                }
                 if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
                 refuse(session, id, Errc::permission, refusal);
               }));

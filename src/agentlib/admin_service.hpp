@@ -81,6 +81,7 @@ class AdminService final : public relay::ClientHandler {
     bool is_met = false;  // Nothing more is asked, so the copy survives a change of masters.
     bool outlives_session = false;  // A command goes on without the session for a while.
     bool enters_task = false;       // See `AccessQuery`.
+    bool is_reported = false;       // See `AccessQuery`.
   };
 
   Need need_of(runtime::SessionId session, const wire::AdminBody& body) const;

@@ -57,6 +57,8 @@ def run_suite(build: pathlib.Path, source: pathlib.Path, suite: str, arguments: 
         command = [sys.executable, source / "tests/system" / arguments[0], "-v", *arguments[1:]]
         environment |= {"CLUSTER_FIRST": f"{helpers}/cluster_first", "CLUSTER_PREVIOUS": f"{helpers}/cluster_format_10",
                         "CLUSTER_LOG_NODE": f"{helpers}/log_node", "CLUSTER_SYNC_FAULT": f"{helpers}/libsync_fault.so"}
+        if arguments[0] == "test_upgrade.py":  # It expects the release's format to be the newest.
+            environment["CLUSTER_PROGRAM"] = f"{helpers}/cluster_previous"
     elif suite == "python":
         command = ["/usr/bin/python3", ROOT / "tests/bindings/run_python.py", source, source, library, supervisor,
                    *(f"tests/{name}" for name in arguments or [""])]

@@ -16,7 +16,7 @@ FORMAT_10 = os.environ.get("CLUSTER_FORMAT_10", "")
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {FIRST: 4, FORMAT_10: 10, PREVIOUS: 11, PROGRAM: 11}
+FORMAT = {FIRST: 4, FORMAT_10: 10, PREVIOUS: 11, PROGRAM: 12}
 
 
 class Masters:
@@ -165,7 +165,7 @@ class UpgradeTest(unittest.TestCase):
             with open(masters.log(member), encoding="utf-8", errors="replace") as file:
                 said = file.read()
             self.assertEqual(code, 1, said[-2000:])
-            self.assertRegex(said, r"the cluster's state is of format 11, and this program reads up "
+            self.assertRegex(said, rf"the cluster's state is of format {FORMAT[PROGRAM]}, and this program reads up "
                                    rf"to format {FORMAT[old]}: start version \S+ or a later one here")
             masters.start(member, PROGRAM)
             goes_on()

@@ -1,6 +1,9 @@
 // `cluster audit` shows who did what, and which requests were refused.
+#include <algorithm>
+#include <cstdint>
 #include <cstdio>
 #include <memory>
+#include <string>
 
 #include "cli.hpp"
 #include "client.hpp"
@@ -27,6 +30,20 @@ int cmd_audit(const AuditCommand& options) {
     filter.since = wall_now() - std::chrono::ceil<WallTime::duration>(options.since);
   const auto audit = (*client)->audit(filter).get();
   if (!audit) return fail(audit.error());
+  std::uint64_t evicted = 0;
+  for (const AuditEntry& entry : *audit) evicted = std::max(evicted, entry.last_evicted);
+  if (filter.after != 0 && (filter.only_refused || !filter.who.empty())) {
+    // The newest entry also reports a gap that follows the last match.
+    const auto newest = (*client)->audit({.limit = 1}).get();
+    if (!newest) return fail(newest.error());
+    if (!newest->empty()) evicted = newest->front().last_evicted;
+  }
+  if (filter.after != 0 && evicted > filter.after) {
+    std::fprintf(stderr,
+                 "warning: the audit log has a gap: entries after position %s were evicted, the "
+                 "last at %s; export more often\n",
+                 std::to_string(filter.after).c_str(), std::to_string(evicted).c_str());
+  }
   const Listing list = list_of(*audit);
   if (!options.json_lines) {
     print(list, options.json);

@@ -56,7 +56,10 @@ struct AuditEntry {
   std::string what{};     // "drain agent web-1"
   std::string from{};     // The address of whoever sent the request, if it is known.
   std::string refused{};  // Why it was refused; empty: it was done.
-  CLUSTER_FIELDS(position, at, who, what, from, refused)
+  // The position of the newest entry that was evicted between the previous one in the list and this
+  // one. 0: none was.
+  std::uint64_t last_evicted = 0;
+  CLUSTER_FIELDS(position, at, who, what, from, refused, last_evicted)
   friend bool operator==(const AuditEntry&, const AuditEntry&) = default;
 };
 

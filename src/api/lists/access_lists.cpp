@@ -33,7 +33,9 @@ const FieldTable<AuditEntry>& audit_row_table() {
        {"from", &Row::from, "FROM"},
        {"what", &Row::what, "WHAT"},
        {"refused", or_null(&Row::refused),
-        HeadingIfAny("REFUSED", [](const Row& row) { return !row.refused.empty(); })}});
+        HeadingIfAny("REFUSED", [](const Row& row) { return !row.refused.empty(); })},
+       {"last_evicted", &Row::last_evicted,
+        OnlyIf([](const Row& row) { return row.last_evicted != 0; })}});
   return table;
 }
 
@@ -96,7 +98,8 @@ AuditEntry info_of(AuditRecord row) {
           .who = std::move(row.who),
           .what = std::move(row.what),
           .from = std::move(row.from),
-          .refused = std::move(row.refused)};
+          .refused = std::move(row.refused),
+          .last_evicted = row.last_evicted};
 }
 
 Listing list_of(const wire::SecretRows& secrets, WallTime now) {

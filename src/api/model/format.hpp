@@ -35,6 +35,7 @@
 //      drains have deadlines and can be cancelled; a kill cancels one task of an array;
 //      a gang can end with its rank 0; the event of a task's end is never dated before its launch;
 //      receipts have a table; documents tell progress from changes of their settings
+//  12  a full audit trail evicts the rows of its most active authors, and marks the gaps
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/concepts/key-value-store.md, "Formats".
@@ -92,6 +93,7 @@ inline constexpr std::uint32_t format_of_cancelled_tasks = 11;
 inline constexpr std::uint32_t format_of_event_times = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;
 inline constexpr std::uint32_t format_of_settings_revisions = 11;
+inline constexpr std::uint32_t format_of_audit_gaps = 12;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.

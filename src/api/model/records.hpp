@@ -275,8 +275,10 @@ struct AuditRecord {
   std::string from{};     // The address of whoever sent the request, if it is known.
   std::string refused{};  // Why it was refused; empty: it was done.
   std::optional<ChangeReceipt> receipt{};  // Since format 10.
+  std::uint64_t last_evicted = 0;          // See `AuditEntry`. Since format 12.
 
-  CLUSTER_FIELDS(position, at, who, what, from | added_later, refused, receipt | added_later)
+  CLUSTER_FIELDS(position, at, who, what, from | added_later, refused, receipt | added_later,
+                 last_evicted | added_later)
   friend bool operator==(const AuditRecord&, const AuditRecord&) = default;
 };
 

@@ -147,6 +147,8 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   body.setStoredVolume(to_text(message.stored_volume));
   body.setEntersTask(message.enters_task);
   body.setVolume(to_text(message.volume));
+  if (!message.change.empty()) body.setChange(to_text(message.change));
+  body.setIsReported(message.is_reported);
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
   auto body = out.initAccessVerdict();
@@ -282,7 +284,9 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .role = from_text(in.getRole()),
           .is_filter = in.getIsFilter(),
           .stored_volume = from_text(in.getStoredVolume()),
-          .enters_task = in.getEntersTask()};
+          .enters_task = in.getEntersTask(),
+          .change = from_text(in.getChange()),
+          .is_reported = in.getIsReported()};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,

@@ -177,6 +177,9 @@ struct AccessQuery {
   // Older masters require `right` for the whole cluster.
   std::string stored_volume{};
   bool enters_task = false;  // The request reads files with the privileges of the task.
+  // If set, the agent has admitted this change, and only reports it for the audit trail.
+  std::string change{};
+  bool is_reported = false;  // Such a report covers this request, so only a refusal is audited.
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
 inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.

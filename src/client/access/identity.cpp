@@ -84,12 +84,21 @@ Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
   auto audit = co_await call.ask<wire::AuditRows>(query);
   if (!audit) co_return std::move(audit).error();
   std::vector<AuditRecord>& rows = audit->rows;
+  // Each row takes over the earlier gaps, so that the filters cannot hide one.
+  for (std::size_t i = 1; i < rows.size(); ++i) {
+    if (rows[i].last_evicted == 0) rows[i].last_evicted = rows[i - 1].last_evicted;
+  }
   std::erase_if(rows, [&](const AuditRecord& row) {
     return row.position <= filter.after || (filter.only_refused && row.refused.empty()) ||
            row.who.find(filter.who) == std::string::npos ||
            (filter.since && row.at < *filter.since);
   });
   if (rows.size() > filter.limit) rows.erase(rows.begin(), rows.end() - filter.limit);
+  std::uint64_t previous = filter.after;
+  for (AuditRecord& row : rows) {
+    if (row.last_evicted <= previous) row.last_evicted = 0;
+    previous = row.position;
+  }
   co_return public_records(std::move(rows));
 }
 

@@ -25,6 +25,7 @@ namespace {
 constexpr Duration same_row_interval = std::chrono::minutes(10);
 constexpr std::size_t rows_per_minute_max = 10;
 constexpr std::size_t recent_max = 1000;
+constexpr std::size_t reported_change_size_max = 400;
 constexpr Duration command_pause = std::chrono::minutes(1);
 constexpr const char* command_mark = "\n";  // Begins the keys of commands. No name begins so.
 constexpr std::string_view agent_principal = "agent:";  // See `cluster::caller_of`.
@@ -143,6 +144,26 @@ bool copies_for_move(const ClusterState& state, const Caller& caller, const Agen
          may_be_agent(caller, move->to);
 }
 
+// Records a change that an agent reports, or else the use of the right `exec`. On a cluster without
+// grants, or after a delay, the caller's token may not be valid.
+void record_admitted(Timestamp at, const Parts& parts, const AgentId& agent, const Caller& shown,
+                     const wire::AccessQuery& question, Effects& effects) {
+  if (!shown.token.empty() && is_same_token(shown.token, parts.options.own_token)) return;
+  const auto identified = identify(parts.state, parts.options, shown, at.wall);
+  Caller who = identified ? *identified : shown;
+  if (who.name.empty()) who.name = who.from;
+  if (const auto token = registry::parse_token(shown.token); token && identified && !who.workload)
+    who.name += " (token " + std::string(token->id) + ")";
+  if (question.change.empty())
+    return parts.refusals.record(at, who, text_of(question, agent), "", effects);
+  if (parts.state.format() < registry::format_of_refusals) return;
+  const std::string change = question.change.substr(0, reported_change_size_max);
+  const std::string what = question.task.empty() ? change + " on agent " + agent.value()
+                                                 : text_of(question, agent) + ": " + change;
+  effects.propose(
+      RecordRefusal{.row = {.at = at.wall, .who = who.name, .what = what, .from = who.from}});
+}
+
 }  // namespace
 
 // Without TLS nobody can show a certificate, and every claim is believed.
@@ -177,9 +198,13 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
       found != delegations.end()) {
     shown = found->second;
   }
+  if (!question.change.empty()) {
+    record_admitted(at, parts, agent, shown, question, effects);
+    return verdict;
+  }
   const auto record_command = [&](const Caller& who) {
     if (question.right != Right::exec || question.task.empty() || who.is_trusted) return;
-    parts.refusals.record(at, who, text_of(question, agent), "", effects);
+    if (!question.is_reported) record_admitted(at, parts, agent, shown, question, effects);
   };
   verdict.is_verified = needs_verification(shown);
   if (!verdict.is_enforced && !verdict.is_verified) {

@@ -19,10 +19,6 @@ using registry::standing_of;
 using registry::TaskEvent;
 using registry::TaskPhase;
 
-namespace {
-constexpr std::chrono::hours audit_age_max{24 * 365};  // Since format 8.
-}  // namespace
-
 ClusterState::ClusterState(RegistryLimits limits) : limits_(limits) {}
 
 std::vector<ClusterEvent> ClusterState::apply(Position at, const ClusterCommand& command) {
@@ -92,7 +88,10 @@ void RegistryApply::on(const RaiseFormat& command) {
   if (command.format <= state_.format_) {
     return refuse({}, "the state is of format " + std::to_string(state_.format_) + " already");
   }
+  const bool may_have_unmarked_gap = state_.format_ < registry::format_of_audit_gaps &&
+                                     tables_.audit.size() >= state_.limits_.audit_kept;
   state_.format_ = command.format;
+  if (may_have_unmarked_gap) mark_audit_gap(tables_.audit.front().position - 1);
   state_.format_by_ = command.by;
   events_.push_back(ClusterEvent{.kind = Kind::format_raised, .message = command.by});
 }
@@ -116,44 +115,6 @@ void RegistryApply::on(const Audited& command) {
              .what = command.what,
              .from = has_format_8() ? command.from : std::string(),
              .receipt = command.receipt});
-}
-
-void RegistryApply::add_audit(AuditRecord row) {
-  if (state_.format_ < registry::format_of_guards) row.receipt.reset();
-  for (std::string* text : {&row.who, &row.what, &row.from, &row.refused}) {
-    if (text->size() > state_.limits_.audit_text_max) text->resize(state_.limits_.audit_text_max);
-  }
-  registry::add(state_.digest_, registry::row_of(row));
-  tables_.audit.push_back(row);
-  const auto forget_oldest = [this] {
-    registry::subtract(state_.digest_, registry::row_of(tables_.audit.front()));
-    tables_.audit.pop_front();
-  };
-  if (has_format_8() && !row.refused.empty()) trim_refusals();
-  while (tables_.audit.size() > state_.limits_.audit_kept) forget_oldest();
-  if (!has_format_8()) return;
-  // At most two go for each that comes, so that one wrong clock does not empty the audit trail.
-  for (int i = 0; i < 2 && tables_.audit.front().at + audit_age_max < row.at; ++i) forget_oldest();
-}
-
-// Refusals are at most a fifth of the audit trail, so that nobody can push out the changes with
-// them. Half of them go at once, because that copies the rows.
-void RegistryApply::trim_refusals() {
-  const auto is_refusal = [](const AuditRecord& row) { return !row.refused.empty(); };
-  const AuditTrail& all = tables_.audit;
-  const auto refusals = static_cast<std::size_t>(std::count_if(all.begin(), all.end(), is_refusal));
-  if (refusals <= std::max<std::size_t>(state_.limits_.audit_kept / 5, 1)) return;
-  std::size_t left = (refusals + 1) / 2;
-  AuditTrail kept;
-  for (const AuditRecord& row : all) {
-    if (left == 0 || !is_refusal(row)) {
-      kept.push_back(row);
-      continue;
-    }
-    registry::subtract(state_.digest_, registry::row_of(row));
-    --left;
-  }
-  tables_.audit = std::move(kept);
 }
 
 // Frameworks.

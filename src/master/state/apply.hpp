@@ -171,6 +171,9 @@ struct RegistryApply {
   void update_receipts(const Audited&);  // apply_receipts.cpp
   void add_audit(AuditRecord);
   void trim_refusals();
+  void evict_audit(const std::vector<bool>& chosen);  // Takes a flag for each row.
+  void evict_oldest_audit();
+  void mark_audit_gap(std::uint64_t evicted);  // Notes this position in the oldest row.
   void trim_agents(std::set<std::pair<WallTime, AgentId>>&, std::size_t kept);
   void trim_removed_frameworks();
   void trim_ended_jobs();

@@ -38,7 +38,7 @@ struct RegistryLimits {
   std::size_t gone_agents_kept = 1'000;
   std::size_t removed_frameworks_kept = 100;
   std::size_t roles_max = 10'000;       // Roles with their own weight or quota; more are refused.
-  std::size_t audit_kept = 10'000;      // Rows; the oldest are removed first.
+  std::size_t audit_kept = 10'000;      // apply_audit.cpp chooses the rows to remove.
   std::size_t audit_text_max = 500;     // Maximum size in bytes of each text, `who` and `what`.
   std::size_t task_steps_max = 16;      // For one task; the earliest are removed first.
   std::size_t secrets_max = 10'000;     // More are refused.
@@ -197,6 +197,7 @@ class ClusterState {
   std::set<std::pair<WallTime, FrameworkId>> removed_frameworks_;
   EndedJobs ended_jobs_;
   ReceiptIndex receipt_index_;
+  std::size_t audit_refusals_ = 0;
 
   // Recently requested resources, shared by later tasks that request the same.
   std::array<Shared<Resources>, 256> asked_;

@@ -236,11 +236,15 @@ struct RegistrySnapshot {
     }
     template <class Row>
     void take(std::vector<Row>& rows, RowHistory<Row>& history) {
-      for (Row& row : rows) history.push_back(std::move(row));
+      for (Row& row : rows) {
+        index(row);
+        history.push_back(std::move(row));
+      }
     }
     // Adds what is derived from a row, and checks it.
     void index(const auto&) {}
     void index(const DocumentRecord& row) { state.ended_jobs_.on_document(row.name, true); }
+    void index(const AuditRecord& row) { state.audit_refusals_ += row.refused.empty() ? 0U : 1U; }
     void index(const ReceiptRecord& row) { state.receipt_index_.insert(row); }
     void index(const AgentRecord& row) { RegistryApply::index(state, row); }
     void index(const FrameworkRecord& row) {

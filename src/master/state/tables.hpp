@@ -76,6 +76,11 @@ class RowHistory {
 
   void push_back(Row row) { rows_.push_back(std::make_shared<const Row>(std::move(row))); }
   void pop_front() { rows_.pop_front(); }
+  void replace_front(Row row) { rows_.front() = std::make_shared<const Row>(std::move(row)); }
+  void move_front_to(RowHistory& other) {
+    other.rows_.push_back(std::move(rows_.front()));
+    rows_.pop_front();
+  }
   // `old` must be one of the rows. Copies of the history keep it.
   void replace(const Row* old, Row row) {
     const auto is_old = [old](const auto& one) { return one.get() == old; };

@@ -115,6 +115,21 @@ TEST_CASE("without permissions, an agent only tells its master of commands in ta
   });
 }
 
+TEST_CASE("an agent keeps reports of changes for the next leader", "[agentlib][audit]") {
+  GateWorld::run([](GateWorld& world) {
+    world.has_master = false;
+    world.gate.report({.caller = bob, .change = "remove volume v"});
+
+    world.has_master = true;
+    world.gate.on_registration(true);
+    world.gate.on_registration(true);
+
+    REQUIRE(world.questions.size() == 3);
+    CHECK(world.questions[1].change == "remove volume v");
+    CHECK(world.questions[1].is_filter);
+  });
+}
+
 TEST_CASE("without a master an agent serves only if there were no permissions",
           "[agentlib][access]") {
   GateWorld::run([](GateWorld& world) {

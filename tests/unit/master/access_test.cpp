@@ -435,6 +435,23 @@ TEST_CASE("commands in tasks appear in the audit trail, with and without permiss
   CHECK(rows() == std::vector{by_bob, by_bob, std::string("root: exec on task t of framework f")});
 }
 
+TEST_CASE("each change that an agent reports is audited without permissions too",
+          "[master][audit]") {
+  World world;
+  world.apply(RaiseFormat{.format = 8});
+  const SessionId agent = world.agent("a");
+  const wire::AccessQuery report{
+      .id = 5, .caller = {.from = "10.0.0.7"}, .change = "remove volume v"};
+
+  world.agent_says(agent, report);
+  world.agent_says(agent, report);
+  world.apply_all();
+
+  REQUIRE(world.state.audit().size() == 2);
+  CHECK(world.state.audit()[1].who == "10.0.0.7");
+  CHECK(world.state.audit()[1].what == "remove volume v on agent a");
+}
+
 TEST_CASE("an agent that has asked is told when permissions begin and end", "[master][access]") {
   World world;
   world.apply(RaiseFormat{.format = 8});

@@ -187,6 +187,34 @@ TEST_CASE("of too many tokens those that expire first make room", "[registry][ac
   CHECK_THAT(world.refusal(grant("bob", {"view"})), Contains("1 grants already"));
 }
 
+TEST_CASE("from format 12, a flood evicts its author's audit rows and marks the gaps",
+          "[registry][audit]") {
+  const std::uint32_t format = GENERATE(11U, 12U);
+  World world(RegistryLimits{.audit_kept = 20});
+  world.apply(RaiseFormat{.format = format});
+  const auto change = [&](const std::string& who) {
+    world.apply(audited(who, "change", wall(7), NoChange()));
+    REQUIRE(world.state.digest() == registry::recompute_digest(world.state));
+  };
+  std::uint64_t previous = world.state.applied().value();
+  for (int i = 0; i < 3; ++i) change("alice");
+
+  for (int i = 0; i < 30; ++i) {
+    change("cluster:client:bob");
+    change("bob (token " + std::to_string(i) + ")");
+    change("task t" + std::to_string(i) + " of bob");
+    change("10.0.0.1:" + std::to_string(i));
+  }
+
+  CHECK((world.state.audit()[2].who == "alice") == (format == 12));
+  for (const AuditRecord& row : world.state.audit()) {
+    CHECK(row.last_evicted == (format == 12 && row.position > previous + 1 ? row.position - 1 : 0));
+    previous = row.position;
+  }
+  if (format == 11) world.apply(RaiseFormat{.format = 12});
+  CHECK((world.state.audit().front().last_evicted != 0) == (format == 11));
+}
+
 TEST_CASE("refused requests can't push changes out of the audit trail", "[registry][access]") {
   World world(RegistryLimits{.audit_kept = 10});
   world.apply(RaiseFormat{.format = 8});

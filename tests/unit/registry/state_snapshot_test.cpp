@@ -416,6 +416,14 @@ std::vector<ClusterCommand> commands_of_format_11() {
   return commands;
 }
 
+std::vector<ClusterCommand> commands_of_format_12() {
+  std::vector<ClusterCommand> commands = commands_of_format_11();
+  const WallTime later = wall(13'000) + std::chrono::hours(24 * 400);  // Audit rows expire.
+  commands.insert(commands.end(), {RaiseFormat{.format = 12, .by = "a later version"},
+                                   audited("alice", "change nothing", later, NoChange())});
+  return commands;
+}
+
 // Returns the bytes of a stored file. With CLUSTER_REWRITE_STORED=1, a missing file is created from
 // `made`. Use this only for a new version, never for an old one.
 std::string stored_file(const std::string& name, const std::string& made) {
@@ -566,11 +574,9 @@ struct StoredFormat {
 };
 
 std::vector<StoredFormat> stored_formats() {
-  return {{"4", commands_of_format_4()},
-          {"8", commands_of_format_8()},
-          {"9", commands_of_format_9()},
-          {"10", commands_of_format_10()},
-          {"11", commands_of_format_11()}};
+  return {{"4", commands_of_format_4()},   {"8", commands_of_format_8()},
+          {"9", commands_of_format_9()},   {"10", commands_of_format_10()},
+          {"11", commands_of_format_11()}, {"12", commands_of_format_12()}};
 }
 
 }  // namespace
@@ -591,6 +597,21 @@ TEST_CASE("a snapshot is much smaller than what it holds, and no less checked",
   CHECK(same_tables(state_of_snapshot(small), state));
   small[small.size() / 2] ^= 1;
   CHECK(refusal_of(small).code == Errc::corrupt);
+}
+
+TEST_CASE("a restored state evicts the same refusals", "[registry][snapshot][audit]") {
+  ClusterState state = state_of(commands_of_format_12());
+  const auto refuse_many = [](ClusterState& one) {
+    const RecordRefusal refusal{.row = {.who = "bob", .what = "kill", .refused = "no"}};
+    for (int i = 0; i < 1500; ++i) one.apply(one.applied().next(), refusal);
+  };
+  refuse_many(state);
+  ClusterState read = state_of_snapshot(snapshot_of(state));
+
+  refuse_many(state);
+  refuse_many(read);
+
+  CHECK(same_tables(read, state));
 }
 
 TEST_CASE("a snapshot from before the masters agreed on a format is read", "[registry][snapshot]") {

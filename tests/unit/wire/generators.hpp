@@ -62,7 +62,9 @@ class Generator : public AdminGenerator {
                               .framework = optional_id<FrameworkId>(),
                               .task = optional_id<TaskId>(),
                               .reader = optional_id<TaskId>(),
-                              .volume = text()},
+                              .volume = text(),
+                              .change = text(),
+                              .is_reported = below(2) == 0},
             wire::AccessVerdict{
                 .id = number(), .is_enforced = coin(), .refusal = text(), .masters = list([&] {
                                                                             return endpoint();

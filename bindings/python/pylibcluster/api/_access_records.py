@@ -60,3 +60,6 @@ class AuditEntry:
     from_: str = ""
     #: Why it was refused; empty: it was done.
     refused: str = ""
+    #: The position of the newest entry that was evicted between the previous one in the list and
+    #: this one. 0: none was.
+    last_evicted: int = 0

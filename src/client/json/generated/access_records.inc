@@ -47,4 +47,7 @@ static void describe(Type& type, const AuditEntry& plain) {
   add(type, plain.what, "what", "\"drain agent web-1\"");
   add(type, plain.from, "from", "The address of whoever sent the request, if it is known.");
   add(type, plain.refused, "refused", "Why it was refused; empty: it was done.");
+  add(type, plain.last_evicted, "last_evicted",
+      "The position of the newest entry that was evicted between the previous one in the list"
+      " and this one. 0: none was.");
 }

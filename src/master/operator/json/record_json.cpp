@@ -148,12 +148,15 @@ const FieldTable<DocumentRecord>& stored_document_table() {
 
 const FieldTable<AuditRecord>& stored_audit_table() {
   using Row = AuditRecord;
-  static const auto& table = *new FieldTable<Row>{{"position", &Row::position},
-                                                  {"at", &Row::at},
-                                                  {"who", &Row::who},
-                                                  {"what", &Row::what},
-                                                  {"from", &Row::from, omit_empty},
-                                                  {"refused", &Row::refused, omit_empty}};
+  static const auto& table =
+      *new FieldTable<Row>{{"position", &Row::position},
+                           {"at", &Row::at},
+                           {"who", &Row::who},
+                           {"what", &Row::what},
+                           {"from", &Row::from, omit_empty},
+                           {"refused", &Row::refused, omit_empty},
+                           {"last_evicted", &Row::last_evicted,
+                            OnlyIf([](const Row& row) { return row.last_evicted != 0; })}};
   return table;
 }
 

@@ -139,10 +139,12 @@ wire::BookingRows booking_rows(const View& view, const wire::GetBookings& reques
 wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, const CallerRights&) {
   const AuditTrail& trail = view.state.audit;
   wire::AuditRows response;
-  for (std::size_t i = trail.size() - std::min<std::size_t>(trail.size(), request.limit);
-       i < trail.size(); ++i) {
+  const std::size_t first = trail.size() - std::min<std::size_t>(trail.size(), request.limit);
+  for (std::size_t i = first; i < trail.size(); ++i)
     response.rows.emplace_back(trail[i]).receipt.reset();
-  }
+  // The first row also reports the gaps between the omitted ones.
+  for (std::size_t i = first; i-- > 0 && request.limit > 0 && response.rows[0].last_evicted == 0;)
+    response.rows[0].last_evicted = trail[i].last_evicted;
   return response;
 }
 

@@ -1,0 +1,73 @@
+"""The audit log has the changes that agents carry out, survives a flood, and reports its gaps."""
+import http.client
+import json
+import ssl
+from concurrent.futures import ThreadPoolExecutor
+
+import team_cluster
+from harness import SLOWNESS, until
+
+API = "/cluster/v1/"
+
+
+class AuditTest(team_cluster.TeamTest):
+    def entries(self, text):
+        return until(lambda: [row for row in self.admin.json("audit") if text in row["what"] and not row["refused"]],
+                     10, f"an entry has {text}")
+
+    def test_changes_of_volumes_name_their_user(self):
+        for user, prefix in ((self.alice, "shop~"), (self.admin, "")):
+            user("run", "--volume", "data:data", "--", "touch", "data/file")
+            user("volumes", "snapshot", "data", "monday")
+            user("volumes", "backup", "data", "data.tar.zst")
+            user("volumes", "restore", "--force", "data", "data.tar.zst")
+            user("volumes", "remove", "data")
+            for action in ("snapshot", "back up", "restore", "remove"):
+                self.assertEqual({row["who"] for row in self.entries(f"{action} volume {prefix}data ")}, {user.name})
+
+    def test_each_command_has_one_entry_with_its_token(self):
+        (self.alice.home / "idle.toml").write_text('name = "idle"\ncommand = ["sleep", "600"]\n')
+        self.alice("submit", "idle.toml")
+        until(lambda: any(task["state"] == "running" for task in self.alice.json("tasks")), 30, "it runs")
+        token = self.alice("tokens", "make").stdout.strip()
+        for word in ("a b\n", "a b\n", "x" * 5000):
+            self.alice("exec", "--token", token, "idle", "--", "echo", word)
+
+        self.entries("xxx...")
+        rows = self.entries("exec on task")
+        self.assertEqual([row["what"].partition(": ")[2] for row in rows],
+                         [r"echo 'a b\x0a'"] * 2 + ["echo " + "x" * 295 + "..."])
+        self.assertEqual({row["who"] for row in rows}, {f"alice (token {token.split('_')[1]})"})
+
+    def test_flood_evicts_its_own_entries_and_exports_report_the_gap(self):
+        headers = {"Authorization": "Bearer " + self.bob("tokens", "make").stdout.strip(), "X-Cluster-Request": "1",
+                   "Content-Type": "application/json"}
+        before = self.admin.json("audit")
+        after = before[-1]["position"]
+        self.assertEqual(self.admin("audit", "--after", 1).stderr, "")
+
+        def flood(number):
+            connection = http.client.HTTPSConnection(team_cluster.ADDRESS, 5050, timeout=30 * SLOWNESS,
+                                                     context=ssl.create_default_context(cafile=self.bob.authority))
+            self.addCleanup(connection.close)
+            for _ in range(1260):
+                connection.request("POST", f"{API}secrets/blog~s{number}", b'{"value": "eA=="}', headers)
+                response = connection.getresponse()
+                self.assertEqual(response.status, 200, response.read())
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(flood, range(8)))
+
+        rows = self.admin.json("audit", "--limit", 100000)
+        self.assertLessEqual({row["position"] for row in before if "bob" not in row["who"]},
+                             {row["position"] for row in rows})
+        evicted = max(row.get("last_evicted", 0) for row in rows)
+        for options in ((), ("--limit", 100000), ("--who", "nobody")):
+            self.assertIn(f"the last at {evicted};", self.admin("audit", "--after", after, *options).stderr)
+            self.assertEqual(self.admin("audit", "--after", evicted, *options).stderr, "")
+        page = json.loads(self.admin.http(API + "audit?limit=10000")[1])
+        self.assertIn(evicted, [row.get("last_evicted") for row in page["rows"]])
+
+
+if __name__ == "__main__":
+    team_cluster.main()
