@@ -95,6 +95,7 @@ nav:
       - Job files: reference/jobfile.md
       - HTTP API: reference/http-api.md
       - HTTP reference: reference/http-reference.md
+      - Typed reasons: reference/reasons.md
       - C++ API: api/cpp.md
       - C API: api/c.md
       - Python API: api/python.md

@@ -150,6 +150,7 @@ struct TaskRow {
   taskClass @11 :Text;
   priority @12 :UInt32;
   address @13 :UInt32;
+  whyTyped @14 :Spec.TypedReason;
 }
 
 struct LogTime {

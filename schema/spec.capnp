@@ -170,10 +170,16 @@ struct Endpoint {
   port @1 :UInt16;
 }
 
+struct TypedReason {
+  name @0 :Text;
+  values @1 :List(Label);
+}
+
 struct Error {
   code @0 :UInt16;                # Errc's number
   context @1 :Text;
   maybe @2 :Bool;                 # True if the action may have been applied.
+  reason @3 :TypedReason;
 }
 
 struct TaskSpan {                 # One stage of a task's launch.

@@ -1,4 +1,5 @@
 #include "bindings/c/handles.hpp"
+#include "cluster/client/json.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::c {
@@ -111,7 +112,10 @@ Pending failure(std::uint64_t tag, const Error& error, std::int32_t kind) {
   Pending pending = event_of(tag, kind);
   pending.event.error = static_cast<std::int32_t>(error.code);
   pending.event.outcome = static_cast<std::int32_t>(error.outcome);
-  set_text(pending, error.context);
+  // `cluster_event_reason` finds the reason behind the text.
+  set_text(pending,
+           error.context + '\0' + (error.reason.empty() ? "" : record_to_json(error.reason)));
+  pending.event.item_count = error.context.size();
   return pending;
 }
 

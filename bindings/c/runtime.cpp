@@ -56,6 +56,12 @@ const char* cluster_error_name(int32_t error) {
 
 const char* cluster_error_text(void) { return error_text().c_str(); }
 
+const char* cluster_event_reason(const cluster_event* event) {
+  if (event == nullptr || event->error == CLUSTER_OK || event->items == nullptr) return nullptr;
+  const char* reason = static_cast<const char*>(event->items) + event->item_count + 1;
+  return *reason == '\0' ? nullptr : reason;
+}
+
 int32_t cluster_queue_open(const cluster_queue_options* given, cluster_queue** out) {
   if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
   auto options =

@@ -7,6 +7,7 @@ import "C"
 
 import (
 	"context"
+	"encoding/json"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -141,6 +142,9 @@ func (c *call) finish() {
 func failureOf(e *event) *Error {
 	failure := &Error{Code: Code(e.error), Message: textAt(unsafe.Pointer(e.items), e.item_count),
 		MayHaveBeenApplied: e.outcome == C.CLUSTER_MAYBE}
+	if reason := C.cluster_event_reason(e); reason != nil {
+		_ = json.Unmarshal([]byte(C.GoString(reason)), &failure.Reason) // The library has written it.
+	}
 	if e.kind == C.CLUSTER_EVENT_WATCH_END {
 		failure.ResumeFrom = uint64(e.b)
 	}

@@ -102,6 +102,10 @@ func TestClientCallsAndStreamsEndWithTheirContextOrClient(t *testing.T) {
 	check(t, err)
 	_, err = client.WithToken("").Jobs(ctx)
 	expectErrors(t, err, ErrPermission)
+	_, err = client.Service(ctx, "absent")
+	if reason := err.(*Error).Reason; reason == nil || reason.Name != "no_such_object" || reason.Values["name"] != "absent" {
+		t.Fatalf("%v has the reason %v", err, reason)
+	}
 	if jobs, err := client.WithProject("shop").Jobs(ctx); err != nil || len(jobs) != 0 {
 		t.Fatalf("another project has the jobs %v: %v", jobs, err)
 	}

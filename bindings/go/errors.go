@@ -59,6 +59,8 @@ type Error struct {
 	// After a watch has ended: the revision from which a new watch continues.
 	ResumeFrom uint64
 	cause      error // The error of a context that ended.
+	// A stable name for the cause, with its values. Nil: the code says it all.
+	Reason *TypedReason
 }
 
 func (e *Error) Error() string {

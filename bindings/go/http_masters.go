@@ -256,6 +256,7 @@ func errorInJSON(text []byte) *Error {
 	var body struct {
 		Error, Code    string
 		MayHaveApplied bool `json:"may_have_applied"`
+		Reason         *TypedReason
 	}
 	if json.Unmarshal(text, &body) != nil || body.Error == "" || body.Code == "" {
 		return nil
@@ -263,7 +264,8 @@ func errorInJSON(text []byte) *Error {
 	if strings.HasPrefix(body.Error, "there is no POST ") {
 		return &Error{Code: ErrUnsupported, Message: "the master is older than this client: " + body.Error}
 	}
-	failure := &Error{Code: ErrFailed, Message: body.Error, MayHaveBeenApplied: body.MayHaveApplied}
+	failure := &Error{Code: ErrFailed, Message: body.Error, MayHaveBeenApplied: body.MayHaveApplied,
+		Reason: body.Reason}
 	for number, code := range errorCodes {
 		if code.word == body.Code {
 			failure.Code = Code(number)

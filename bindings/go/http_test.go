@@ -89,6 +89,13 @@ func TestHTTPReportsWhetherACommandMayHaveRun(t *testing.T) {
 	}
 }
 
+func TestHTTPErrorsHaveTheirReason(t *testing.T) {
+	failure := errorInJSON([]byte(`{"error":"x","code":"permission","reason":{"name":"missing_right","values":{"right":"run"}}}`))
+	if failure.Reason.Name != "missing_right" || failure.Reason.Values["right"] != "run" {
+		t.Fatalf("the reason is %v", failure.Reason)
+	}
+}
+
 func TestHTTPResumesEventsButNotLogs(t *testing.T) {
 	torn := httpSuccess + "{\"cursor\":\"c7\"}\n{"
 	url, bodies := scriptedMaster(t, torn, httpSuccess+"{}\n", torn)

@@ -94,4 +94,6 @@ type ExecEvent struct {
 	// In the last event: why the command could not run, or did not end by itself. In others: a
 	// warning.
 	Message string `json:"message"`
+	// Restates the last message for programs.
+	Detail *TypedReason `json:"detail"`
 }

@@ -79,6 +79,8 @@ type JobFailure struct {
 	Reason string `json:"reason"`
 	// The reason as a sentence.
 	Message string `json:"message"`
+	// Restates both for programs.
+	Detail *TypedReason `json:"detail"`
 }
 
 type JobInfo struct {

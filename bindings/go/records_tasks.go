@@ -43,6 +43,8 @@ type TaskInfo struct {
 	Totals *TaskTotals `json:"totals"`
 	// Its address on the task network. Empty: it has none.
 	Address string `json:"address"`
+	// Restates `why`, or `reason` and `message`, for programs.
+	Detail *TypedReason `json:"detail"`
 }
 
 type TaskListOptions struct {

@@ -54,7 +54,7 @@ extern "C" {
 #endif
 
 /* Grows by one with each addition. A binding compares it with the version that it was made for. */
-#define CLUSTER_ABI_VERSION 7
+#define CLUSTER_ABI_VERSION 8
 CLUSTER_API uint32_t cluster_abi_version(void);
 
 /* ---- Errors: the codes of cluster::Errc; never renumbered ---- */
@@ -217,6 +217,10 @@ typedef struct cluster_event {
   size_t item_count;
   size_t item_size;
 } cluster_event;
+
+/* Returns the typed reason of an event's error as JSON: {"name": "...", "values": {...}}, or NULL
+ * if it has none. The text is valid as long as the event's items are. */
+CLUSTER_API const char* cluster_event_reason(const cluster_event*);
 
 typedef struct cluster_queue_options {
   size_t size;

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <map>
 #include <memory>
 #include <new>
 #include <string>
@@ -65,15 +66,31 @@ std::string_view to_string(Errc);
 // whether to retry.
 enum class Outcome : std::uint8_t { not_applied = 0, maybe = 1 };
 
+// Tells a program why something has failed or waits. docs/reference/reasons.md lists the names and
+// their values. They are stable, unlike sentences; later versions add more.
+struct TypedReason {
+  std::string name{};  // Such as "no_agent_fits". Empty: there is none.
+  std::map<std::string, std::string> values{};
+
+  bool empty() const { return name.empty(); }
+  std::string value(const std::string& key) const;  // Empty if there is no such value.
+
+  friend bool operator==(const TypedReason&, const TypedReason&) = default;
+};
+
 struct Error {
   Errc code = Errc::failed;
   std::string context;  // A sentence for a person: what was wrong, where, and what would be right.
   Outcome outcome = Outcome::not_applied;
+  TypedReason reason{};  // Empty: the code says all that a program can know.
 
   // "<code>: <context>", followed by "(may have been applied)" for `Outcome::maybe`.
   std::string message() const;
 
-  friend bool operator==(const Error&, const Error&) = default;
+  // The reason only restates the sentence, so it is not compared.
+  friend bool operator==(const Error& a, const Error& b) {
+    return a.code == b.code && a.context == b.context && a.outcome == b.outcome;
+  }
 };
 
 class Exception : public std::exception {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/resources.hpp"
+#include "cluster/result.hpp"
 #include "cluster/task_settings.hpp"
 #include "cluster/types.hpp"
 
@@ -114,6 +115,8 @@ struct TaskStatus {
   // The task has survived so many OOM kills of its processes. The masters store no count for an
   // ended task; they record events.
   std::uint32_t oom_kills = 0;
+
+  TypedReason detail() const;  // Returns `reason` and `message` in a form for programs.
 
   friend bool operator==(const TaskStatus&, const TaskStatus&) = default;
 };

@@ -38,6 +38,11 @@ std::string_view to_string(Errc code) {
   return "unknown error";
 }
 
+std::string TypedReason::value(const std::string& key) const {
+  const auto found = values.find(key);
+  return found == values.end() ? std::string() : found->second;
+}
+
 std::string Error::message() const {
   std::string text(to_string(code));
   if (!context.empty()) text += ": " + context;

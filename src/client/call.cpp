@@ -8,6 +8,7 @@
 #include "api/model/project.hpp"
 #include "api/model/task_token.hpp"
 #include "api/wire/member_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/connection.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
@@ -245,8 +246,7 @@ Op<void> await_format(Call call, std::uint32_t wanted) {
     const auto format = co_await Call::read_format(call, wanted);
     if (!format) co_return format.error();
     if (*format >= wanted) co_return Result<void>();
-    if (*format == 0 || call.host().now() >= deadline)
-      co_return Error{Errc::unsupported, wire::format_is_too_old};
+    if (*format == 0 || call.host().now() >= deadline) co_return wire::old_format_error();
     const auto slept = co_await call.sleep(format_poll_interval);
     if (!slept) co_return slept;
   }
@@ -282,10 +282,11 @@ Op<wire::AdminBody> Call::send_with_token_file(Call call, admin::Envelope envelo
       envelope.token = *text;
       Op<wire::AdminBody> sent = call.send_once(envelope);
       auto response = co_await sent;
-      if (response || !response.error().context.ends_with(task_token_is_stale)) co_return response;
+      if (response || response.error().reason != reasons::task_token_stale) co_return response;
     }
     if (!deadline) deadline = call.host().now() + call.timeout();
-    if (call.host().now() >= *deadline) co_return Error{Errc::permission, task_token_is_stale};
+    if (call.host().now() >= *deadline)
+      co_return reasons::task_token_stale.of(task_token_is_stale).as(Errc::permission);
     const auto slept = co_await call.sleep(token_poll_interval);
     if (!slept) co_return slept.error();
   }
@@ -346,10 +347,10 @@ Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelop
     if (*format >= wanted) {
       Op<wire::AdminBody> sent = call.send(envelope);
       auto response = co_await sent;
-      if (response || response.error().context != wire::format_is_too_old) co_return response;
+      if (response || response.error().reason != reasons::format_too_old) co_return response;
     }
     if (!deadline) deadline = call.host().now() + call.timeout();
-    if (call.host().now() >= *deadline) co_return Error{Errc::unsupported, wire::format_is_too_old};
+    if (call.host().now() >= *deadline) co_return wire::old_format_error();
     const auto slept = co_await call.sleep(format_poll_interval);
     if (!slept) co_return slept.error();
   }

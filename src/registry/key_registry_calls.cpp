@@ -2,6 +2,7 @@
 // ends.
 #include <algorithm>
 
+#include "base/reasons/reasons.hpp"
 #include "registry/common/transient.hpp"
 #include "registry/key_registry_core.hpp"
 
@@ -26,10 +27,10 @@ bool may_send_again(const Error& error) {
 
 // Rewrites an error of the log, which mentions entries, for users of keys.
 Error in_words_of_keys(Error error) {
-  constexpr std::string_view entry = "an entry of ";
-  if (error.code == Errc::too_large && error.context.starts_with(entry)) {
-    error.context.replace(0, entry.size(), "a change of ");
-    error.context += ", which counts keys and values and some bytes for each";
+  if (error.reason == reasons::entry_too_large) {
+    error.context = "a change of " + error.reason.value("size") + " bytes is over the limit of " +
+                    error.reason.value("limit") +
+                    ", which counts keys and values and some bytes for each";
   }
   return error;
 }

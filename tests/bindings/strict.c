@@ -52,6 +52,7 @@ int main(void) {
   EXPECT(cluster_abi_version() == CLUSTER_ABI_VERSION);
   EXPECT(strcmp(cluster_error_name(CLUSTER_E_TIMED_OUT), "timed out") == 0);
   EXPECT(strcmp(cluster_error_name(9999), "unknown error") == 0);
+  EXPECT(cluster_event_reason(NULL) == NULL);
 
   EXPECT(cluster_queue_open(NULL, &queue) == CLUSTER_OK);
   EXPECT(cluster_queue_descriptor(queue) >= 0);

@@ -117,6 +117,9 @@ class HttpClientsTest(unittest.TestCase):
         self.assertRaisesRegex(self.pure.PermissionDenied, "certificate", self.connect(self.admin, url).jobs)
         self.assertRaisesRegex(self.pure.Unsupported, "uses files", admin.back_up_masters, str(self.base / "backup"))
         self.assertRaisesRegex(self.pure.NotFound, "no context 'other'", self.connect, self.admin, context="other")
+        with self.assertRaises(self.pure.NotFound) as caught:
+            admin.service("absent")
+        self.assertEqual((caught.exception.reason, caught.exception.reason_values["name"]), ("no_such_object", "absent"))
 
     def test_changes_apply_once_and_watches_continue_when_the_leader_is_killed(self):
         admin, client = self.connect(self.admin), self.connect(self.alice)

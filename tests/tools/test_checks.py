@@ -16,6 +16,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tools", "check.d"))
 import coroutines
 import layers
+import messages
 import names
 import scripts
 import shape
@@ -278,6 +279,15 @@ class Names(Tree):
         self.put("src/base/a.cpp", "namespace {\n\nint f(std::map<int, int> a) {\n}\n\n}  // namespace\n")
         self.put("src/base/b.cpp", "namespace {\n\nint f(std::map<int, long> a) {\n}\n\n}  // namespace\n")
         self.expect(names.check(self.root))
+
+
+class Messages(Tree):
+    def test_only_one_file_may_search_a_message(self):
+        for code in 'task.why.starts_with("waits")', "error.context.find(mark)", 'status.message == "it ended"':
+            self.put("src/base/a.cpp", code)
+            self.put(messages.SENTENCES, code)
+            self.put("src/base/b.cpp", 'error.reason == reasons::no_agents && name.starts_with("web")')
+            self.expect(messages.check(self.root), "src/base/a.cpp:1")
 
 
 class Coroutines(unittest.TestCase):

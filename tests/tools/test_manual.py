@@ -55,6 +55,14 @@ class HttpReference(unittest.TestCase):
         self.assertEqual([], list(differences), "run tools/docs")
 
 
+class Reasons(unittest.TestCase):
+    def test_the_page_is_current_and_complete(self):
+        stored = (ROOT / "docs/reference/reasons.md").read_text(encoding="utf-8")
+        self.assertEqual(stored, run(ROOT / "tools/docs", "--print", "--page", "reasons").stdout, "run tools/docs")
+        self.assertEqual((ROOT / "src/base/reasons/reasons.hpp").read_text().count("inline constexpr"),
+                         stored.partition("## Errors")[2].count("\n| `"))
+
+
 @unittest.skipUnless(shutil.which("mkdocs"), "mkdocs is not installed")
 class Site(unittest.TestCase):
     @classmethod

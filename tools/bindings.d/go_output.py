@@ -52,6 +52,8 @@ def aligned(rows: list[tuple[str, list[str]]]) -> list[str]:
 def field_row(owner: str, member: Member, is_input: bool) -> tuple[str, list[str]]:
     """A zero value selects the default, so a field with another default needs a pointer."""
     comment, text = member.comment, type_text(member.type)
+    if text == "TypedReason":  # Its map would keep programs from comparing released records with ==.
+        text = "*" + text
     is_input = is_input and text not in NUMBERED
     if is_input and member.type.kind == "enum":
         comment += f' Empty: "{member.default}".'

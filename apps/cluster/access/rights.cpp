@@ -57,8 +57,8 @@ int cmd_rights(const RightsOptions& options) {
     });
   print(list_of(*grants, wall_now()), options.json);
   if (refusal.empty()) return 0;
-  complain("you have no rights, and may not see those of others: " + refusal);
-  return 1;
+  return fail(
+      {Errc::permission, "you have no rights, and may not see those of others: " + refusal});
 }
 
 int cmd_grant(const RightsOptions& options) {

@@ -142,8 +142,8 @@ int usage_error(const CLI::App& program, const CLI::ParseError& error) {
     app = app->get_subcommands().front();
     command += " " + app->get_name();
   }
-  complain(fmt::format("{} (see `{} --help`)", words_of(program, error), command));
-  return 2;
+  return fail({Errc::invalid_argument,
+               fmt::format("{} (see `{} --help`)", words_of(program, error), command)});
 }
 
 // Describing all commands takes longer than most of them run. So the program has only the command
@@ -229,13 +229,15 @@ int run_program(int argc, char** argv) {
     words.erase(words.begin());
     words.emplace_back("--help");
   }
+  if (std::count(words.begin(), std::ranges::find(words, "--"), "--json") > 0)
+    print_errors_as_json();
   const std::string first = words.empty() ? "" : words.front();
   const auto program = make_program(first);
   const auto known = names_in(*program);
   const bool is_known = std::ranges::find(known, first) != known.end();
   if (!first.empty() && !first.starts_with("-") && !is_known) {  // Also if --help follows it.
-    complain(unknown_command(first, known) + " (see `cluster --help`)");
-    return 2;
+    return fail(
+        {Errc::invalid_argument, unknown_command(first, known) + " (see `cluster --help`)"});
   }
   if (std::ranges::find(words, "--wait") != words.end())
     expand_bare_wait(describe_command(*program), words);

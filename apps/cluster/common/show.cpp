@@ -10,6 +10,7 @@
 #include "cluster/project_names.hpp"
 #include "json.hpp"
 #include "listing.hpp"
+#include "missing_object.hpp"
 
 namespace cluster::app {
 namespace {
@@ -46,8 +47,9 @@ Error no_such_object(const ShownKind& kind, const Json& rows, const std::string&
   for (const std::string& one : names) {
     if (kind.is_in_project && unqualified_name(one) == name) meant = one;
   }
-  return {Errc::not_found,
-          "no " + kind.noun + " " + name + (meant.empty() ? "" : "; did you mean " + meant + "?")};
+  return missing_object(
+      kind.noun, name,
+      "no " + kind.noun + " " + name + (meant.empty() ? "" : "; did you mean " + meant + "?"));
 }
 
 }  // namespace

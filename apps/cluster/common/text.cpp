@@ -9,6 +9,8 @@
 #include <random>
 #include <utility>
 
+#include "cluster/client/json.hpp"
+
 namespace cluster::app {
 
 std::string lower_case(std::string_view text) {
@@ -64,8 +66,15 @@ std::string sentence_of(const Error& error) {
   return message.substr(to_string(error.code).size() + separator.size());
 }
 
+namespace {
+bool are_errors_json = false;
+}
+
+void print_errors_as_json() { are_errors_json = true; }
+
 int fail(const Error& error) {
   complain(sentence_of(error));
+  if (are_errors_json) std::fputs((error_to_json(error) + "\n").c_str(), stderr);
   return error.code == Errc::invalid_argument ? 2 : 1;
 }
 

@@ -33,5 +33,7 @@ void complain(std::string_view text);
 std::string sentence_of(const Error&);
 // Prints the error and returns the exit code for it: 2 if the caller's input is wrong, else 1.
 int fail(const Error&);
+// From now on, `fail` also prints the error as a line of JSON.
+void print_errors_as_json();
 
 }  // namespace cluster::app

@@ -12,6 +12,7 @@
 #include "key_session.hpp"
 #include "key_text.hpp"
 #include "listing.hpp"
+#include "missing_object.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -66,9 +67,10 @@ Result<RangeResult> range_of(Result<TransactionResult> answer) {
 }
 
 int no_key(const std::string& key, std::uint64_t revision = 0) {
-  complain("there is no key " + word_of(key) +
-           (revision != 0 ? " at revision " + std::to_string(revision) : ""));
-  return 1;
+  return fail(
+      missing_object("key", std::string(key),
+                     "there is no key " + word_of(key) +
+                         (revision != 0 ? " at revision " + std::to_string(revision) : "")));
 }
 
 std::string line_of(const KeyValue& one, bool keys_only) {
@@ -103,11 +105,12 @@ int cmd_kv_put(const PutKeyOptions& options) {
     if (lease) static_cast<void>((*session)->wait((*session)->keys().revoke_lease(lease)));
     auto found = range_of(std::move(answer));
     if (!found) return fail(found.error());
-    complain("nothing was put: " +
-             (found->keys.empty() ? "there is no key " + word_of(options.key)
-                                  : fmt::format("the key {} is there, at version {}",
-                                                word_of(options.key), found->keys[0].version)));
-    return 1;
+    return fail(
+        {Errc::conflict,
+         "nothing was put: " + (found->keys.empty()
+                                    ? "there is no key " + word_of(options.key)
+                                    : fmt::format("the key {} is there, at version {}",
+                                                  word_of(options.key), found->keys[0].version))});
   }
   if (options.keys.json) {
     Json json = {{"revision", answer->revision.value()}};
@@ -180,8 +183,7 @@ int cmd_kv_del(const DeleteKeysOptions& options) {
   }
   if (erased->deleted > 0) return 0;
   if (!options.is_prefix) return no_key(options.key);
-  complain("no key begins with " + word_of(options.key));
-  return 1;
+  return fail({Errc::not_found, "no key begins with " + word_of(options.key)});
 }
 
 Json result_json(const OperationResult& result) {

@@ -51,8 +51,7 @@ int print_batch(const WatchBatch& batch, bool json) {
   std::fwrite(text.data(), 1, text.size(), stdout);
   if (std::fflush(stdout) == 0) return 0;
   if (errno == EPIPE) return 128 + SIGPIPE;  // The reader has closed the pipe, as in `| head`.
-  complain(std::string("cannot write: ") + std::strerror(errno));
-  return 1;
+  return fail({Errc::failed, std::string("cannot write: ") + std::strerror(errno)});
 }
 
 int cmd_kv_watch(const WatchKeysOptions& options) {

@@ -97,19 +97,19 @@ int report_drain(const Client& client, const std::string& agent,
   const auto status = client.drain_status(agent).get();
   if (!status) return fail(status.error());
   if (waits && !status->moving_service.empty()) {
-    complain(
-        fmt::format("volumes of {0} have not left agent {1} after {2}: `cluster why {0}` says why",
-                    status->moving_service, agent, to_text(options.wait)));
-    return 1;
+    return fail(
+        {Errc::failed,
+         fmt::format("volumes of {0} have not left agent {1} after {2}: `cluster why {0}` says why",
+                     status->moving_service, agent, to_text(options.wait))});
   }
   if (waits && !status->moving_volumes.empty()) {
-    complain(status->moving_volumes);
-    return 1;
+    return fail({Errc::failed, status->moving_volumes});
   }
   if (waits && status->agent.mode == AgentMode::draining) {
-    complain(fmt::format("agent {} still runs something after {}: `cluster tasks --open` lists it",
-                         agent, to_text(options.wait)));
-    return 1;
+    return fail(
+        {Errc::failed,
+         fmt::format("agent {} still runs something after {}: `cluster tasks --open` lists it",
+                     agent, to_text(options.wait))});
   }
   print_agent(status->agent, options.json);
   if (!status->needed_outputs.empty()) {

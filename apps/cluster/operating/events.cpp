@@ -98,8 +98,7 @@ std::optional<int> write_out(const std::string& text) {
   std::fwrite(text.data(), 1, text.size(), stdout);
   if (std::fflush(stdout) == 0) return std::nullopt;
   if (errno == EPIPE) return 128 + SIGPIPE;  // The reader has closed the pipe, as in `| head`.
-  complain(std::string("cannot write: ") + std::strerror(errno));
-  return 1;
+  return fail({Errc::failed, std::string("cannot write: ") + std::strerror(errno)});
 }
 
 bool wants_history(const EventsOptions& options) {

@@ -11,6 +11,7 @@
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
+#include "missing_object.hpp"
 #include "operating/amounts.hpp"
 #include "operating/change_output.hpp"
 #include "text.hpp"
@@ -37,9 +38,10 @@ int cmd_show_quota(const QuotaOptions& options) {
   const auto roles = (*client)->roles({.role = *within}).get();
   if (!roles) return fail(roles.error());
   if (roles->empty() && !options.role.empty()) {
-    return fail(Error{Errc::not_found, "role " + options.role +
-                                           " has no quota, no framework and no task; see "
-                                           "`cluster quota show`"});
+    return fail(missing_object("role", options.role,
+                               "role " + options.role +
+                                   " has no quota, no framework and no task; see "
+                                   "`cluster quota show`"));
   }
   print(quotas_of(*roles), options.json);
   return 0;

@@ -61,8 +61,7 @@ std::string array_of(const Listing& list) {
 int cmd_scaling(const ScalingOptions& options) {
   // `cluster scaling test` needs no name, so the parser does not check it.
   if (options.name.empty()) {
-    complain("service is required (see `cluster scaling --help`)");
-    return 2;
+    return fail({Errc::invalid_argument, "service is required (see `cluster scaling --help`)"});
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());

@@ -92,6 +92,7 @@ void ExecRun::copy_output() {
     if (!event.has_ended && !event.message.empty()) complain(event.message);
     end.exit = event.exit;
     end.problem = event.message;
+    end.detail = event.detail;
   }
   ::eventfd_write(stop_, 1);
   {
@@ -108,7 +109,7 @@ int exit_code_of(const ExecEnd& end) {
     return 1;
   }
   if (!end.problem.empty()) complain(end.problem);
-  if (!end.exit) return end.problem.find("could not run") == 0 ? 127 : 1;
+  if (!end.exit) return end.detail.values.contains("program") ? 127 : 1;
   return end.exit->signal != 0 ? 128 + end.exit->signal : end.exit->code;
 }
 

@@ -16,6 +16,7 @@ struct ExecEnd {
   std::optional<TaskExit> exit;
   std::string problem;   // Why there is no exit code, or not the command's own.
   int output_error = 0;  // An errno: the output could not be written here.
+  TypedReason detail{};
 };
 
 class ExecRun {

@@ -11,6 +11,7 @@
 #include "client.hpp"
 #include "cluster/client/json.hpp"
 #include "jobs/removal.hpp"
+#include "missing_object.hpp"
 #include "task_options.hpp"
 #include "text.hpp"
 
@@ -39,9 +40,10 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
     for (const JobInfo& job : *jobs) known.push_back(job.id);
   }
   const std::string meant = nearest(name, known);
-  return {Errc::not_found, "no service, job or living task is called '" + name + "'" +
-                               (meant.empty() ? "; `cluster services`, `jobs` and `tasks` list them"
-                                              : "; did you mean '" + meant + "'?")};
+  return missing_object("job", name,
+                        "no service, job or living task is called '" + name + "'" +
+                            (meant.empty() ? "; `cluster services`, `jobs` and `tasks` list them"
+                                           : "; did you mean '" + meant + "'?"));
 }
 
 void explain_kill_in_batch(const Client& client, const TaskInfo& task) {

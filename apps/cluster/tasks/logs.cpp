@@ -69,10 +69,10 @@ Result<std::string> single_task_of(const Client& client, const ReadLogsOptions& 
 
 int fail_logs(const ReadLogsOptions& options, const LogPrinter& printer,
               const std::string& problem) {
-  complain((printer.has_printed() ? "the output of " + options.task + " is not complete: "
-                                  : "cannot show the output of " + options.task + ": ") +
-           problem);
-  return 1;
+  return fail(
+      {Errc::failed, (printer.has_printed() ? "the output of " + options.task + " is not complete: "
+                                            : "cannot show the output of " + options.task + ": ") +
+                         problem});
 }
 
 // True if one of the tasks is on an agent that can print its output, but not search it.

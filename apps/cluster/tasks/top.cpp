@@ -50,8 +50,9 @@ std::string cut_to_terminal(const std::string& table) {
 int cmd_top(const TopOptions& options) {
   const auto order = parse_usage_order(options.order);
   if (!order) {
-    complain("--sort is one of cpu, memory, disk, network and name, not '" + options.order + "'");
-    return 2;
+    return fail(
+        {Errc::invalid_argument,
+         "--sort is one of cpu, memory, disk, network and name, not '" + options.order + "'"});
   }
   const bool is_live = !options.json && !options.once && ::isatty(STDOUT_FILENO) == 1;
   SignalWait signals;

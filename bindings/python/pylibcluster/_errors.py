@@ -1,6 +1,8 @@
 """The exceptions of this package: one class for each error code that programs handle."""
 from __future__ import annotations
 
+from typing import Any
+
 from pylibcluster._tables import ERROR_CODES
 
 
@@ -14,6 +16,10 @@ class ClusterError(Exception):
     may_have_been_applied: bool
     #: After a watch has ended: the revision from which a new watch continues.
     resume_from: int = 0
+    #: A stable name for the cause, such as "missing_right". Empty: the code says it all.
+    reason: str = ""
+    #: The values of that reason, such as {"right": "kill"}.
+    reason_values: dict[str, str]
 
     def __init__(self, message: str, *, code: int | None = None, name: str = "",
                  may_have_been_applied: bool = False) -> None:
@@ -21,6 +27,7 @@ class ClusterError(Exception):
         if code is not None:
             self.code = code
         self.name = name
+        self.reason_values = {}
         self.may_have_been_applied = may_have_been_applied
 
     def __str__(self) -> str:
@@ -113,6 +120,13 @@ _classes.update({11: StorageFailed, 23: StorageFailed, 24: StorageFailed})
 def error_of(code: int, name: str, message: str, may_have_been_applied: bool = False) -> ClusterError:
     return _classes.get(code, ClusterError)(message, code=code, name=name,
                                             may_have_been_applied=may_have_been_applied)
+
+
+def with_reason(error: ClusterError, reason: Any) -> ClusterError:
+    """`reason` is the decoded JSON of a typed reason, or None."""
+    if isinstance(reason, dict):
+        error.reason, error.reason_values = reason.get("name", ""), reason.get("values", {})
+    return error
 
 
 def error_named(word: str, message: str, may_have_been_applied: bool = False) -> ClusterError:

@@ -9,7 +9,7 @@ from pylibcluster._errors import ClusterError, error_of
 from pylibcluster._native import ffi as _ffi
 
 ffi: Any = _ffi
-ABI_VERSION = 7
+ABI_VERSION = 8
 FilePath = Union[str, os.PathLike[str]]
 
 

@@ -5,6 +5,7 @@ import asyncio
 import contextlib
 import functools
 import itertools
+import json
 import logging
 import os
 import struct
@@ -15,7 +16,7 @@ import weakref
 from types import TracebackType
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Iterator, ParamSpec, Self, TypeVar
 
-from pylibcluster._errors import ClusterError, error_of
+from pylibcluster._errors import ClusterError, error_of, with_reason
 from pylibcluster._library import Arguments, FilePath, check, ffi, lib, refused, text
 from pylibcluster._logging import lowest_level, write_line
 
@@ -54,7 +55,9 @@ class Event:
         failure = error_of(self.error, text(lib.cluster_error_name(self.error)), self.text(),
                            self.outcome == lib.CLUSTER_MAYBE)
         failure.resume_from = self.b if self.kind == lib.CLUSTER_EVENT_WATCH_END else 0
-        return failure
+        reason = lib.cluster_event_reason(ffi.new("cluster_event*", {
+            "error": self.error, "items": ffi.cast("void*", self.items), "item_count": self.count}))
+        return with_reason(failure, json.loads(text(reason)) if reason else None)
 
 
 class Part:

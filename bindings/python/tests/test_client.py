@@ -38,6 +38,9 @@ def test_binary_data_survives_secrets_logs_and_exec(run, tmp_path):
         secret = await client.set_secret("text", "abcd", expected_revision=0)
         with pytest.raises(cluster.Conflict):
             await client.set_secret("text", "other", expected_revision=secret.revision + 1)
+        with pytest.raises(cluster.NotFound) as caught:
+            await client.remove_secret("absent")
+        assert (caught.value.reason, caught.value.reason_values) == ("no_such_object", {"kind": "secret", "name": "absent"})
         job = await client.submit(batch("cat binary text; exec sleep 100", settings=api.TaskSettings(
             secrets=[api.SecretUse(name=name, file="/" + name) for name in ("binary", "text")])))
         output = b""

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cluster/fields.hpp"
+#include "cluster/result.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 
@@ -91,7 +92,8 @@ struct ExecEvent {
   // In the last event: why the command could not run, or did not end by itself. In others: a
   // warning.
   std::string message{};
-  CLUSTER_FIELDS(output, error, has_ended, exit, message)
+  TypedReason detail{};  // Restates the last message for programs.
+  CLUSTER_FIELDS(output, error, has_ended, exit, message, detail)
 };
 
 }  // namespace cluster

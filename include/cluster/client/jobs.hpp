@@ -12,6 +12,7 @@
 #include "cluster/client/job_counts.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/job_spec.hpp"
+#include "cluster/result.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 
@@ -76,7 +77,8 @@ struct JobFailure {
   // have the task's history.
   std::string reason{};
   std::string message{};  // The reason as a sentence.
-  CLUSTER_FIELDS(task, attempts, exit, reason, message)
+  TypedReason detail{};   // Restates both for programs.
+  CLUSTER_FIELDS(task, attempts, exit, reason, message, detail)
 };
 
 struct JobInfo {

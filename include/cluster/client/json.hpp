@@ -33,6 +33,9 @@ Op<std::string> call_json(const Client&, std::string_view method, std::string_vi
 Result<Stream<std::string>> stream_json(const Client&, std::string_view method,
                                         std::string_view arguments);
 
+// Returns an error as the HTTP API and `cluster --json` write it, on one line.
+std::string error_to_json(const Error&);
+
 // Schemas are texts of JSON Schema 2020-12, as in OpenAPI 3.1. They refer to records and enums as
 // "#/components/schemas/NAME".
 struct ApiParameter {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/fields.hpp"
+#include "cluster/result.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "cluster/usage.hpp"
@@ -41,9 +42,10 @@ struct TaskInfo {
   Bytes data{};  // Its result, or the data of its executor. Lists may omit it.
   std::optional<TaskTotals> totals{};  // None: no process has ended, or it was not measured.
   std::string address{};               // Its address on the task network. Empty: it has none.
+  TypedReason detail{};                // Restates `why`, or `reason` and `message`, for programs.
   CLUSTER_FIELDS(id, framework, name, state, why, exit, reason, message, healthy, ready, job, stage,
                  index, attempt, role, task_class, priority, resources, agent, hostname,
-                 agent_endpoint, launched_at, updated_at, data, totals, address)
+                 agent_endpoint, launched_at, updated_at, data, totals, address, detail)
 };
 
 struct TaskTransition {

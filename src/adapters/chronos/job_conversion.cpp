@@ -50,7 +50,7 @@ void check_schedule(JobFields& in, std::string_view field, const ScheduleSetting
   const std::string& problem = parsed.error().context;  // "schedule: ...", "time_zone: ..."
   const std::string what =
       "is wrong: " + problem.substr(std::min(problem.find(": ") + 2, problem.size()));
-  if (problem.starts_with("time_zone")) return in.refuse("scheduleTimeZone", what);
+  if (!schedules::TimeZone::find(schedule.time_zone)) return in.refuse("scheduleTimeZone", what);
   in.refuse(field, what);
 }
 

@@ -24,8 +24,7 @@ std::string health_status(const TaskInfo& task) {
   if (!passes) return "UNKNOWN";
   if (*passes) return "HEALTHY";
   // A task is also not ready while its check has no verdict yet.
-  const bool has_verdict =
-      task.healthy.has_value() || task.message.find("check failed") != std::string::npos;
+  const bool has_verdict = task.healthy.has_value() || task.detail.values.contains("check");
   return has_verdict ? "UNHEALTHY" : "UNKNOWN";
 }
 
@@ -44,8 +43,7 @@ Json attachment_json(const TaskInfo& task) {
 // The task's exit status is that of the container that has ended it.
 bool has_ended_task(const Json& container, const TaskInfo& task) {
   const std::string name = text_in(container, "native");
-  return task.reason == "container_failed" ? task.message.starts_with("the container " + name + " ")
-                                           : name.empty();
+  return task.reason == "container_failed" ? task.detail.value("container") == name : name.empty();
 }
 
 Json container_json(const Json& fixed, const TaskInfo& task) {

@@ -142,8 +142,10 @@ void read_deployment(ObjectReader& parameters, DeploymentSettings& deployment,
   } else if (strategy != "ROLLING") {
     in.refuse("strategy", "is not supported: use ROLLING or BLUE_GREEN");
   }
-  if (in.number("bakeTimeInMinutes", 0) != 0) in.refuse("bakeTimeInMinutes", "is not supported");
-  if (ObjectReader(in, "alarms").truth("enable", false)) in.refuse("alarms", "is not supported");
+  if (in.number("bakeTimeInMinutes", 0) != 0)
+    in.refuse("bakeTimeInMinutes", marathon::unsupported_field);
+  if (ObjectReader(in, "alarms").truth("enable", false))
+    in.refuse("alarms", marathon::unsupported_field);
   in.finish();
 }
 

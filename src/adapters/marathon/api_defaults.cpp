@@ -13,7 +13,7 @@ namespace cluster::marathon {
 
 void tolerate(Findings& findings) {
   for (Finding& finding : findings) {
-    if (finding.what == "is not known" || finding.what == only_reserved_roles ||
+    if (finding.what == unknown_field || finding.what == only_reserved_roles ||
         finding.what.ends_with(replaced_by_vip))
       finding.is_refusal = false;
   }
@@ -21,7 +21,7 @@ void tolerate(Findings& findings) {
 
 Findings drop_unknown_fields(Json& definition, bool is_pod) {
   Findings findings = (is_pod ? convert_pod(definition) : convert_app(definition)).findings;
-  std::erase_if(findings, [](const Finding& one) { return one.what != "is not known"; });
+  std::erase_if(findings, [](const Finding& one) { return one.what != unknown_field; });
   for (const Finding& finding : findings) {
     const Json::json_pointer field(finding.place);
     if (definition.contains(field)) definition[field.parent_pointer()].erase(field.back());

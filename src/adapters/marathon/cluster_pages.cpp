@@ -9,6 +9,7 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/unused_offers.hpp"
 #include "api/lists/text.hpp"
+#include "base/reasons/reasons.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -95,13 +96,11 @@ Json root_group(const std::string& version, const Json& apps) {
           {"version", time_of_deployment(version)}};
 }
 
-// "starts again in 3.2 s after exit code 1": 4
-long seconds_left(std::string_view why) {
-  constexpr std::string_view begin = "starts again in ";
-  if (!why.starts_with(begin)) return 0;
-  why.remove_prefix(begin.size());
+long seconds_left(const TypedReason& reason) {
+  if (reason != reasons::restart_delay) return 0;
+  const std::string text = reason.value("seconds");
   double seconds = 0;
-  std::from_chars(why.data(), why.data() + why.size(), seconds);
+  std::from_chars(text.data(), text.data() + text.size(), seconds);
   return static_cast<long>(seconds) + 1;
 }
 
@@ -175,10 +174,10 @@ Json queue_page(const Reading& reading, bool with_offers) {
     const bool is_held = deployment && deployment->state == DeploymentState::waiting;
     if (app.waiting.empty() && !is_held) continue;
     std::map<std::string, std::uint32_t> reasons;
-    long left = app.waiting.empty() ? 0 : seconds_left(app.waiting.front()->why);
+    long left = app.waiting.empty() ? 0 : seconds_left(wire::typed_reason_of(*app.waiting.front()));
     for (const wire::TaskRow* task : app.waiting) {
       ++reasons[task->why];
-      left = std::min(left, seconds_left(task->why));
+      left = std::min(left, seconds_left(wire::typed_reason_of(*task)));
     }
     if (is_held) ++reasons[deployment->message];
     const UnusedOffers unused = unused_offers(reading, app);

@@ -4,6 +4,7 @@
 
 #include "adapters/marathon/reading.hpp"
 #include "api/lists/text.hpp"
+#include "base/reasons/sentences.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -35,7 +36,8 @@ LatestChange latest_change(const ServiceRecord& service, const ServiceVersion& s
     if (id.empty()) {  // It came from a command, an autoscaler or the deployment itself.
       const bool is_within_deployment =
           deployment && (!has_ended(deployment->state) || one->at <= deployment->ended_at);
-      if (is_within_deployment || one->from == one->to || one->why.starts_with("deployed by "))
+      if (is_within_deployment || one->from == one->to ||
+          reasons::is_scaling_by_deployment(one->why))
         continue;
       id = operators::iso_text(one->at) + "-" + service.name;
     }

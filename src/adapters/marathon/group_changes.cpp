@@ -58,7 +58,7 @@ class GroupUpdate {
       }
     }
     in.skip({"version", "enforceRole"});
-    in.finish("is not known");
+    in.finish(unknown_field);
     tolerate(findings_);
   }
 

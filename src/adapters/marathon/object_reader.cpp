@@ -204,7 +204,7 @@ void ObjectReader::report_unread(const FieldTable& table) {
     };
     if (field.key().starts_with("x-")) continue;  // By custom, no program reads these.
     if (!group) {
-      refuse(field.key(), "is not known");
+      refuse(field.key(), unknown_field);
     } else if (group->support == Support::without_effect) {
       note(field.key(), because("has no effect"));
     } else if (*field == false) {
@@ -212,9 +212,9 @@ void ObjectReader::report_unread(const FieldTable& table) {
     } else if (group->support == Support::converted) {
       refuse(field.key(), "was not converted");
     } else if (group->is_fatal) {
-      fatal(field.key(), because("is not supported"));
+      fatal(field.key(), because(unsupported_field));
     } else {
-      refuse(field.key(), because("is not supported"));
+      refuse(field.key(), because(unsupported_field));
     }
   }
 }

@@ -23,6 +23,10 @@ using Json = nlohmann::json;
 Result<Json> parse_json(std::string_view text);
 std::string printed(const Json&);  // Replaces bytes that are not UTF-8.
 
+// These are whole texts of `Finding::what`, by which callers select findings.
+inline constexpr const char* unknown_field = "is not known";
+inline constexpr const char* unsupported_field = "is not supported";
+
 // Something that was not taken over as it was written.
 struct Finding {
   std::string place;  // A JSON pointer: "/container/volumes/0/external".
@@ -83,7 +87,7 @@ class ObjectReader {
   Findings& findings() { return findings_; }
 
   // Reports each field that has a value and was not read.
-  void finish(std::string_view what = "is not supported");
+  void finish(std::string_view what = unsupported_field);
 
  protected:
   // The same, with what the table says about the field.

@@ -10,6 +10,7 @@
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_info.hpp"
 #include "adapters/scheduler_api/stream_id.hpp"
+#include "base/reasons/reasons.hpp"
 #include "node/gateway/agent_address.hpp"
 #include "runtime/net/threads/alarm.hpp"
 
@@ -246,7 +247,7 @@ void SchedulerSession::on(const std::string& role, const wire::Update& update,
   const auto executor = mesos::executor_id_of(status.task.value());
   // The agent says this of a task whose executor has not begun it.
   const bool is_waiting = status.state == TaskState::starting && status.data.empty() &&
-                          status.message.starts_with("waits for its executor");
+                          status.detail() == reasons::executor_starting;
   const bool is_hidden =
       executor || is_waiting || (status.state == TaskState::killing && !traits_.knows_killing);
   if (is_hidden) {

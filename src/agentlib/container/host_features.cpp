@@ -15,6 +15,7 @@
 #include "agentlib/container/translate.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "base/files/whiteout.hpp"
+#include "base/reasons/sentences.hpp"
 
 namespace cluster::agentlib {
 
@@ -24,7 +25,7 @@ constexpr const char* missing_command = "/no-such-command";
 
 // Every step of a launch is performed before its command turns out to be missing.
 std::string why_not(const ExitRecord& record) {
-  if (record.message.starts_with("could not run")) return {};
+  if (reasons::of_exec_end(record.message).values.contains("program")) return {};
   // Ubuntu sets this. The first step that needs a capability in the user namespace then fails.
   const bool is_restricted =
       ::geteuid() != 0 && (record.number == EACCES || record.number == EPERM) &&

@@ -10,6 +10,7 @@
 #include "agentlib/volumes/volume_inventory.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/files/worker.hpp"
+#include "base/reasons/reasons.hpp"
 
 namespace cluster::agentlib {
 
@@ -50,13 +51,17 @@ VolumeUses uses_of(const std::vector<OpenTask>& tasks) {
 Error in_use(const std::string& volume, std::size_t tasks) {
   const std::string who =
       tasks == 1 ? "a running task uses" : std::to_string(tasks) + " running tasks use";
-  return {Errc::permission,
-          who + " the volume " + volume + "; end " + (tasks == 1 ? "it" : "them") + " first"};
+  return reasons::volume_in_use
+      .of(who + " the volume " + volume + "; end " + (tasks == 1 ? "it" : "them") + " first")
+      .with("volume", volume)
+      .as(Errc::permission);
 }
 
 Error held(const std::string& volume) {
-  return {Errc::already_exists,
-          "a copy, backup or restore of the volume " + volume + " is under way"};
+  return reasons::volume_in_use
+      .of("a copy, backup or restore of the volume " + volume + " is under way")
+      .with("volume", volume)
+      .as(Errc::already_exists);
 }
 
 }  // namespace

@@ -360,7 +360,8 @@ class Client::Impl final : public runtime::SessionHandler {
     for (auto id : failed) {
       auto at = requests_.find(id);
       if (at != requests_.end()) {
-        finish(id, Error{Errc::unreachable, at->second.last_problem, at->second.outcome()});
+        finish(id,
+               Error{Errc::unreachable, at->second.last_problem, at->second.outcome(), why.reason});
       }
     }
   }

@@ -7,12 +7,12 @@
 #include "api/lists/text.hpp"
 #include "api/model/holdings.hpp"
 #include "base/field_json.hpp"
+#include "base/reasons/reasons.hpp"
 
 namespace cluster::operators {
 namespace {
 
 // Tasks of later stages need nothing yet.
-constexpr std::string_view stage_reason = "waits for stage ";
 
 }  // namespace
 
@@ -51,7 +51,7 @@ Demand demand_of(const wire::AgentRows& agents, const std::vector<wire::TaskRow>
   }
   std::map<std::string, std::size_t> groups;  // The index of each group, by its resources.
   for (const wire::TaskRow& task : waiting) {
-    if (task.why.starts_with(stage_reason)) continue;
+    if (wire::typed_reason_of(task) == reasons::stage_pending) continue;
     const auto [group, is_new] =
         groups.try_emplace(task.resources.to_string(), demand.waiting.size());
     if (is_new) demand.waiting.push_back({.resources = task.resources, .why = task.why});

@@ -158,7 +158,8 @@ const FieldTable<JobFailure>& job_failure_table() {
        [](const Row& row) {
          return row.reason + (row.reason.empty() || row.message.empty() ? "" : ": ") + row.message;
        },
-       "WHY"}};
+       "WHY"},
+      {"detail", &Row::detail, typed_reason_table(), omit_empty}};
   return table;
 }
 

@@ -10,6 +10,7 @@
 
 namespace cluster::operators {
 
+const FieldTable<TypedReason>& typed_reason_table();
 const FieldTable<AgentInfo>& agent_row_table();
 const FieldTable<Reservation>& reserved_part_table();
 const FieldTable<FrameworkInfo>& framework_row_table();

@@ -31,7 +31,8 @@ wire::TaskRow wire_row_of(const TaskInfo& task) {
                  .totals = task.totals},
       .why = task.why,
       .launched_at = task.launched_at,
-      .standing = {.role = task.role, .task_class = task.task_class, .priority = task.priority}};
+      .standing = {.role = task.role, .task_class = task.task_class, .priority = task.priority},
+      .why_typed = task.detail};
   if (!task.job.empty()) row.job = JobRef{JobId(task.job), task.stage, task.index, task.attempt};
   return row;
 }
@@ -66,7 +67,8 @@ TaskInfo operators::info_of(const wire::TaskRow& row) {
           .updated_at = row.status.at,
           .data = row.status.data,
           .totals = row.status.totals,
-          .address = row.address == 0 ? "" : task_address_text(row.address)};
+          .address = row.address == 0 ? "" : task_address_text(row.address),
+          .detail = wire::typed_reason_of(row)};
 }
 
 TaskDescription operators::description_of(const wire::TaskAnswer& answer) {

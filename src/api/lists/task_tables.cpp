@@ -81,6 +81,13 @@ std::string command_text(const Command& command) {
   return text;
 }
 
+const FieldTable<TypedReason>& typed_reason_table() {
+  using Row = TypedReason;
+  static const auto& table =
+      *new FieldTable<Row>("TypedReason", "", {{"name", &Row::name}, {"values", &Row::values}});
+  return table;
+}
+
 const FieldTable<Command>& command_table() {
   using Row = Command;
   static const auto& table = *new FieldTable<Row>{{"command", command_text},
@@ -121,7 +128,8 @@ const FieldTable<wire::TaskRow>& task_row_table() {
        {"reason", [](const Row& row) { return row.status.reason; }},
        {"why", why_of_task, "WHY"},
        {"healthy", [](const Row& row) { return row.status.healthy; }},
-       {"ready", [](const Row& row) { return row.status.ready; }}});
+       {"ready", [](const Row& row) { return row.status.ready; }},
+       {"detail", wire::typed_reason_of, typed_reason_table(), omit_empty}});
   return table;
 }
 

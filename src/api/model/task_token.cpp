@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/reasons/reasons.hpp"
 #include "base/text/base64.hpp"
 
 namespace cluster {
@@ -60,7 +61,8 @@ Result<TaskClaims> verify_task_token(SecretBox& keys, ClusterUid cluster, std::s
   if (text_of_token(claims, signature) != token) return invalid;
   const auto opened = keys.open(signed_name_of(cluster, claims), signature);
   if (!opened && opened.error().code != Errc::not_found) return invalid;
-  if (!opened || claims.expires_at <= now) return Error{Errc::permission, task_token_is_stale};
+  if (!opened || claims.expires_at <= now)
+    return reasons::task_token_stale.of(task_token_is_stale).as(Errc::permission);
   return claims;
 }
 

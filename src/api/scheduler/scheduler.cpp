@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "api/scheduler/client_driver.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster {
@@ -64,8 +65,7 @@ struct Scheduler::Impl : std::enable_shared_from_this<Impl> {
   }
   // A framework that refuses every offer may wait for more than any agent has.
   std::string with_largest_offer(std::string why) const {
-    const bool has_refused = why.find("filtered") != std::string::npos;
-    if (!has_refused || largest_offer.empty()) return why;
+    if (!reasons::is_about_filtered_offers(why) || largest_offer.empty()) return why;
     return why + "; the largest offer so far had " + largest_offer.to_string();
   }
 

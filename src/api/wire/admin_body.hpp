@@ -80,6 +80,7 @@ struct ChangeGuard {
 inline constexpr const char* format_is_too_old =
     "the cluster's state can't hold this yet: it can some seconds after all masters have been "
     "started with this version";
+Error old_format_error();
 
 struct AdminMessage {
   std::uint64_t id = 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/reasons/sentences.hpp"
+
 namespace cluster::wire {
 namespace {
 
@@ -86,12 +88,20 @@ void write(spec::Error::Builder out, const Error& value) {
   out.setCode(static_cast<std::uint16_t>(value.code));
   out.setContext(to_text(value.context));
   out.setMaybe(value.outcome == Outcome::maybe);
+  if (value.reason.empty()) return;
+  auto reason = out.initReason();
+  reason.setName(to_text(value.reason.name));
+  write(reason.initValues(list_size(value.reason.values)), value.reason.values);
 }
 
 Error read(Decoding& decoding, spec::Error::Reader in) {
-  return {.code = read_enum(decoding, in.getCode(), errc_last, "error code"),
-          .context = from_text(in.getContext()),
-          .outcome = in.getMaybe() ? Outcome::maybe : Outcome::not_applied};
+  Error error{
+      .code = read_enum(decoding, in.getCode(), errc_last, "error code"),
+      .context = from_text(in.getContext()),
+      .outcome = in.getMaybe() ? Outcome::maybe : Outcome::not_applied,
+      .reason = {from_text(in.getReason().getName()), read(decoding, in.getReason().getValues())}};
+  error.reason = reasons::of_error(error);
+  return error;
 }
 
 void write(ResourceList::Builder out, const Resources& value) {

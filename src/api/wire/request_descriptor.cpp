@@ -7,6 +7,7 @@
 
 #include "api/wire/admin_messages.hpp"
 #include "base/check.hpp"
+#include "base/reasons/sentences.hpp"
 
 namespace cluster::wire {
 namespace {
@@ -51,6 +52,15 @@ RequestDescriptor describe_request(const AdminBody& body) {
       return descriptor_of(request);
     }
   });
+}
+
+Error old_format_error() {
+  return reasons::format_too_old.of(format_is_too_old).as(Errc::unsupported);
+}
+
+TypedReason typed_reason_of(const TaskRow& row) {
+  if (row.why.empty()) return row.status.detail();
+  return row.why_typed.empty() ? reasons::of_waiting_task(row.why) : row.why_typed;
 }
 
 bool is_read_only(const AdminBody& body) { return describe_request(body).is_read_only; }

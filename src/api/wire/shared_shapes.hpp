@@ -22,6 +22,7 @@ constexpr Metric::Kind last_value(Metric::Kind) { return Metric::Kind::histogram
 CLUSTER_FIELDS_OF(Endpoint, host, port);
 CLUSTER_FIELDS_OF(JobRef, job, stage, index, attempt);
 CLUSTER_FIELDS_OF(TaskExit, code, signal);
+CLUSTER_FIELDS_OF(TypedReason, name, values);
 CLUSTER_FIELDS_OF(TaskKey, framework | may_be_empty, task | may_be_empty);
 CLUSTER_FIELDS_OF(TaskDetails::Step, state, at);
 CLUSTER_FIELDS_OF(SealedValue, key, data);

@@ -101,10 +101,14 @@ struct TaskRow {
   WallTime launched_at{};
   TaskStanding standing{};    // A framework's task has the role of the framework, and no class.
   std::uint32_t address = 0;  // On the task network; 0: none.
+  TypedReason why_typed{};    // Masters of version 1.0 leave it empty.
   CLUSTER_FIELDS(key, name, agent | may_be_empty, hostname, agent_endpoint, resources, status, job,
-                 why, launched_at, standing, address)
+                 why, launched_at, standing, address, why_typed)
   friend bool operator==(const TaskRow&, const TaskRow&) = default;
 };
+// Says why the task waits, or what its status means.
+TypedReason typed_reason_of(const TaskRow&);
+
 struct TaskRows {
   std::vector<TaskRow> rows;
   CLUSTER_FIELDS(rows)

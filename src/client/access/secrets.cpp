@@ -8,6 +8,7 @@
 #include "api/wire/identity_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/secret_name.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/receipts.hpp"
@@ -28,7 +29,7 @@ Op<SecretInfo> get_secret(Call call, std::string name) {
   auto secrets = co_await list_secrets(call);
   if (!secrets) co_return std::move(secrets).error();
   const auto secret = std::ranges::find(*secrets, name, &SecretInfo::name);
-  if (secret == secrets->end()) co_return Error{Errc::not_found, "no secret " + name};
+  if (secret == secrets->end()) co_return reasons::not_found("secret", name);
   co_return std::move(*secret);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -30,9 +31,10 @@ Result<wire::AgentRow> find_agent(const wire::AgentRows& agents, const std::stri
                              matches.size(), name)};
   }
   const std::string meant = nearest(name, known);
-  return Error{Errc::not_found, "no agent is called '" + name + "'" +
-                                    (meant.empty() ? "; `cluster agents` lists them"
-                                                   : "; did you mean '" + meant + "'?")};
+  return reasons::not_found(
+      "agent", name,
+      "no agent is called '" + name + "'" +
+          (meant.empty() ? "; `cluster agents` lists them" : "; did you mean '" + meant + "'?"));
 }
 
 }  // namespace cluster::calls

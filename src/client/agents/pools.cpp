@@ -8,6 +8,7 @@
 #include "api/model/pool.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/pool_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
@@ -33,7 +34,7 @@ constexpr Duration pool_poll_interval = std::chrono::milliseconds(250);
 Op<PoolInfo> get_pool(Call call, std::string name) {
   auto pools = co_await list_pools(call, name);
   if (!pools) co_return pools.error();
-  if (pools->empty() || name.empty()) co_return Error{Errc::not_found, "no pool " + name};
+  if (pools->empty() || name.empty()) co_return reasons::not_found("pool", name);
   co_return std::move(pools->front());
 }
 

@@ -4,6 +4,7 @@
 
 #include "api/calendar/deadline.hpp"
 #include "api/rules/row_digests.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
@@ -28,8 +29,8 @@ Op<RoleInfo> get_role(Call call, std::string name) {
   if (!roles) co_return std::move(roles).error();
   const auto role = std::ranges::find(*roles, name, &RoleInfo::name);
   if (role != roles->end()) co_return std::move(*role);
-  co_return Error{Errc::not_found,
-                  "role " + name + " has no weight, no quota, no framework and no task"};
+  co_return reasons::not_found(
+      "role", name, "role " + name + " has no weight, no quota, no framework and no task");
 }
 
 Op<RoleInfo> with_present_use(Call call, RoleRecord own) {

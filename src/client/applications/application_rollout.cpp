@@ -11,6 +11,7 @@
 #include "api/model/image_volumes.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/services/deployment_progress.hpp"
@@ -21,15 +22,13 @@ namespace {
 
 // Returns the container that has ended the task. Empty: it was the task's own command.
 std::string failed_container(const TaskInfo& task) {
-  constexpr std::string_view title = "the container ";
-  if (task.reason != "container_failed" || !task.message.starts_with(title)) return {};
-  return task.message.substr(title.size(), task.message.find(' ', title.size()) - title.size());
+  return task.reason == reasons::container_failed.name ? task.detail.value("container") : "";
 }
 
 // Agents give this reason only after the check's `failures_max`.
 bool is_unhealthy_task(const TaskInfo& task) {
   return task.state == TaskState::running && task.ready == false &&
-         task.message.find(" check failed ") != std::string::npos;
+         task.detail.values.contains("check");
 }
 
 constexpr Duration rollout_poll_interval = std::chrono::milliseconds(150);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/wire/access_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/images/build.hpp"
@@ -159,7 +160,7 @@ Result<void> store_application_secrets(ApplicationRun& run) {
         .name = run.key(name), .value = value, .keeps_equal = true};
     const auto stored = run.call.change<void>(request, {}).get();
     if (!stored)
-      return Error{stored.error().code, "secret " + name + ": " + stored.error().context};
+      return reasons::reworded(stored.error(), "secret " + name + ": " + stored.error().context);
   }
   auto before = run.secret_times;
   if (auto read = read_secret_times(run); !read) return read;

@@ -44,7 +44,7 @@ Op<void> await_backup_support(Call call) {
     if (!status) co_return status.error();
     if (status->format >= wire::descriptor_of(wire::GetBackupSchedule()).format)
       co_return Result<void>();
-    if (status->leader) co_return Error{Errc::unsupported, wire::format_is_too_old};
+    if (status->leader) co_return wire::old_format_error();
     // A master that has just started has not applied its log yet.
     if (call.host().now() >= deadline) co_return Error{Errc::no_leader, "no master leads"};
     const auto slept = co_await call.sleep(backup_poll_interval);

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/wire/resource_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/protection.hpp"
 #include "client/volumes/volume_finder.hpp"
@@ -76,9 +77,9 @@ Result<std::vector<Finding>> examine_full_disks(const Call& call,
 
 // Backups need more room than tasks, so they fail before the agent reports a full disk.
 bool lacks_room_for_backups(const VolumeProtectionList& list, const AgentId& agent) {
-  const std::string words = "on agent " + agent.value() + ": not enough free space";
-  return std::ranges::any_of(
-      list.volumes, [&](const VolumeProtection& one) { return one.problem.starts_with(words); });
+  return std::ranges::any_of(list.volumes, [&](const VolumeProtection& one) {
+    return reasons::is_backup_without_room(one.problem, agent.value());
+  });
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "api/pki/token.hpp"
 #include "api/wire/identity_messages.hpp"
 #include "api/wire/member_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/hex.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/projects/projects.hpp"
@@ -134,8 +135,8 @@ Result<std::vector<IdentityInfo>> identities_named(const std::vector<IdentityInf
     return Error{Errc::invalid_argument,
                  "several identities are called " + name + "; use an id from `cluster identities`"};
   }
-  return Error{Errc::not_found,
-               "no identity is called " + name + "; `cluster identities` lists them"};
+  return reasons::not_found("identity", name,
+                            "no identity is called " + name + "; `cluster identities` lists them");
 }
 
 Op<std::vector<IdentityInfo>> revoke_identities(Call call, std::string name) {

@@ -6,6 +6,7 @@
 #include "api/images/image_transfer.hpp"
 #include "api/model/built_images.hpp"
 #include "api/wire/image_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/transfers/buildah.hpp"
@@ -101,8 +102,8 @@ Result<void> copy_built_image(const Call& from, const Call& to, const BuiltImage
 Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
                                const ImageBuildOptions& options) {
   const auto failure = [&](const std::string& action, const Error& error) {
-    return call.ended().value_or(
-        Error{error.code, "cannot " + action + " the image " + build.name + ": " + error.context});
+    return call.ended().value_or(reasons::reworded(
+        error, "cannot " + action + " the image " + build.name + ": " + error.context));
   };
   BuiltImageName image{.name = std::string(unqualified_name(build.name)),
                        .digest = "sha256:" + std::string(64, '0')};

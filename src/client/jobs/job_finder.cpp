@@ -6,6 +6,7 @@
 #include "api/lists/job_lists.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/jobs/job_outcome.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
@@ -35,9 +36,10 @@ Result<std::vector<JobRecord>> select_jobs(std::vector<JobRecord> jobs, const st
   std::ranges::stable_sort(found, {}, &JobRecord::submitted_at);
   if (!found.empty()) return found;
   const std::string meant = nearest(wanted, known);
-  return Error{Errc::not_found, "no job has the id or the name '" + wanted + "'" +
-                                    (meant.empty() ? "; `cluster jobs` lists them"
-                                                   : "; did you mean '" + meant + "'?")};
+  return reasons::not_found(
+      "job", wanted,
+      "no job has the id or the name '" + wanted + "'" +
+          (meant.empty() ? "; `cluster jobs` lists them" : "; did you mean '" + meant + "'?"));
 }
 
 }  // namespace
@@ -86,9 +88,10 @@ Result<std::size_t> find_stage(const JobSpec& job, const std::string& name) {
     all += (all.empty() ? "" : ", ") + stage.name;
   }
   const std::string meant = nearest(name, names);
-  return Error{Errc::not_found,
-               job.id.value() + " has no stage '" + name + "'; " +
-                   (meant.empty() ? "it has " + all : "did you mean '" + meant + "'?")};
+  return reasons::not_found(
+      "stage", name,
+      job.id.value() + " has no stage '" + name + "'; " +
+          (meant.empty() ? "it has " + all : "did you mean '" + meant + "'?"));
 }
 
 }  // namespace cluster::calls

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -38,6 +39,7 @@ void add_outcome(JobInfo& info, const JobRecord& job, const std::vector<wire::Ta
     if (const auto end = ends.find(task.task); end != ends.end()) {
       failure.reason = end->second->reason;
       failure.message = end->second->message;
+      failure.detail = end->second->detail();
     }
     return failure;
   };
@@ -56,8 +58,10 @@ void add_outcome(JobInfo& info, const JobRecord& job, const std::vector<wire::Ta
   if (!task) return;
   info.cause = failure_of(*task);
   if (info.cause->reason == "launch_failed" && !task->exit) {
-    // These are the codes of shells. The text is the supervisor's, whatever this locale is.
-    info.exit_code = info.cause->message.ends_with("No such file or directory") ? 127 : 126;
+    const TypedReason& why = info.cause->detail;
+    // These are the codes of shells.
+    info.exit_code =
+        why == reasons::program_not_found || why == reasons::file_not_found ? 127 : 126;
   }
 }
 

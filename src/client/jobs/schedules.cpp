@@ -14,6 +14,7 @@
 #include "api/rules/scheduled_job.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
@@ -40,7 +41,7 @@ Op<ScheduleInfo> get_schedule(Call call, std::string name) {
   const wire::GetSchedules get{.name = name};
   const auto found = co_await call.ask<wire::ScheduleRows>(get);
   if (!found) co_return found.error();
-  if (found->rows.empty()) co_return Error{Errc::not_found, "no schedule " + name};
+  if (found->rows.empty()) co_return reasons::not_found("schedule", name);
   co_return schedule_with_spec(found->rows.front());
 }
 

@@ -12,6 +12,7 @@
 #include "api/wire/input_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
@@ -30,7 +31,7 @@ bool has_local_uploads(const JobSpec& spec) {
 
 Error upload_error(Error error) {
   error.context = "cannot upload the job's files: " + error.context;
-  if (error.context.find("closed the session") != std::string::npos)
+  if (reasons::of_error(error) == reasons::session_closed)
     error.context += "; masters of a version without uploads do that";
   error.outcome = Outcome::not_applied;  // Chunks without a job have no effect.
   return error;
@@ -90,7 +91,8 @@ Op<Bytes> resolve_after_jobs(Call call, JobSpec* spec, ChangeOptions options) {
     std::optional<std::string> id = noted_id(first->note, name);
     if (!id) {
       auto found = co_await find_jobs(call, name);
-      if (!found) co_return Error{found.error().code, "after_jobs: " + found.error().context};
+      if (!found)
+        co_return reasons::reworded(found.error(), "after_jobs: " + found.error().context);
       // A repeated submission may find itself.
       if (found->size() > 1 && found->back().spec.id == spec->id) found->pop_back();
       id = found->back().spec.id.value();

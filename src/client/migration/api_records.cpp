@@ -16,6 +16,7 @@
 #include "api/rules/migration_permissions.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/member_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "cluster/text.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/keys/keys_command.hpp"
@@ -203,15 +204,15 @@ Result<void> copy_api_records(MigrationSite* source, MigrationSite& target,
     if (copied) continue;
     // The permission to write ends when another operator starts the project.
     if (auto allowed = is_wanted(); !allowed) return allowed;
-    return Error{copied.error().code,
-                 "the records of the API " + api + ": " + copied.error().context};
+    return reasons::reworded(copied.error(),
+                             "the records of the API " + api + ": " + copied.error().context);
   }
   if (source == nullptr) return {};
   const auto images = held_images_of(*source, project);
   if (!images) return images.error();
   for (const std::string& image : *images) {
     if (auto held = target.ask(wire::HoldImage{project.name, image, true}, false); !held)
-      return Error{held.error().code, "cannot keep " + image + ": " + held.error().context};
+      return reasons::reworded(held.error(), "cannot keep " + image + ": " + held.error().context);
   }
   return {};
 }

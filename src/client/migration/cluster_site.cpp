@@ -18,6 +18,7 @@
 #include "api/wire/input_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/images/build.hpp"
 #include "client/migration/api_records.hpp"
@@ -143,7 +144,8 @@ Result<void> ClusterSite::send_built_images(const wire::ProjectContents& content
     const auto built = parse_built_image(image);
     if (!built || sent_inputs_.contains(image)) continue;
     if (const auto copied = copy_built_image(own_, other_, *built); !copied)
-      return Error{copied.error().code, "cannot copy " + image + ": " + copied.error().context};
+      return reasons::reworded(copied.error(),
+                               "cannot copy " + image + ": " + copied.error().context);
     sent_inputs_.insert(image);
   }
   return {};

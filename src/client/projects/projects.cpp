@@ -11,6 +11,7 @@
 #include "api/model/project.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/member_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
@@ -72,7 +73,7 @@ Op<ProjectInfo> get_project(Call call, std::string name) {
   auto projects = co_await list_projects(call, all);
   if (!projects) co_return projects.error();
   const auto found = std::ranges::find(*projects, name, &ProjectInfo::name);
-  if (found == projects->end()) co_return Error{Errc::not_found, "no project " + name};
+  if (found == projects->end()) co_return reasons::not_found("project", name);
   co_return std::move(*found);
 }
 

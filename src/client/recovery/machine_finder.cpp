@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/reasons/reasons.hpp"
 #include "client/agents/agent_finder.hpp"
 #include "cluster/text.hpp"
 
@@ -55,8 +56,9 @@ Result<FoundMachine> find_machine(const KnownMachines& known, const std::string&
     if (agent.error().code != Errc::not_found) return agent.error();
     members = members_called(known, name);
     if (members.empty()) {
-      return Error{Errc::not_found, "no machine is called '" + name +
-                                        "'; `cluster agents` and `cluster members` list them"};
+      return reasons::not_found(
+          "machine", name,
+          "no machine is called '" + name + "'; `cluster agents` and `cluster members` list them");
     }
     if (members.size() > 1) {
       return Error{Errc::invalid_argument, "several masters are on " + name +

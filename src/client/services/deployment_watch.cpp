@@ -7,6 +7,7 @@
 
 #include "api/lists/job_lists.hpp"
 #include "api/lists/service_lists.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/start.hpp"
@@ -86,7 +87,7 @@ class DeploymentWatch final : public Source<DeploymentProgress> {
                                    .text = "removed service " + name};
     }
     if (!awaited_.instances || awaited_.version != 0 || !rules::is_scoped_id(name))
-      co_return Error{Errc::not_found, "no service " + name};
+      co_return reasons::not_found("service", name);
     // `scale` also takes the id of a job that belongs to no service.
     const wire::GetJob get_plain{.job = JobId(name), .after = revision_, .wait = poll_};
     const auto plain = co_await call.ask<wire::JobAnswer>(get_plain);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/lists/service_lists.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
 
@@ -14,7 +15,7 @@ Op<wire::ServiceRow> get_service_row(Call call, std::string name) {
   const wire::GetServices get{.name = name};
   auto found = co_await call.ask<wire::ServiceRows>(get);
   if (!found) co_return found.error();
-  if (found->rows.empty()) co_return Error{Errc::not_found, "no service " + name};
+  if (found->rows.empty()) co_return reasons::not_found("service", name);
   co_return std::move(found->rows.front());
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/random.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/tasks/task_finder.hpp"
 
 namespace cluster::calls {
@@ -46,7 +47,7 @@ Op<void> ExecChannel::open(Call call, wire::TaskRow task) {
   if (call.ended()) static_cast<void>(co_await close(call));
   Error error = started.error();
   if (error.code == Errc::unreachable) {
-    const bool was_refused = error.context.find("closed the session") != std::string::npos;
+    const bool was_refused = reasons::of_error(error) == reasons::session_closed;
     error.context += was_refused ? "; it may be older than this program and not know this command"
                                  : "; `cluster agents` shows whether the agent runs";
   }
@@ -85,7 +86,8 @@ Op<ExecEvent> ExecChannel::receive(Call call) {
     position_.output += part->output.size();
     position_.error += part->error.size();
     if (part->output.empty() && part->error.empty() && !part->ended) continue;
-    co_return ExecEvent{part->output, part->error, part->ended, part->exit, part->problem};
+    co_return ExecEvent{part->output, part->error,   part->ended,
+                        part->exit,   part->problem, reasons::of_exec_end(part->problem)};
   }
 }
 
@@ -104,10 +106,12 @@ Op<ExecResult> ExecChannel::read_all(Call call, std::uint64_t size_max) {
     }
     if (!event) {
       static_cast<void>(co_await close(call));
-      co_return Error{event.error().code, event.error().context, Outcome::maybe};
+      co_return Error{event.error().code, event.error().context, Outcome::maybe,
+                      event.error().reason};
     }
     if (!event->has_ended) continue;
-    if (!event->exit) co_return Error{Errc::failed, event->message};
+    if (!event->exit)
+      co_return Error{Errc::failed, event->message, Outcome::not_applied, event->detail};
     co_return ExecResult{Bytes(std::move(output)), Bytes(std::move(error)), *event->exit};
   }
 }

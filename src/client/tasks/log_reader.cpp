@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/reasons/sentences.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -28,15 +29,10 @@ JobRef without_attempt(JobRef ref) {
   return ref;
 }
 
-// Removes " in 3 s" from a reason, so that it is not reported again each second.
-std::string reason_without_countdown(std::string why) {
-  for (auto in = why.find(" in "); in != std::string::npos; in = why.find(" in ", in + 1)) {
-    const auto end = why.find_first_not_of("0123456789.", in + 4);
-    if (end == std::string::npos || end == in + 4 || why.compare(end, 2, " s") != 0) continue;
-    why.erase(in, end + 2 - in);
-    break;
-  }
-  return why;
+// A countdown must not be reported again each second.
+std::string reason_without_countdown(const wire::TaskRow& waiting) {
+  const TypedReason reason = wire::typed_reason_of(waiting);
+  return reason == reasons::restart_delay ? reason.value("end") : waiting.why;
 }
 
 using LaunchedTasks = std::map<JobRef, const wire::TaskRow*>;
@@ -128,8 +124,7 @@ void LogReader::report_waiting(const LogTasks& tasks, Time now) {
   if (runs || now - waiting_since_ < log_notice_delay) return;
   const auto waiting = std::ranges::find_if(
       tasks.rows, [](const wire::TaskRow& row) { return row.agent.empty() && !row.why.empty(); });
-  if (waiting == tasks.rows.end() ||
-      !reasons_.insert(reason_without_countdown(waiting->why)).second)
+  if (waiting == tasks.rows.end() || !reasons_.insert(reason_without_countdown(*waiting)).second)
     return;
   events_.push_back({.kind = LogEventKind::waiting, .message = waiting->why});
 }
@@ -295,8 +290,7 @@ void LogReader::on_chunk(const JobRef& ref, Task& task, bool standard_error,
 
 bool is_log_refusal(const Error& error) {
   // During a failover, agents refuse callers whose permissions they cannot check.
-  const bool is_undecided =
-      error.context.find("cannot ask the leading master") != std::string::npos;
+  const bool is_undecided = reasons::of_error(error) == reasons::permission_unknown;
   return (error.code == Errc::permission && !is_undecided) || error.code == Errc::invalid_argument;
 }
 

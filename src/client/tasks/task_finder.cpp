@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/app_task_id.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
@@ -14,7 +15,6 @@ namespace cluster::calls {
 namespace {
 
 constexpr std::size_t named_tasks_max = 5;
-constexpr const char* unknown_task_text = "no task is called";
 
 bool is_task_of(const wire::TaskRow& row, const std::string& job) {
   return row.job && project_of_name(row.key.task.value()) == project_of_name(job) &&
@@ -32,9 +32,10 @@ Error unknown_task(const std::vector<wire::TaskRow>& rows, const std::string& na
     std::string elsewhere = qualified_name(project_of_name(row.key.task.value()), name);
     if (!is_terminal(row.status.state) && is_task_of(row, elsewhere)) meant = std::move(elsewhere);
   }
-  return {Errc::not_found, fmt::format("{} '{}'; {}", unknown_task_text, name,
-                                       meant.empty() ? "`cluster tasks` lists them"
-                                                     : "did you mean '" + meant + "'?")};
+  return reasons::not_found(
+      "task", name,
+      fmt::format("no task is called '{}'; {}", name,
+                  meant.empty() ? "`cluster tasks` lists them" : "did you mean '" + meant + "'?"));
 }
 
 Result<wire::TaskRow> find_task_of_job(const std::vector<wire::TaskRow>& rows,
@@ -137,6 +138,8 @@ Op<wire::TaskRow> find_task(Call call, std::string name, EndedTask ended) {
   co_return Error{Errc::not_found, "task '" + name + "' has not run yet" + why};
 }
 
-bool is_unknown_task(const Error& error) { return error.context.starts_with(unknown_task_text); }
+bool is_unknown_task(const Error& error) {
+  return error.reason == reasons::no_such_object && error.reason.value("kind") == "task";
+}
 
 }  // namespace cluster::calls

@@ -6,6 +6,7 @@
 
 #include "api/lists/task_lists.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "base/task/app_task_id.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
@@ -67,7 +68,8 @@ Op<TaskDescription> task_call(Call call, std::string name) {
   if (!task && task.error().code == Errc::not_found) {
     const auto row = co_await look_up_task(call, name, EndedTask::allowed);
     if (!row && is_unknown_task(row.error())) {
-      co_return Error{Errc::not_found, task.error().context + "; `cluster tasks` lists them"};
+      co_return reasons::reworded(task.error(),
+                                  task.error().context + "; `cluster tasks` lists them");
     }
     if (!row) co_return row.error();
     request.task = row->key;

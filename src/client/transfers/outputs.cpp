@@ -13,6 +13,7 @@
 #include "api/outputs/stage_copies.hpp"
 #include "base/files/own_tree.hpp"
 #include "base/files/owned_file.hpp"
+#include "base/reasons/sentences.hpp"
 
 namespace cluster::transfers {
 namespace {
@@ -50,8 +51,9 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
     ++count;
     if (copied) continue;
     Error error = copied.error();
+    error.reason = reasons::of_error(error);
     if (from.agent.empty() || error.code == Errc::unreachable ||
-        error.context.ends_with(outputs_not_kept)) {
+        error.reason == reasons::outputs_removed) {
       error.context += fmt::format("; `cluster retry {} --stage {}` computes them again",
                                    job.spec.id.value(), stage.name);
     }

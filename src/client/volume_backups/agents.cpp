@@ -6,6 +6,7 @@
 
 #include "api/wire/exec_messages.hpp"
 #include "base/random.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/volume_backups/exec_operation.hpp"
 #include "client/volume_backups/step_window.hpp"
 
@@ -78,8 +79,13 @@ class StagedOperation final : public Operation {
   }
 
   Result<void> take(Result<wire::VolumeOperationStatus> status) {
-    if (!status)
-      return Error{status.error().code, "on " + part_.hostname + ": " + status.error().context};
+    if (!status) {
+      const Error& error = status.error();
+      reasons::Statement why =
+          reasons::volume_operation_failed.of("on " + part_.hostname + ": " + error.context);
+      if (!error.reason.empty()) why.reason = error.reason;
+      return std::move(why).with("agent", part_.agent.id.value()).as(error.code);
+    }
     status_ = *std::move(status);
     agents_.observer().on_output(status_.output.view(), status_.error.view());
     return {};

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "base/files/whole_file.hpp"
+#include "base/reasons/statement.hpp"
 
 namespace cluster::backups {
 namespace {
@@ -190,7 +191,8 @@ Result<void> S3::remove(const std::string& place) const {
 Result<FileSizes> S3::objects_in(const std::string& directory) const {
   const auto lines = run({"lsf", "--files-only", "--format=sp", remote_of(directory)});
   if (!lines)
-    return Error{lines.error().code, "cannot list " + directory + ": " + lines.error().context};
+    return reasons::reworded(lines.error(),
+                             "cannot list " + directory + ": " + lines.error().context);
   FileSizes files;
   for (std::size_t at = 0, end = 0; (end = lines->find('\n', at)) != std::string::npos;
        at = end + 1) {

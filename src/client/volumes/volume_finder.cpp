@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/agents/agent_finder.hpp"
 
 namespace cluster::calls {
@@ -127,7 +128,7 @@ Result<VolumePlace> find_volume(const KnownVolumes& known, const std::string& ag
       text += fmt::format("; agent {} ({}) is left out: {}", first.agent, first.hostname,
                           first.problem);
     }
-    return Error{Errc::not_found, text};
+    return reasons::not_found("volume", name, text);
   }
   return Error{
       Errc::invalid_argument,

@@ -1,6 +1,7 @@
 #include "master/history/trouble.hpp"
 
 #include "api/model/restart_policy.hpp"
+#include "base/reasons/sentences.hpp"
 #include "master/state/ended_jobs.hpp"
 
 namespace cluster::trouble {
@@ -12,7 +13,7 @@ bool is_fault_of_machine(const std::string& reason) {
 
 // Empty if the event is no crash.
 std::string error_of_crash(const EventFacts& event) {
-  if (event.kind == "task_restarted") return error_before_restart(event.message);
+  if (event.kind == "task_restarted") return reasons::before_restart(event.message);
   const bool is_end = event.kind == "task_failed" || event.kind == "task_exited";
   return is_end && !is_fault_of_machine(event.reason) ? event.message : "";
 }
@@ -46,17 +47,12 @@ bool is_during(const EventRecord& row, const JobRecord& job) {
 }
 
 bool names_failed_check(const TaskStatus& status) {
-  return status.message.find("check failed") != std::string::npos;
+  return status.detail().values.contains("check");
 }
 
 bool is_crash(const TaskStatus& end) {
   return end.state == TaskState::finished ||
          (end.state == TaskState::failed && !is_fault_of_machine(end.reason));
-}
-
-std::string error_before_restart(const std::string& message) {
-  const std::size_t end = message.rfind("; restart ");
-  return end == std::string::npos ? "" : message.substr(0, end);
 }
 
 const EventRecord* last_crash(const Rows& rows) {

@@ -46,8 +46,6 @@ const EventRecord* find_crash_loop(const Tables& tables, const JobRecord& job) {
 bool names_failed_check(const TaskStatus&);
 // True if a task of a service has ended by its own fault.
 bool is_crash(const TaskStatus& end);
-// Returns the error in a message about a restart in place; empty if no crash has caused it.
-std::string error_before_restart(const std::string& message);
 // Returns the row of the latest crash, or null.
 const EventRecord* last_crash(const Rows&);
 bool has_instances_to_run(const JobRecord&);

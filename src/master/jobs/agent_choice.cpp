@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "api/rules/stage_needs.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/round.hpp"
@@ -214,13 +215,13 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
       best = choose_apart_from(progress.instances[index].avoided, now, stage, round);
     for (AgentRoom* room : kept) open_again(*room, stage, round);
     if (best == nullptr && !why_stale.empty()) {
-      refused_[stage] = std::move(why_stale);
+      refused_[stage] = reasons::volume_unavailable.of(std::move(why_stale));
       round.next = std::min(round.next, now + std::chrono::seconds(2));
     }
     return best;
   };
   if (std::string why = round.group_rooms.why_waiting(spec); !why.empty()) {
-    refused_[stage] = std::move(why);
+    refused_[stage] = reasons::colocation_pending.of(std::move(why));
   } else {
     const std::vector<AgentRoom*> for_groups = round.group_rooms.excluded_for(spec);
     const AgentRecord* best = choose_without(for_groups);

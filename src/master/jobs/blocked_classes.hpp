@@ -11,13 +11,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/reasons/statement.hpp"
 #include "master/jobs/place_watch.hpp"
 
 namespace cluster::jobs {
 
 // Why a stage got no place. Without either member, there was no room.
 struct StageFailure {
-  std::string refusal{};
+  reasons::Statement refusal{};
   // Why placement rules allowed no agent. Empty: they allow some.
   std::optional<std::string> forbidden{};
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/model/pool.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "master/jobs/colocation_pages.hpp"
@@ -104,7 +105,7 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
   blockage.preempts |= is_within_guarantee(spec, round.market.allocator);
   if (std::string why = room_maker_.why_limit_is_kept(stage, spec); !why.empty()) {
     if (blockage.preempts) return false;  // It may be kept for another job of this class.
-    failure.refusal = std::move(why);
+    failure.refusal = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
     blockage.is_lasting = false;
   } else if (!failure.refusal.empty()) {
     return false;  // The reason may be this job's own, and no trigger tells when it ends.
@@ -153,8 +154,8 @@ bool JobCore::lacks_quota(const StageKey& stage, Blockage& blockage, const Round
   };
   std::string why = refusal_text();
   if (why.empty()) return false;
-  if (std::string& known = blockage.failures[stage.second].refusal; known.empty())
-    known = std::move(why);
+  if (auto& known = blockage.failures[stage.second].refusal; known.empty())
+    known = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
   // Only limits refuse an evictable task. What others' guarantees leave changes with every task.
   claim.account.is_evictable = true;
   if (refusal_text().empty()) blockage.is_lasting = false;

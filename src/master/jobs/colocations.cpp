@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/model/colocation.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/project_names.hpp"
@@ -122,18 +123,19 @@ std::optional<GroupHome> find_group_home(const ClusterState& state, const TaskSe
   if (settings.colocate.empty()) return std::nullopt;
   const ColocationPages pages(state, settings.project);
   if (pages.is_foreign())
-    return GroupHome{
-        .problem =
-            "a newer version of the masters has stored its co-location group; upgrade all masters"};
+    return GroupHome{.problem =
+                         reasons::upgrade_needed.of("a newer version of the masters has stored its "
+                                                    "co-location group; upgrade all masters")};
   AgentId home;
   std::string reason;  // The volume that is there.
   for (const VolumeMount& volume : settings.volumes) {
     const AgentId agent = agent_of_volume(state, pages, volume);
     if (agent.empty()) continue;
     if (!home.empty() && home != agent) {
-      return GroupHome{.problem = "its volume " + reason + " is on agent " + home.value() +
-                                  ", but " + volume.source + " is on agent " + agent.value() +
-                                  "; restore a backup of one into a volume with a new name"};
+      return GroupHome{.problem = reasons::volumes_scattered.of(
+                           "its volume " + reason + " is on agent " + home.value() + ", but " +
+                           volume.source + " is on agent " + agent.value() +
+                           "; restore a backup of one into a volume with a new name")};
     }
     home = agent;
     reason = volume.source;

@@ -9,6 +9,7 @@
 #include <vector>
 #include "api/model/colocation.hpp"
 #include "api/model/volume_set.hpp"
+#include "base/reasons/statement.hpp"
 #include "cluster/task_settings.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -16,7 +17,7 @@ namespace cluster::jobs {
 
 struct GroupHome {
   AgentId agent{};  // Empty: the task cannot run, because of `problem`.
-  std::string problem{};
+  reasons::Statement problem{};
 };
 
 // Returns none if a task with these settings may run on any agent.

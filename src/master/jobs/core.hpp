@@ -15,6 +15,7 @@
 #include "api/model/importance.hpp"
 #include "api/scheduler/client_core.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/allocator.hpp"
 #include "cluster/logger.hpp"
@@ -217,18 +218,18 @@ class JobCore {
   // pending.cpp
   struct Listing;
   void list_pending(Time now, const StageKey&, Listing&) const;
-  std::string why_blocked(const StageKey&) const;
-  std::string why_no_agent(const StageKey&, const std::vector<std::string>& needs, const Listing&,
-                           std::string& away) const;
+  reasons::Statement why_blocked(const StageKey&) const;
+  reasons::Statement why_no_agent(const StageKey&, const std::vector<std::string>& needs,
+                                  const Listing&, std::string& away) const;
   WallTime waits_since(const Instance&, const JobTask&, const JobRecord&) const;
-  std::string why(Time now, const StageKey&, std::uint32_t index, std::string& ready_why,
-                  Listing&) const;
-  std::string why_ready(const JobQueueKey&, std::size_t stage, Listing&) const;
+  reasons::Statement why(Time now, const StageKey&, std::uint32_t index,
+                         reasons::Statement& ready_why, Listing&) const;
+  reasons::Statement why_ready(const JobQueueKey&, std::size_t stage, Listing&) const;
   std::string why_unattachable(const JobSpec&, std::uint32_t index, const FeaturesOfAgents&) const;
   std::string why_awaited(const StageKey&) const;
   std::string why_held(const StageKey&) const;
-  std::string why_not_home(const StageKey&, std::uint32_t index, const AgentId& home,
-                           const HeldBackAgents&, const FeaturesOfAgents&) const;
+  reasons::Statement why_not_home(const StageKey&, std::uint32_t index, const AgentId& home,
+                                  const HeldBackAgents&, const FeaturesOfAgents&) const;
 
   const ClusterState& registry_;
   const Time begun_;
@@ -257,7 +258,7 @@ class JobCore {
   // Why placement rules allowed no agent for a stage in the last round. Empty: they allow some.
   std::map<StageKey, std::string> forbidden_;
   // Why the role of a stage got no more in the last round.
-  std::map<StageKey, std::string> refused_;
+  std::map<StageKey, reasons::Statement> refused_;
   BlockedClasses blocked_;
   std::set<JobClass> holding_classes_;    // These classes have `may_hold_room`.
   std::map<StageKey, Time> stalled_;      // Since when stages wait of which no task has started.

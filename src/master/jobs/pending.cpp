@@ -3,6 +3,7 @@
 #include <set>
 
 #include "api/model/holdings.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/text.hpp"
 #include "master/jobs/colocations.hpp"
@@ -13,11 +14,13 @@
 
 namespace cluster::jobs {
 
+using reasons::Statement;
+
 namespace {
 
 std::string seconds_of(Duration pause) {
   char text[32];
-  std::snprintf(text, sizeof text, "%.1f s", static_cast<double>(pause.count()) / 1e6);
+  std::snprintf(text, sizeof text, "%.1f", static_cast<double>(pause.count()) / 1e6);
   return text;
 }
 
@@ -26,6 +29,10 @@ std::string end_of(const Instance& instance, const JobTask& task) {
   if (!task.exit) return instance.quick_losses > 0 ? "it was lost" : "it could not start";
   if (task.exit->signal != 0) return "signal " + std::to_string(task.exit->signal);
   return "exit code " + std::to_string(task.exit->code);
+}
+
+Statement unavailable(const AgentId& agent) {
+  return reasons::agent_unavailable.of("agent " + agent.value()).with("agent", agent.value());
 }
 
 std::size_t count_left(const JobTasks& tasks) {
@@ -96,7 +103,7 @@ struct JobCore::Listing {
   std::size_t budget = 50'000;  // A step examines one agent.
   // The results of `why_no_agent`, by the resources and needs of a stage.
   struct Survey {
-    std::string why{};
+    Statement why{};
     std::string away{};
   };
   std::map<std::string, Survey> surveys{};
@@ -142,8 +149,8 @@ void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) cons
     result.total += waiting;
     return;
   }
-  const std::string blocked = is_full || waiting == 0 ? "" : why_blocked(key);
-  std::string ready_why;  // It is the same for all ready instances.
+  const Statement blocked = is_full || waiting == 0 ? Statement() : why_blocked(key);
+  Statement ready_why;  // It is the same for all ready instances.
   progress.instances.for_each_used([&](std::uint32_t i) {
     const Instance& instance = progress.instances[i];
     if (instance.state != Instance::State::ready && instance.state != Instance::State::resting &&
@@ -160,7 +167,9 @@ void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) cons
     row.resources = spec.resources;
     row.status.task = row.key.task;
     row.status.at = waits_since(instance, task, record);
-    row.why = blocked.empty() ? why(now, key, i, ready_why, listing) : blocked;
+    Statement its = blocked.empty() ? why(now, key, i, ready_why, listing) : blocked;
+    row.why = std::move(its.text);
+    row.why_typed = std::move(its.reason);
   });
 }
 
@@ -175,57 +184,54 @@ WallTime JobCore::waits_since(const Instance& instance, const JobTask& task,
 }
 
 // Says what the whole stage waits for; empty if it may start.
-std::string JobCore::why_blocked(const StageKey& key) const {
+Statement JobCore::why_blocked(const StageKey& key) const {
   const auto& [order, stage] = key;
   const JobProgress& book = instances_.jobs().at(order);
   const JobRecord& record = instances_.record(order);
   const auto& specs = record.spec.stages;
-  if (book.waits) return "waits for job " + record.waits_for.front().value();
+  if (book.waits) return reasons::job_pending(record.waits_for.front().value());
   if (const auto before = JobInstances::blocked_by(book, book.stages[stage])) {
     const bool has_begun = book.has_outcomes && record.stages[stage].began_at != WallTime{};
-    return "waits for stage " + specs[*before].name + " (" +
-           std::to_string(count_left(record.tasks[*before])) + " of " +
-           std::to_string(record.tasks[*before].size()) + " tasks left)" +
+    return reasons::stage_pending(specs[*before].name, count_left(record.tasks[*before]),
+                                  record.tasks[*before].size()) +
            (has_begun ? ", which computes lost outputs again" : "");
   }
   const StageProgress& progress = book.stages[stage];
   if (!progress.is_gang || progress.running == 0) return {};
-  return "its gang restarts as a whole when the other members have stopped (" +
-         std::to_string(progress.running) + " left)";
+  return reasons::gang_restarting.of(
+      "its gang restarts as a whole when the other members have stopped (" +
+      std::to_string(progress.running) + " left)");
 }
 
-std::string JobCore::why(Time now, const StageKey& key, std::uint32_t index, std::string& ready_why,
-                         Listing& listing) const {
+Statement JobCore::why(Time now, const StageKey& key, std::uint32_t index, Statement& ready_why,
+                       Listing& listing) const {
   const auto& [order, stage] = key;
   const JobProgress& book = instances_.jobs().at(order);
   const Instance& instance = book.stages[stage].instances[index];
   const JobRecord& record = instances_.record(order);
   const auto& specs = record.spec.stages;
-  if (instance.state == Instance::State::launching) return "launching";
+  if (instance.state == Instance::State::launching) return reasons::launching();
   if (instance.state == Instance::State::resting) {
     const Duration left = std::max(instance.since - now, Duration::zero());
-    return "starts again in " + seconds_of(left) + " after " +
-           end_of(instance, record.tasks[stage][index]);
+    return reasons::restart_delay(seconds_of(left), end_of(instance, record.tasks[stage][index]));
   }
   if (book.stages[stage].is_gang && book.stages[stage].resting > 0) {
-    return "waits until all members of its gang may start again";
+    return reasons::gang_restarting.of("waits until all members of its gang may start again");
   }
   const std::uint32_t running_max = book.stages[stage].running_max;
   if (running_max > 0 && book.stages[stage].running >= running_max) {
-    return "waits until one of the " + std::to_string(running_max) +
-           " running tasks has ended (running_max)";
+    return reasons::running_max(running_max);
   }
   if (const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage)) {
     return why_not_home(key, index, *home, listing.held_back, listing.features);
   }
   if (std::string why = why_unattachable(record.spec, index, listing.features); !why.empty())
-    return why;
+    return reasons::volume_unavailable.of(why);
   if (!ready_why.empty()) return ready_why;
   const Executors executors = executors_of(record, specs[stage]);
-  ready_why =
-      executors && executors->empty()
-          ? "waits until a task of stage " + specs[stage].settings.executor + ", its executor, runs"
-          : why_ready(order, stage, listing);
+  ready_why = executors && executors->empty()
+                  ? reasons::executor_pending(specs[stage].settings.executor)
+                  : why_ready(order, stage, listing);
   return ready_why;
 }
 
@@ -241,25 +247,28 @@ std::string JobCore::why_unattachable(const JobSpec& job, std::uint32_t index,
 }
 
 // Says why an instance does not return to its volumes yet.
-std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, const AgentId& home,
-                                  const HeldBackAgents& held_back,
-                                  const FeaturesOfAgents& features) const {
+Statement JobCore::why_not_home(const StageKey& key, std::uint32_t index, const AgentId& home,
+                                const HeldBackAgents& held_back,
+                                const FeaturesOfAgents& features) const {
   const JobSpec& job = instances_.record(key.first).spec;
   const StageSpec& spec = job.stages[key.second];
-  if (std::string why = homes_.why_evacuated(job, index, key.second); !why.empty()) return why;
+  if (std::string why = homes_.why_evacuated(job, index, key.second); !why.empty())
+    return reasons::volume_unavailable.of(why);
   if (home.empty()) {
     if (const auto group = find_group_home(registry_, spec.settings); group && group->agent.empty())
       return group->problem;
     if (const VolumeHome* volume = homes_.find_blocking(job, index)) {
-      return "waits for its volume " + volume->volume +
+      return reasons::volume_unavailable.of("waits for its volume " + volume->volume) +
              (volume->agent.empty() ? "" : " on agent " + volume->agent) + ": " +
              (volume->problem.empty() ? "it changes to another copy" : volume->problem);
     }
     if (const VolumeMove* move = find_move(homes_.of(job.service).volumes, index)) {
-      return "waits until its volumes have moved to agent " + move->to;
+      return reasons::volume_unavailable.of("waits until its volumes have moved to agent " +
+                                            move->to);
     }
-    return "a newer version of the masters has stored where its volumes are; start all masters "
-           "with it";
+    return reasons::upgrade_needed.of(
+        "a newer version of the masters has stored where its volumes are; start all masters "
+        "with it");
   }
   if (auto missing = registry::launch_obstacle(registry_, instances_.record(key.first), spec);
       !missing.empty()) {
@@ -269,8 +278,8 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   const std::string& group_name = spec.settings.colocate;
   if (own.empty() && (group_name.empty() || group_name.starts_with(volume_group_prefix)))
     own = ties_of(job, key.second, index).volumes;
-  const std::string waits =
-      "waits for agent " + home.value() + ", which has its " +
+  const Statement waits =
+      reasons::volume_agent_unavailable(home.value()) + ", which has its " +
       (own.empty() ? "co-location group " + spec.settings.colocate : "volume " + own.front());
   const AgentRecord* agent = registry_.find(home);
   if (agent == nullptr) return waits + " and has been away for long";
@@ -290,12 +299,13 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   if (std::string why = PlacementRules::why_never(job, key.second, *agent); !why.empty()) {
     return waits + ", but its placement rules forbid that agent: " + why;
   }
-  if (!connected_) return "the job scheduler is connecting to its master";
+  if (!connected_) return reasons::scheduler_starting();
   if (std::string why = holds_.against(home, key, wall_); !why.empty()) {
     return waits + ", but " + why;
   }
-  if (std::string ending = room_maker_.what_for(key); !ending.empty()) return ending;
-  if (std::string refusal = failure_of(key).refusal; !refusal.empty()) return refusal;
+  if (std::string ending = room_maker_.what_for(key); !ending.empty())
+    return reasons::preempting.of(ending);
+  if (Statement refusal = failure_of(key).refusal; !refusal.empty()) return refusal;
   return waits + ", and too little is free there" +
          reservations_.explain(job, spec.resources, home);
 }
@@ -334,14 +344,15 @@ std::string JobCore::why_held(const StageKey& key) const {
 
 // Says why no agent could run a task of the stage even if it were idle; empty if one could. `away`
 // names an agent that is large enough, but not connected.
-std::string JobCore::why_no_agent(const StageKey& key, const std::vector<std::string>& needs,
-                                  const Listing& listing, std::string& away) const {
+Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::string>& needs,
+                                const Listing& listing, std::string& away) const {
   const StageSpec& spec = instances_.record(key.first).spec.stages[key.second];
   const Resources& need = spec.resources;
   const HeldBackAgents& held_back = listing.held_back;
-  std::string unmet;   // Why an agent that is large enough does not fit.
-  std::string paused;  // An agent that is large enough, but out of service.
+  std::string unmet;  // Why an agent that is large enough does not fit.
+  Statement paused;   // An agent that is large enough, but out of service.
   const AgentRecord* largest = nullptr;
+  AgentId absent;
   bool fits = false;
   bool has_ports = false;
   const HeldBackAgents::value_type* would_fit = nullptr;
@@ -351,7 +362,7 @@ std::string JobCore::why_no_agent(const StageKey& key, const std::vector<std::st
     has_ports |= count_ports(agent.total) > 0;
     if (agent.service != AgentRecord::Service::active) {
       if (is_large_enough) {
-        paused = "agent " + id.value() + " is " + registry::to_string(agent.service);
+        paused = unavailable(id) + " is " + registry::to_string(agent.service);
       }
       continue;
     }
@@ -362,37 +373,36 @@ std::string JobCore::why_no_agent(const StageKey& key, const std::vector<std::st
       if (problem == held_back.end()) fits = true;
       if (problem != held_back.end()) would_fit = &*problem;
       const bool is_away = problem != held_back.end() && problem->second.empty();
-      if (is_away) away = "agent " + id.value() + " is not connected";
+      if (is_away) absent = id;
     }
     if (largest == nullptr || std::pair(agent.total.cpus(), agent.total.mem()) >
                                   std::pair(largest->total.cpus(), largest->total.mem())) {
       largest = &agent;
     }
   }
+  if (absent) away = "agent " + absent.value() + " is not connected";
   if (!fits && !paused.empty()) return "no agent in service is large enough: " + paused;
-  if (largest == nullptr) return "no agents are registered";
-  if (!fits && !away.empty()) return away;
+  if (largest == nullptr) return reasons::no_agents();
+  if (!fits && absent) return unavailable(absent) + " is not connected";
   if (!fits && would_fit != nullptr) {
-    return "agent " + would_fit->first.value() + " gets no tasks at present: " + would_fit->second;
+    return unavailable(would_fit->first) + " gets no tasks at present: " + would_fit->second;
   }
   if (!fits && !unmet.empty()) {
     std::string names;
     for (const std::string& name : needs) names += (names.empty() ? "" : ", ") + name;
-    return "waits for an agent with " + names + " (" + unmet + ")";
+    return reasons::feature_missing(names) + " (" + unmet + ")";
   }
   if (!fits) {
-    return "needs " + need.to_string() + "; the largest agent has " + largest->total.to_string() +
+    return reasons::no_agent_fits(need.to_string(), largest->total.to_string()) +
            missing_names(registry_.agents(), need);
   }
   if (!spec.settings.network.ports.empty() && !has_ports) {
-    return "needs a port for each of network.ports, and no agent offers ports: add "
-           "ports:[31000-32000] to an agent's --resources";
+    return reasons::no_ports() + ": add ports:[31000-32000] to an agent's --resources";
   }
   return {};
 }
 
-std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
-                               Listing& listing) const {
+Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listing& listing) const {
   const JobSpec& job = instances_.record(order).spec;
   const StageSpec& spec = job.stages[stage];
   if (auto missing = registry::launch_obstacle(registry_, instances_.record(order), spec);
@@ -405,7 +415,7 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
   constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
   if (!listing.spend(1 + job.stages.size() / stages_in_step +
                      (spec.settings.gang || !holds_.empty() ? agents : 0))) {
-    return "waits for a place; `cluster why " + job.id.value() + "` examines the agents";
+    return reasons::not_examined(job.id.value());
   }
   const bool needs_ports = !spec.settings.network.ports.empty();
   const std::vector<std::string> needs = needs_of_stage(job, stage);
@@ -419,31 +429,34 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
   }
   if (!survey.why.empty()) return survey.why;
   if (spec.settings.gang && job.kind == JobKind::batch) {
-    if (std::string never = why_gang_never_fits(registry_, spec); !never.empty()) return never;
+    if (std::string never = why_gang_never_fits(registry_, spec); !never.empty())
+      return reasons::gang_too_large.of(never);
   }
   std::string away = survey.away.empty() ? "" : "; " + survey.away;
   away += reservations_.explain(job, spec.resources);
-  if (!connected_) return "the job scheduler is connecting to its master";
-  if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty()) return ending;
+  if (!connected_) return reasons::scheduler_starting();
+  if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty())
+    return reasons::preempting.of(ending);
   if (!failure.refusal.empty()) return failure.refusal;
-  if (std::string awaited = why_awaited({order, stage}); !awaited.empty()) return awaited;
-  if (std::string held = why_held({order, stage}); !held.empty()) return held;
+  if (std::string awaited = why_awaited({order, stage}); !awaited.empty())
+    return reasons::room_awaited.of(awaited);
+  if (std::string held = why_held({order, stage}); !held.empty())
+    return reasons::room_held.of(held);
   if (failure.forbidden) {
     if (failure.forbidden->empty()) {
-      return "no agent that its placement rules allow has that much free at present" + away;
+      return reasons::no_allowed_resources() + away;
     }
-    return "its placement rules allow no agent: " + *failure.forbidden;
+    return reasons::placement_forbidden(*failure.forbidden);
   }
   if (const std::size_t members = instances_.jobs().at(order).stages[stage].ready.size();
       spec.settings.gang && members > 1) {
-    return "too little is free at present for all " + std::to_string(members) +
-           " members of its gang" + away;
+    return reasons::no_gang_resources(members) + away;
   }
-  if (needs_ports) {
-    return "no agent has that much, and a port for each of network.ports, free at present" + away;
-  }
-  if (is_best_effort(spec)) return "no agent has that much free or reclaimable at present" + away;
-  return "no agent has that much free at present" + away;
+  const char* state = needs_ports            ? ", and a port for each of network.ports, free"
+                      : is_best_effort(spec) ? " free or reclaimable"
+                                             : " free";
+  return reasons::no_free_resources().with("note", away.empty() ? "" : away.substr(2)) + state +
+         " at present" + away;
 }
 
 }  // namespace cluster::jobs

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/reasons/reasons.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/kept_files.hpp"
@@ -124,7 +125,7 @@ bool JobCore::place_gang(Time now, const StageKey& stage, Round& round) {
   std::string limit =
       why_gang_exceeds_limit(registry_, round.market.allocator, spec, entry.ready.size());
   if (!limit.empty()) {
-    refused_[stage] = std::move(limit);
+    refused_[stage] = reasons::gang_too_large.of(std::move(limit));
     return false;
   }
   std::vector<Place> places;
@@ -218,11 +219,11 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
   const auto refusal =
       round.market.allocator.refusal_of({jobs_framework(), AgentId(), spec.resources, account});
   if (refusal && !refusal->is_of_agent) {
-    refused_[stage] = refusal->why;
+    refused_[stage] = reasons::quota_exceeded.of(refusal->why).with("role", role_of(spec));
     return std::nullopt;
   }
   if (std::string why = room_maker_.why_limit_is_kept(stage, spec); !why.empty()) {
-    refused_[stage] = std::move(why);
+    refused_[stage] = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
     return std::nullopt;
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
@@ -236,11 +237,13 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
   while (const AgentRecord* agent = next_agent()) {
     std::optional<SubnetAddress> address;
     if (needs_address(spec, *agent) && !(address = addresses_.find_free(registry_, *agent))) {
-      refused_[stage] =
-          "agent " + agent->hostname +
-          (agent->network.subnet != 0 ? " has no free address in its subnet (--network-subnet-bits)"
-                                      : " has no subnet: its --network-range is exhausted, or not "
-                                        "all masters are upgraded");
+      refused_[stage] = reasons::no_address
+                            .of("agent " + agent->hostname +
+                                (agent->network.subnet != 0
+                                     ? " has no free address in its subnet (--network-subnet-bits)"
+                                     : " has no subnet: its --network-range is exhausted, or not "
+                                       "all masters are upgraded"))
+                            .with("agent", agent->id.value());
       if (home) return std::nullopt;
       without_address.push_back(rooms_.find(agent->id));
       continue;
@@ -311,8 +314,8 @@ bool JobCore::has_located_volumes(Time now, const StageKey& stage, std::uint32_t
                                               .home = home.value_or(AgentId()),
                                               .is_new_leader = now < begun_ + reconnect_time});
   if (locations.problem.empty() && round.market.volumes != nullptr)
-    locations.problem =
-        master::why_volumes_are_unconfirmed(registry_, *round.market.volumes, job, index);
+    locations.problem = reasons::volume_unavailable.of(
+        master::why_volumes_are_unconfirmed(registry_, *round.market.volumes, job, index));
   if (auto groups = record_volume_agents(registry_, project, locations.found)) {
     round.groups.emplace(project, *std::move(groups));
   } else if (locations.problem.empty()) {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "api/rules/placement_rules.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/state/document_index.hpp"
@@ -100,21 +101,24 @@ VolumeLocations locate_volumes(const VolumeSearch& search) {
     const ServiceVolumes& own = registry::find_service_volumes(search.state, search.job.service);
     if (is_lone(mount) && std::ranges::count(own.homes, volume, &VolumeHome::volume) > 0) continue;
     if (recorded) {
-      result.problem = "its own volumes are on agent " + search.home.value() + ", but " + volume +
-                       " is on agent " + recorded.value() +
-                       "; restore a backup of one into a volume with a new name";
+      result.problem =
+          reasons::volumes_scattered.of("its own volumes are on agent " + search.home.value() +
+                                        ", but " + volume + " is on agent " + recorded.value() +
+                                        "; restore a backup of one into a volume with a new name");
       continue;
     }
     const std::set<AgentId> holders = holders_of_volume(search, volume);
     if (holders.empty()) {
-      if (result.problem.empty()) result.problem = why_reports_are_missing(search, volume);
+      if (result.problem.empty())
+        result.problem = reasons::volume_unavailable.of(why_reports_are_missing(search, volume));
     } else if (const AgentId holder = choose_volume_holder(search, holders)) {
       result.found[volume] = holder;
     } else {
-      result.problem = "several agents have a volume " + volume + ", such as " +
-                       holders.begin()->value() + " and " + holders.rbegin()->value() +
-                       "; select one with a placement rule, or delete the others with `cluster "
-                       "volumes remove --agent`";
+      result.problem = reasons::volumes_scattered.of(
+          "several agents have a volume " + volume + ", such as " + holders.begin()->value() +
+          " and " + holders.rbegin()->value() +
+          "; select one with a placement rule, or delete the others with `cluster "
+          "volumes remove --agent`");
     }
   }
   return result;

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "base/reasons/statement.hpp"
 #include "master/jobs/rooms.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -23,7 +24,7 @@ struct VolumeSearch {
 
 struct VolumeLocations {
   std::map<std::string, AgentId> found{};  // These must be recorded before the task is placed.
-  std::string problem{};                   // Why the task has to wait.
+  reasons::Statement problem{};            // Why the task has to wait.
 };
 
 VolumeLocations locate_volumes(const VolumeSearch&);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "base/reasons/statement.hpp"
 #include "master/operator/host_admission.hpp"
 #include "master/operator/project_admission.hpp"
 #include "master/operator/project_references.hpp"
@@ -58,11 +59,11 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
 
   const RequestNeeds all = needs_of(request, state);
   for (const registry::AccessNeed& need : all.needs) {
-    std::string refusal = access.refusal(request.caller, need.right, need.object);
-    if (!refusal.empty()) return Error{Errc::permission, need.cause + refusal};
+    const reasons::Statement refusal = access.denial(request.caller, need.right, need.object);
+    if (!refusal.empty()) return (need.cause + refusal).as(Errc::permission);
   }
   if (!all.some || access.rights_of(request.caller).allows_some(*all.some)) return {};
-  return Error{Errc::permission, access.refusal_without_object(request.caller, *all.some)};
+  return access.denial_without_object(request.caller, *all.some).as(Errc::permission);
 }
 
 }  // namespace cluster::operators

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "base/reasons/sentences.hpp"
 #include "master/operator/access.hpp"
 #include "master/state/command_codec.hpp"
 
@@ -26,7 +27,7 @@ void AuditWriter::refused(const Request& request, const std::string& why, const 
   left_ = static_cast<std::uint32_t>(std::min<std::int64_t>(refusals_at_once, left_ + more));
   if (left_ == 0) return;
   --left_;
-  write(request, why.substr(0, why.find("; an admin can give it")), what);
+  write(request, reasons::without_advice(why), what);
 }
 
 void AuditWriter::done(const Request& request, const std::string& failure) {

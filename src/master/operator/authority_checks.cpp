@@ -34,8 +34,7 @@ Result<void> check_own_certificates(runtime::Host& host, const wire::AdminBody& 
   if (!request.is<wire::GetAuthority, wire::ChangeAuthorityRequest>()) return {};
   const auto holder = pki::Holder::of(host);
   // Clients repeat a request after this error.
-  if (holder && holder->state()->is_founding)
-    return Error{Errc::unsupported, wire::format_is_too_old};
+  if (holder && holder->state()->is_founding) return wire::old_format_error();
   return {};
 }
 

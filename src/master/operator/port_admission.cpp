@@ -6,6 +6,7 @@
 
 #include "api/rules/workloads.hpp"
 #include "api/wire/admin_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/controllers/services/capacity_check.hpp"
 #include "master/controllers/services/changes.hpp"
@@ -88,6 +89,13 @@ std::string reserved_port_user(const PublishedPort& port, const ClusterState& st
   return {};
 }
 
+Error reserved_port_error(const std::string& subject, std::uint16_t port, const std::string& user) {
+  return reasons::port_reserved.of(subject + " is reserved for " + user + "; choose another port")
+      .with("port", std::to_string(port))
+      .with("user", user)
+      .as(Errc::invalid_argument);
+}
+
 }  // namespace
 
 Result<void> check_published_ports(const Request& request, const ClusterState& state,
@@ -99,21 +107,18 @@ Result<void> check_published_ports(const Request& request, const ClusterState& s
     // An ingress opens low ports only if its operator allows it, as for a Git server.
     const std::string user = port == ssh_port ? "" : reserved_port_user({.port = port}, state, own);
     if (user.empty()) continue;
-    return Error{Errc::invalid_argument, "expose.tcp is " + std::to_string(port) +
-                                             ", which is reserved for " + user +
-                                             "; choose another port"};
+    return reserved_port_error("expose.tcp is " + std::to_string(port) + ", which", port, user);
   }
   const registry::AccessControl access(state);
   for (const PublishedPort& port : ports.published) {
     const std::string text = "cannot publish " + published_port_text(port) + ": ";
     if (const std::string user = reserved_port_user(port, state, own); !user.empty()) {
-      return Error{Errc::invalid_argument,
-                   text + "it is reserved for " + user + "; choose another port"};
+      return reserved_port_error(text + "it", port.port, user);
     }
     if (port.port < unprivileged_port_min && !access.allows(request.caller, Right::agents, {})) {
-      return Error{Errc::permission, text +
-                                         "ports below 1024 need the right \"agents\"; choose a "
-                                         "higher port, or use an ingress route"};
+      return (text + "ports below 1024 need " + reasons::missing_right("agents") +
+              "; choose a higher port, or use an ingress route")
+          .as(Errc::permission);
     }
   }
   return {};

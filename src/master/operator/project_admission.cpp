@@ -13,6 +13,7 @@
 #include "api/wire/project_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "master/operator/host_admission.hpp"
@@ -70,9 +71,10 @@ Result<void> check_active(const ClusterState& state, const std::string& name) {
     return Error{Errc::invalid_argument, "names in the default project have no prefix"};
   const auto project = registry::find_project(state.tables(), name);
   if (project && !project->is_removed) return {};
-  return Error{Errc::not_found,
-               (project ? "project " + name + " was removed" : "there is no project " + name) +
-                   "; `cluster projects create " + name + "` creates it"};
+  return reasons::not_found(
+      "project", name,
+      (project ? "project " + name + " was removed" : "there is no project " + name) +
+          "; `cluster projects create " + name + "` creates it");
 }
 
 // No agent would start a confined task with these settings.

@@ -10,6 +10,7 @@
 
 #include "api/model/access.hpp"
 #include "api/wire/admin_body.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::operators {
@@ -43,8 +44,9 @@ using Reply = std::function<void(wire::AdminBody)>;
 inline wire::AdminBody failure(Errc code, std::string why) {
   return wire::Failure{Error{code, std::move(why)}};
 }
+inline wire::AdminBody failure(Error error) { return wire::Failure{std::move(error)}; }
 inline wire::AdminBody no_job(const JobId& job) {
-  return failure(Errc::not_found, "no job " + job.value());
+  return failure(reasons::not_found("job", job.value()));
 }
 
 }  // namespace cluster::operators

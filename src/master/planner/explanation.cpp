@@ -4,12 +4,14 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "api/model/importance.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/restart_policy.hpp"
 #include "api/model/task_ends.hpp"
+#include "base/reasons/sentences.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/services/instances.hpp"
 #include "master/jobs/homes.hpp"
@@ -92,8 +94,9 @@ class Explainer {
     if (const JobRecord* job = find_job(name)) return of_job(*job);
     if (auto task = of_task(name)) return *std::move(task);
     const std::string meant = nearest(name, known_names());
-    return Error{Errc::not_found, "there is no task, job or service " + name +
-                                      (meant.empty() ? "" : "; did you mean " + meant + "?")};
+    return reasons::not_found("job", name,
+                              "there is no task, job or service " + name +
+                                  (meant.empty() ? "" : "; did you mean " + meant + "?"));
   }
 
  private:
@@ -200,11 +203,12 @@ class Explainer {
       if (index >= tasks.size() || !is_wanted(tasks[index]) || !seen.insert(index).second) continue;
       const TaskStatus& end = task->status;
       const bool is_full = end.reason == "disk_limit";
-      if (end.message.find("volume ") == std::string::npos || (is_complete && !is_full)) continue;
+      const std::string named = end.detail().value("volume");
+      if (!reasons::is_about_volume(end.message) || (is_complete && !is_full)) continue;
       add_once(answer.reasons,
                "instance " + std::to_string(index) + " last ended with " + end_text(end));
       for (const std::string& volume : volumes_of(job.spec, index)) {
-        if (!is_full || end.message.find(" " + volume + " ") == std::string::npos) continue;
+        if (!is_full || volume != named) continue;
         add_once(answer.changes,
                  "give the volume a larger size: `cluster volumes grow " + volume + " SIZE`");
       }
@@ -329,18 +333,19 @@ class Explainer {
     for (const std::string& reason : network_reasons(facts_.live, networked))
       add_once(answer.reasons, reason);
     // Tasks of a stage wait for few different reasons.
-    std::map<std::pair<std::uint32_t, std::string>, std::vector<std::uint32_t>> reasons;
+    std::map<std::tuple<std::uint32_t, std::string, std::string>, std::vector<std::uint32_t>>
+        reasons;
     std::map<std::uint32_t, std::vector<std::uint32_t>> listed;  // By stage.
     for (const wire::TaskRow& row : facts_.waiting) {
       if (!row.job || row.job->job != job.spec.id) continue;
-      reasons[{row.job->stage, row.why}].push_back(row.job->index);
+      reasons[{row.job->stage, row.why, wire::typed_reason_of(row).name}].push_back(row.job->index);
       listed[row.job->stage].push_back(row.job->index);
     }
     std::optional<std::uint32_t> last;
     std::size_t explained = 0;
     for (const auto& [key, tasks] : reasons) {
-      const auto& [stage, why] = key;
-      if (!why.starts_with("waits for stage")) note_cause(Cause::waiting, answer);
+      const auto& [stage, why, kind] = key;
+      if (kind != reasons::stage_pending.name) note_cause(Cause::waiting, answer);
       std::size_t count = tasks.size();
       // Only the first tasks of a large stage are listed. The others wait like the last of them.
       if (const auto& rows = listed[stage]; rows.back() == tasks.back()) {
@@ -350,10 +355,10 @@ class Explainer {
           job.spec.stages.size() == 1 ? "" : " of stage " + job.spec.stages[stage].name;
       answer.reasons.push_back(count_text(count, "task") + name +
                                (count == 1 ? " waits: " : " wait: ") + why);
-      if (why.starts_with("role ") || why.find("guarantee") != why.npos) {
+      if (kind == reasons::quota_exceeded.name) {
         add_once(answer.changes, "see what each role has and uses: `cluster quota show`");
       }
-      if (why.starts_with("it can never fit")) {
+      if (kind == reasons::gang_too_large.name) {
         add_once(answer.changes, "add agents, or submit it with fewer or smaller members");
         continue;
       }

@@ -5,6 +5,7 @@
 
 #include "api/model/caller.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/task_callers.hpp"
 
@@ -161,7 +162,9 @@ Result<Caller> AccessControl::identify(Caller caller, WallTime now, SecretBox* k
   if (is_task_token(caller.token)) return identify_task(state_, keys, caller, now);
   if (caller.token.empty()) return caller;
   if (auto user = impersonated_caller(caller)) return *std::move(user);
-  const auto refuse = [](std::string why) { return Error{Errc::permission, std::move(why)}; };
+  const auto refuse = [](std::string why) {
+    return reasons::invalid_token.of(std::move(why)).as(Errc::permission);
+  };
   const auto parts = parse_token(caller.token);
   if (!parts) return refuse("this is no token of a cluster: tokens begin with cluster_");
   const TokenRecord* token = state_.tokens().get(std::string(parts->id));

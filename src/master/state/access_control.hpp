@@ -11,6 +11,7 @@
 
 #include "api/model/access.hpp"
 #include "base/bytes/secret_box.hpp"
+#include "base/reasons/statement.hpp"
 #include "cluster/result.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -60,8 +61,11 @@ class AccessControl {
 
   // Returns why the caller may not do this, and who can change that; "" if it may. The caller must
   // have been identified, also for the functions below.
-  std::string refusal(const Caller&, Right, const AccessObject&) const;
+  reasons::Statement denial(const Caller&, Right, const AccessObject&) const;
   // Words a denial that names no object, because the request has none or the caller may not see it.
+  reasons::Statement denial_without_object(const Caller&, Right) const;
+  // These return only the sentence.
+  std::string refusal(const Caller&, Right, const AccessObject&) const;
   std::string refusal_without_object(const Caller&, Right) const;
   bool allows(const Caller&, Right, const AccessObject&) const;
 

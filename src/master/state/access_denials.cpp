@@ -2,6 +2,7 @@
 // reads the same for a hidden object as for one that does not exist.
 #include <string>
 
+#include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/task_callers.hpp"
@@ -9,9 +10,9 @@
 namespace cluster::registry {
 namespace {
 
-std::string denial_of(const Caller& caller, Right right) {
-  return (caller.name.empty() ? "without a login, nobody has" : caller.name + " lacks") +
-         " the right \"" + std::string(to_string(right)) + "\"";
+reasons::Statement denial_of(const Caller& caller, Right right) {
+  return (caller.name.empty() ? "without a login, nobody has " : caller.name + " lacks ") +
+         reasons::missing_right(to_string(right));
 }
 
 std::string grant_advice(const Caller& caller, Right right, const std::string& options) {
@@ -55,13 +56,13 @@ std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject
 
 }  // namespace
 
-std::string AccessControl::refusal(const Caller& caller, Right right,
-                                   const AccessObject& object) const {
-  if (allows(caller, right, object)) return "";
-  if (caller.workload) return refusal_of_task(state_, caller, right, object);
+reasons::Statement AccessControl::denial(const Caller& caller, Right right,
+                                         const AccessObject& object) const {
+  if (allows(caller, right, object)) return {};
+  if (caller.workload) return denial_of_task(state_, caller, right, object);
   AccessObject shown = object;
   if (object.is_job && !allows(caller, Right::view, object)) shown.role.clear();
-  std::string text = denial_of(caller, right);
+  std::string text;
   if (!shown.role.empty()) text += " for role " + shown.role;
   if (!shown.job.empty()) text += (shown.role.empty() ? " for job " : " and job ") + shown.job;
   if (!shown.user.empty()) text += " as user " + shown.user;
@@ -76,11 +77,15 @@ std::string AccessControl::refusal(const Caller& caller, Right right,
     }
   }
   const std::string user = shown.user.empty() ? "" : " --user " + shown.user;
-  return text + grant_advice(caller, right, scope_options(shown.role, shown.job) + user);
+  return denial_of(caller, right)
+             .with("role", shown.role)
+             .with("job", shown.job)
+             .with("user", shown.user) +
+         text + grant_advice(caller, right, scope_options(shown.role, shown.job) + user);
 }
 
-std::string AccessControl::refusal_without_object(const Caller& caller, Right right) const {
-  if (caller.workload) return refusal_of_task(state_, caller, right, {});
+reasons::Statement AccessControl::denial_without_object(const Caller& caller, Right right) const {
+  if (caller.workload) return denial_of_task(state_, caller, right, {});
   const CallerRights rights = rights_of(caller);
   std::string options = right == Right::agents ? "" : " --project PROJECT";
   if (right != Right::agents && rights.parts_.size() == 1 && !rights.allows_some(right)) {
@@ -88,6 +93,15 @@ std::string AccessControl::refusal_without_object(const Caller& caller, Right ri
     if (std::string own = scope_options(only.role, only.job); !own.empty()) options = own;
   }
   return denial_of(caller, right) + grant_advice(caller, right, options);
+}
+
+std::string AccessControl::refusal(const Caller& caller, Right right,
+                                   const AccessObject& object) const {
+  return denial(caller, right, object).text;
+}
+
+std::string AccessControl::refusal_without_object(const Caller& caller, Right right) const {
+  return denial_without_object(caller, right).text;
 }
 
 }  // namespace cluster::registry

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/reasons/reasons.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/task_needs.hpp"
 #include "master/state/task_secrets.hpp"
@@ -28,12 +29,14 @@ bool awaits_restart_after_failure(const JobRecord& job) {
 
 }  // namespace
 
-std::string launch_obstacle(const ClusterState& state, const JobRecord& job,
-                            const StageSpec& stage) {
+reasons::Statement launch_obstacle(const ClusterState& state, const JobRecord& job,
+                                   const StageSpec& stage) {
   const TaskSettings& settings = stage.settings;
-  if (std::string missing = missing_secret(state, settings); !missing.empty()) return missing;
+  if (std::string missing = missing_secret(state, settings); !missing.empty())
+    return reasons::secret_missing.of(std::move(missing));
   const std::string role = role_over_disk_limit(state.tables(), settings.role);
-  return !role.empty() && awaits_restart_after_failure(job) ? disk_excess_text(role) : "";
+  if (role.empty() || !awaits_restart_after_failure(job)) return {};
+  return reasons::quota_exceeded.of(disk_excess_text(role)).with("role", role);
 }
 
 void restrict_over_disk_limit(const ClusterState& state, const JobSpec& job, const StageSpec& stage,

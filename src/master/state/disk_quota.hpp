@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "api/rules/stored_data.hpp"
+#include "base/reasons/statement.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/client/roles.hpp"
 #include "master/state/cluster_state.hpp"
@@ -31,7 +32,7 @@ std::string role_over_disk_limit(const Tables& tables, std::string_view role) {
 
 // Says why the stage's tasks may not start on any agent, or returns an empty text: a secret is
 // missing, or each restart would add to the data of a role that is over its limit.
-std::string launch_obstacle(const ClusterState&, const JobRecord&, const StageSpec&);
+reasons::Statement launch_obstacle(const ClusterState&, const JobRecord&, const StageSpec&);
 
 // Keeps a batch task from writing large files to the volumes of a role that is over its limit,
 // because it may end before it is measured. It can still read and delete them.

@@ -6,6 +6,7 @@
 
 #include "api/model/migration.hpp"
 #include "api/model/records.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::registry {
@@ -33,6 +34,11 @@ inline bool is_migration_of(std::string_view document, std::string_view name) {
 inline std::string migration_notice(std::string_view project) {
   return "project " + std::string(project) +
          " is migrating or has migrated to another cluster; see `cluster migrations`";
+}
+inline Error migration_error(std::string_view project) {
+  return reasons::project_migrating.of(migration_notice(project))
+      .with("project", std::string(project))
+      .as(Errc::failed);
 }
 
 }  // namespace cluster::registry

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/model/task_token.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_identity.hpp"
 #include "master/state/access_control.hpp"
@@ -118,12 +119,13 @@ bool is_in_scope(const TaskScope& scope, Right right, const AccessObject& object
          !object.role.starts_with("cluster/") && !object.role.starts_with("cluster-acme/");
 }
 
-std::string refusal_of_task(const ClusterState& state, const Caller& caller, Right right,
-                            const AccessObject& object) {
+reasons::Statement denial_of_task(const ClusterState& state, const Caller& caller, Right right,
+                                  const AccessObject& object) {
   const TaskScope& scope = *caller.workload;
   const std::string name(to_string(right));
-  const std::string text = caller.name + " lacks the right \"" + name + "\"" +
-                           (object.job.empty() ? "" : " for job " + object.job);
+  const reasons::Statement text = caller.name + " lacks " +
+                                  reasons::missing_right(name).with("job", object.job) +
+                                  (object.job.empty() ? "" : " for job " + object.job);
   if (find_live_task(state, scope.task) == nullptr) return text + ": it has ended";
   if (std::ranges::count(task_rights, name) == 0) return text + ", which no task can have";
   if (!scope.rights.has(right)) return text + ": identity_rights leaves it out";

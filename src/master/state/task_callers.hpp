@@ -6,6 +6,7 @@
 
 #include "api/model/access.hpp"
 #include "base/bytes/secret_box.hpp"
+#include "base/reasons/statement.hpp"
 #include "cluster/job_spec.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -25,7 +26,7 @@ Result<Caller> identify_task(const ClusterState&, SecretBox* keys, const Caller&
 
 bool is_in_scope(const TaskScope&, Right, const AccessObject&);
 // Explains why a task may not do this.
-std::string refusal_of_task(const ClusterState&, const Caller&, Right, const AccessObject&);
+reasons::Statement denial_of_task(const ClusterState&, const Caller&, Right, const AccessObject&);
 
 // A command in a task can read its token. Returns a refusal if the caller would gain a right by
 // that, otherwise "".

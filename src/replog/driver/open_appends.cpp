@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/reasons/reasons.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -30,9 +32,7 @@ std::optional<Error> OpenAppends::refusal(const AppendCall& call) const {
     bytes += data.size() + append_overhead;
     if (kind == Kind::proposal) return;  // Its command was checked without the header.
     if (data.size() <= options.entry_size_max || too_large) return;
-    too_large = Error{Errc::too_large, "an entry of " + std::to_string(data.size()) +
-                                           " bytes is over the limit of " +
-                                           std::to_string(options.entry_size_max)};
+    too_large = reasons::entry_too_large(data.size(), options.entry_size_max).as(Errc::too_large);
   };
   if (call.batch) {
     for (const AppendBatch::Entry& entry : call.batch->entries) add(entry.data, entry.kind);

@@ -92,7 +92,8 @@ TEST_CASE("a task has its overrides, and the exit code of the container that end
   const TaskInfo ended{.state = TaskState::failed,
                        .exit = TaskExit{.signal = 9},
                        .reason = "container_failed",
-                       .message = "the container proxy died of signal 9"};
+                       .message = "the container proxy died of signal 9",
+                       .detail = {"container_failed", {{"container", "proxy"}}}};
   const Json containers = list_in(task_json({}, "t", {.info = ended}, launch.task), "containers");
 
   CHECK(check_findings(findings));

@@ -9,7 +9,7 @@ import time
 from dataclasses import dataclass
 from typing import Any
 
-from pylibcluster._errors import Closed, ClusterError, NoLeader, error_named
+from pylibcluster._errors import Closed, ClusterError, NoLeader, error_named, with_reason
 from pylibcluster._http.settings import Settings, origin_of
 from pylibcluster._http.wire import WIRE_ERRORS, Channel, Pool
 
@@ -34,7 +34,7 @@ def error_in(body: dict[str, Any]) -> ClusterError | None:
         return None
     if message.startswith("there is no POST "):
         return error_named("unsupported", "the master is older than this client: " + message)
-    return error_named(code, message, bool(body.get("may_have_applied")))
+    return with_reason(error_named(code, message, bool(body.get("may_have_applied"))), body.get("reason"))
 
 
 def is_untrusted(error: Exception) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pylibcluster._options import show_fields
 from pylibcluster._records import Resources, Seconds
+from pylibcluster.api._result import TypedReason
 from pylibcluster.api._access_records import (
     AuditEntry,
     GrantRecord,
@@ -271,11 +272,11 @@ __all__ = [
     "StageSpec", "StandardInput", "StoredData", "Submitter", "TaskClass", "TaskContainer",
     "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
     "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
-    "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint",
-    "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeBackupPolicy",
-    "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState",
-    "VolumeProtection", "VolumeProtectionList", "VolumeRecoveryPoint", "VolumeRef", "VolumeResult",
-    "VolumeState", "WaitingTasks"
+    "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "TypedReason", "Upload", "UsageHistory",
+    "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo",
+    "VolumeBackupPolicy", "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo",
+    "VolumeMoveState", "VolumeProtection", "VolumeProtectionList", "VolumeRecoveryPoint",
+    "VolumeRef", "VolumeResult", "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

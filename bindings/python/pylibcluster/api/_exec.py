@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pylibcluster._records import Seconds
+from pylibcluster.api._result import TypedReason
 from pylibcluster.api._task import TaskExit
 
 
@@ -59,3 +60,5 @@ class ExecEvent:
     #: In the last event: why the command could not run, or did not end by itself. In others: a
     #: warning.
     message: str = ""
+    #: Restates the last message for programs.
+    detail: TypedReason = field(default_factory=TypedReason)

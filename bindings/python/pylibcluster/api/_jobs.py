@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime
 from pylibcluster._records import OpenEnum
+from pylibcluster.api._result import TypedReason
 from pylibcluster.api._task import TaskExit
 from pylibcluster.api._job_spec import JobKind, JobSpec, JobState
 from pylibcluster.api._job_counts import JobCount
@@ -84,6 +85,8 @@ class JobFailure:
     reason: str = ""
     #: The reason as a sentence.
     message: str = ""
+    #: Restates both for programs.
+    detail: TypedReason = field(default_factory=TypedReason)
 
 
 @dataclass(slots=True, kw_only=True)

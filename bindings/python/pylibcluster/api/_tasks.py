@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime
 from pylibcluster._records import Resources
+from pylibcluster.api._result import TypedReason
 from pylibcluster.api._task import TaskExit, TaskSpec, TaskState, TaskTotals
 from pylibcluster.api._usage import TaskUsage
 
@@ -47,6 +48,8 @@ class TaskInfo:
     totals: TaskTotals | None = None
     #: Its address on the task network. Empty: it has none.
     address: str = ""
+    #: Restates `why`, or `reason` and `message`, for programs.
+    detail: TypedReason = field(default_factory=TypedReason)
 
 
 @dataclass(slots=True, kw_only=True)

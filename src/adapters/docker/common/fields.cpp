@@ -24,7 +24,7 @@ Result<std::vector<std::string>> warnings_of(const Json& body, const Findings& f
   std::vector<std::string> warnings;
   std::string refusals;
   for (const marathon::Finding& finding : findings) {
-    if (finding.what == "is not supported" && finding.place.starts_with('/')) {
+    if (finding.what == marathon::unsupported_field && finding.place.starts_with('/')) {
       const Json::json_pointer place(finding.place);
       if (body.contains(place) && !is_really_set(body.at(place))) continue;
     }

@@ -5,18 +5,17 @@
 #include <utility>
 
 #include "base/field_json.hpp"
+#include "base/reasons/sentences.hpp"
 
 namespace cluster::docker {
 namespace {
 
 constexpr std::size_t container_tasks_max = 10;
 
-// Agents report restarts in place only in their messages.
-std::uint32_t number_in_message(const std::string& message, std::string_view before) {
+std::uint32_t number_in_reason(const TypedReason& reason, const std::string& name) {
+  const std::string text = reason.value(name);
   std::uint32_t number = 0;
-  const std::size_t at = message.find(before);
-  if (at != message.npos)
-    std::from_chars(message.data() + at + before.size(), message.data() + message.size(), number);
+  std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
 }
 
@@ -29,10 +28,10 @@ void record_exit(Container& container, const TaskInfo& task) {
   container.address.clear();
   if (!container.health.empty()) container.health = "unhealthy";
   if (has_failed_to_launch(task)) {
-    container.error = launch_error_text(task.message);
-    container.exit_code = container.error.ends_with("not found") ? 127
-                          : container.error.ends_with("denied")  ? 126
-                                                                 : 128;
+    container.error = launch_error_text(task.message, task.detail);
+    container.exit_code = task.detail == reasons::program_not_found        ? 127
+                          : task.detail == reasons::program_not_executable ? 126
+                                                                           : 128;
   } else if (task.exit) {
     container.exit_code = exit_code_of(*task.exit);
   } else {
@@ -64,10 +63,11 @@ Json health_of(const Container& container) {
   const std::string& report = container.check_failure;
   if (report.empty()) return health;
   const std::string time = time_text(time_of(container.checked));
-  health["FailingStreak"] = std::max(number_in_message(report, "check failed "), 1U);
+  const TypedReason failure = reasons::of_status("", report);
+  health["FailingStreak"] = std::max(number_in_reason(failure, "failures"), 1U);
   health["Log"].push_back({{"Start", time},
                            {"End", time},
-                           {"ExitCode", std::max(number_in_message(report, "code "), 1U)},
+                           {"ExitCode", std::max(number_in_reason(failure, "exit_code"), 1U)},
                            {"Output", report}});
   return health;
 }
@@ -76,12 +76,10 @@ std::uint32_t exit_code_of(const TaskExit& exit) {
   return static_cast<std::uint32_t>(exit.signal != 0 ? 128 + exit.signal : exit.code);
 }
 
-std::string launch_error_text(const std::string& message) {
-  if (message.find("could not run '") == message.npos) return message;
-  const std::string start = message.substr(0, message.rfind("': ") + 3);
-  if (message.find("': No such file") != message.npos) return start + "executable file not found";
-  return message.find("': Permission denied") != message.npos ? start + "permission denied"
-                                                              : message;
+std::string launch_error_text(const std::string& message, const TypedReason& reason) {
+  const std::string start = message.substr(0, message.size() - reason.value("error").size());
+  if (reason == reasons::program_not_found) return start + "executable file not found";
+  return reason == reasons::program_not_executable ? start + "permission denied" : message;
 }
 
 bool has_failed_to_launch(const TaskInfo& task) {
@@ -113,7 +111,7 @@ std::vector<std::string> follow_task(Container& container, const TaskInfo& task)
     container.exit_code = 0;
     actions.emplace_back("start");
   }
-  container.restarts = std::max(container.restarts, number_in_message(task.message, " restart "));
+  container.restarts = std::max(container.restarts, number_in_reason(task.detail, "restarts"));
   if (has_ended || is_between_runs || is_new) container.is_paused = false;
   if (has_ended) {
     const bool was_running = container.is_running();
@@ -122,14 +120,13 @@ std::vector<std::string> follow_task(Container& container, const TaskInfo& task)
     if (was_running) actions.emplace_back("die");
   } else if (is_between_runs) {
     container.finished = stamp_of(task.updated_at);
-    const std::uint32_t signal = number_in_message(task.message, "signal ");
-    container.exit_code =
-        signal != 0 ? 128 + signal : number_in_message(task.message, "exited with code ");
+    const std::uint32_t signal = number_in_reason(task.detail, "signal");
+    container.exit_code = signal != 0 ? 128 + signal : number_in_reason(task.detail, "exit_code");
     if (std::exchange(container.phase, ContainerPhase::restarting) == ContainerPhase::running)
       actions.emplace_back("die");
   } else if (runs) {
     container.address = task.address;
-    const bool has_failed = task.message.find("check failed") != std::string::npos;
+    const bool has_failed = task.detail.values.contains("check");
     const std::string health = task.ready == true ? "healthy"
                                : has_failed       ? "unhealthy"
                                                   : "starting";

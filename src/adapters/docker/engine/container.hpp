@@ -100,7 +100,7 @@ Json health_of(const Container&);
 
 std::uint32_t exit_code_of(const TaskExit&);
 // Returns the message in the words by which Docker's CLI chooses the exit codes 126 and 127.
-std::string launch_error_text(const std::string& message);
+std::string launch_error_text(const std::string& message, const TypedReason&);
 bool has_failed_to_launch(const TaskInfo&);
 
 // Brings an active container up to the latest task of its job, and returns the events' actions.

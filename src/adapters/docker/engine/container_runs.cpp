@@ -12,6 +12,7 @@
 #include "adapters/docker/resources/resources.hpp"
 #include "api/model/colocation.hpp"
 #include "base/random.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/text/signal_name.hpp"
 
@@ -88,8 +89,9 @@ Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
     if (scope.client.job(container.job()).get()) return {};  // Another request has started it.
     if (container.ports == wanted || choice == port_choices_max) {
       const std::string& why = submitted.error().context;
-      return Error{Errc::failed,
-                   why.starts_with("port") ? "port is already allocated: " + why : why};
+      return Error{Errc::failed, submitted.error().reason == reasons::port_taken
+                                     ? "port is already allocated: " + why
+                                     : why};
     }
   }
 }
@@ -135,14 +137,8 @@ void mount_layer(const Container& container, TaskSettings& settings) {
 
 // Only a new agent could help such a task, and only a node pool adds one by itself.
 bool fits_no_agent(const TaskInfo& task) {
-  return task.why.starts_with("waits for an agent with ") ||
-         task.why.starts_with("its placement rules allow no agent: ") ||
-         task.why.find("; the largest agent has ") != task.why.npos;
-}
-
-bool has_scattered_volumes(const TaskInfo& task) {
-  return task.why.find("several agents have a volume ") != task.why.npos ||
-         task.why.find("; restore a backup of one into ") != task.why.npos;
+  return task.detail == reasons::feature_missing || task.detail == reasons::placement_forbidden ||
+         task.detail == reasons::no_agent_fits;
 }
 
 bool may_add_agents(const Scope& scope) {
@@ -163,7 +159,7 @@ Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
     if (task.state == TaskState::running || is_terminal(task.state)) return task;
     const auto waited = std::chrono::ceil<Duration>(std::chrono::steady_clock::now() - began);
     if (task.agent.empty() && !task.why.empty() &&
-        (waited > placement_time_max || has_scattered_volumes(task) ||
+        (waited > placement_time_max || task.detail == reasons::volumes_scattered ||
          (fits_no_agent(task) && !may_add_agents(scope))))
       return Error{Errc::insufficient, "no agent can run it: " + task.why};
     const std::string& why = task.why.empty() ? task.message : task.why;
@@ -231,8 +227,8 @@ Result<void> start_container(const Scope& scope, Container container) {
   if (!is_terminal(task->state) && (!saved || !saved->is_active() || saved->run != container.run))
     abandon_job(scope, container.job());
   if (has_failed_to_launch(*task) || (is_terminal(task->state) && !task->exit))
-    return Error{Errc::invalid_argument,
-                 "unable to start container process: " + launch_error_text(task->message)};
+    return Error{Errc::invalid_argument, "unable to start container process: " +
+                                             launch_error_text(task->message, task->detail)};
   return {};
 }
 

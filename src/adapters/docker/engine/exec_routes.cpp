@@ -11,6 +11,7 @@
 #include "adapters/docker/engine/exec_requests.hpp"
 #include "adapters/docker/engine/output_stream.hpp"
 #include "adapters/docker/engine/routes.hpp"
+#include "base/reasons/reasons.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -56,7 +57,7 @@ Result<StartExecOptions> exec_options_of(const Json& body) {
   if (options.terminal) options.environment.emplace("TERM", "xterm");
   if (in.texts("Cmd").empty() || texts_at(body, "Cmd").empty()) in.fatal("Cmd", "is missing");
   if (const auto keys = DetachKeys::parse(in.text("DetachKeys")); !keys) return keys.error();
-  if (in.truth("Privileged", false)) in.refuse("Privileged", "is not supported");
+  if (in.truth("Privileged", false)) in.refuse("Privileged", marathon::unsupported_field);
   if (const auto valid = warnings_of(body, findings); !valid) return valid.error();
   return options;
 }
@@ -127,11 +128,11 @@ std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& 
     if (out && json_at(body, "AttachStderr") == true) out->write(true, event.error.view());
     if (!event.has_ended) continue;
     if (event.exit) return exit_code_of(*event.exit);
-    const std::string problem = launch_error_text(event.message);
+    const std::string problem = launch_error_text(event.message, event.detail);
     if (out) out->write(true, "exec failed: " + problem + "\r\n");
-    return problem.ends_with("not found")   ? 127
-           : problem.ends_with("has ended") ? lost_exec_code
-                                            : 126;
+    return event.detail == reasons::program_not_found ? 127
+           : event.detail == reasons::task_ended      ? lost_exec_code
+                                                      : 126;
   }
 }
 

@@ -41,7 +41,7 @@ class ProjectReader {
     for (Finding& finding : project_.findings) {
       if (!reported.emplace(finding.place, finding.what).second) continue;
       // Docker Compose rejects unknown fields too. Most are misspelled.
-      if (finding.what == "is not known") finding.is_fatal = true;
+      if (finding.what == marathon::unknown_field) finding.is_fatal = true;
       result.remarks.push_back(remark_of(project_.files.source_of(finding.place), finding));
     }
     for (auto& [name, job] : jobs_) result.jobs.push_back(std::move(job));

@@ -90,8 +90,8 @@ class PodReader {
         const bool is_known = name == "cpu" || name == "memory" || name == "ephemeral-storage" ||
                               name.ends_with("/gpu");
         if (!amount || !is_known) {
-          pod_.findings.push_back(
-              {pointer(place, name), amount ? "is not supported" : amount.error().context});
+          pod_.findings.push_back({pointer(place, name),
+                                   amount ? marathon::unsupported_field : amount.error().context});
         } else {
           to[name] = *amount;
         }

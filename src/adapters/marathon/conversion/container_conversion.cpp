@@ -239,7 +239,7 @@ void read_downloads(ObjectReader& in, std::string_view field, Conversion& to) {
                              .extract = file.truth("extract", true),
                              .cache = file.truth("cache", false)},
                             downloads);
-    file.finish("is not known");
+    file.finish(unknown_field);
   });
   for (const std::string& url : in.texts("uris")) {  // The form of old versions.
     const bool is_known = std::ranges::find(downloads, url, &Download::url) != downloads.end();

@@ -82,6 +82,7 @@ static std::vector<Method> make_table() {
 
 namespace cluster::cluster_detail {
 
+template const Shape& public_shape<TypedReason>();
 template const Shape& public_shape<Error>();
 template const Shape& public_shape<GrantRecord>();
 template const Shape& public_shape<PrivilegedWorkload>();

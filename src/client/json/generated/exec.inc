@@ -84,4 +84,5 @@ static void describe(Type& type, const ExecEvent& plain) {
   add(type, plain.message, "message",
       "In the last event: why the command could not run, or did not end by itself. In others:"
       " a warning.");
+  add(type, plain.detail, "detail", "Restates the last message for programs.");
 }

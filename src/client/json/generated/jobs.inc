@@ -60,6 +60,7 @@ static void describe(Type& type, const JobFailure& plain) {
       "One word, such as \"memory_limit\". Empty: the exit code says enough, or the masters no "
       "longer have the task's history.");
   add(type, plain.message, "message", "The reason as a sentence.");
+  add(type, plain.detail, "detail", "Restates both for programs.");
 }
 
 static void describe(Type& type, const JobInfo& plain) {

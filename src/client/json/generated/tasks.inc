@@ -29,6 +29,7 @@ static void describe(Type& type, const TaskInfo& plain) {
   add(type, plain.data, "data", "Its result, or the data of its executor. Lists may omit it.");
   add(type, plain.totals, "totals", "None: no process has ended, or it was not measured.");
   add(type, plain.address, "address", "Its address on the task network. Empty: it has none.");
+  add(type, plain.detail, "detail", "Restates `why`, or `reason` and `message`, for programs.");
 }
 
 static void describe(Type& type, const TaskListOptions& plain) {

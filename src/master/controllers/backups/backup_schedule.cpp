@@ -6,6 +6,7 @@
 
 #include "api/calendar/times.hpp"
 #include "base/field_json.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
 
@@ -100,7 +101,7 @@ Result<S3Variables> open_s3_credentials(const ClusterState& state, SecretBox* bo
                                         const std::string& secret) {
   if (secret.empty()) return S3Variables();
   const SecretRecord* record = state.secrets().get(secret);
-  if (record == nullptr) return Error{Errc::not_found, "no secret " + secret};
+  if (record == nullptr) return reasons::not_found("secret", secret);
   if (box == nullptr) return Error{Errc::failed, "the leading master has no key for secrets"};
   const auto value = box->open(secret, record->value);
   if (!value) return value.error();

@@ -9,6 +9,7 @@
 #include "api/model/importance.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/base64.hpp"
 #include "master/controllers/schedules/followers.hpp"
@@ -129,7 +130,7 @@ Result<ChangedSchedule> change(const ClusterState& state, ScheduleRecord record,
     case wire::ScheduleAction::resume:
       if (record.is_paused) {
         record.last = at;
-        if (record.message.starts_with("paused")) record.message.clear();
+        if (reasons::is_pause_of_schedule(record.message)) record.message.clear();
         skip_successes(state, record);
       }
       record.is_paused = false;

@@ -9,6 +9,7 @@
 #include "api/model/service_volumes.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "api/rules/volume_growth.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
 #include "cluster/project_names.hpp"
@@ -411,7 +412,7 @@ std::string problem_of_scale(const ClusterState& state, const ServiceRecord& ser
 
 Result<StoredService> find_service(const ClusterState& state, const std::string& name) {
   const auto record = documents::services.find(state, name);
-  if (!record.exists()) return Error{Errc::not_found, "no service " + name};
+  if (!record.exists()) return reasons::not_found("service", name);
   if (!record) return record.result().error();
   if (record.is_foreign()) {
     return Error{Errc::unsupported,

@@ -9,6 +9,7 @@
 #include "api/model/job_network.hpp"
 #include "api/model/project_scope.hpp"
 #include "base/bytes/crc32c.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
@@ -170,20 +171,20 @@ std::vector<PublishedPort> ports_of_routes(const std::vector<ExposeSettings>& ro
 std::string first_taken_port(const std::vector<PublishedPort>& wanted,
                              const std::vector<PublishedPort>& taken) {
   const auto found = std::ranges::find_first_of(wanted, taken, ports_overlap);
-  return found == wanted.end() ? "" : "port " + published_port_text(*found);
+  return found == wanted.end() ? "" : published_port_text(*found);
 }
 
 // Published ports are open on every agent, where they would also take the clients of an ingress.
-std::string problem_of_published_ports(const ClusterState& state, const JobSpec& job,
-                                       const std::vector<ExposeSettings>& routes,
-                                       const std::vector<RoutedService>& others) {
+reasons::Statement problem_of_published_ports(const ClusterState& state, const JobSpec& job,
+                                              const std::vector<ExposeSettings>& routes,
+                                              const std::vector<RoutedService>& others) {
   const auto taken_by = [&](const std::string& port, const std::string& service) {
-    return port + " belongs to " + rival_text(state, service) + "; choose another port";
+    return reasons::port_taken(port, rival_text(state, service));
   };
   std::vector<PublishedPort> wanted = ports_of_version(job);
   const std::vector<PublishedPort> routed = ports_of_routes(routes);
   if (const std::string port = first_taken_port(wanted, routed); !port.empty()) {
-    return port + " is in both network.publish and expose.tcp; remove one of them";
+    return {"port " + port + " is in both network.publish and expose.tcp; remove one of them"};
   }
   for (const RoutedService& other : others) {
     const std::string port =
@@ -314,10 +315,10 @@ std::vector<RouteClaim> route_claims(const std::vector<RoutedService>& services)
   return claims;
 }
 
-std::string problem_of_job_claims(const ClusterState& state, const JobSpec& job) {
+reasons::Statement problem_of_job_claims(const ClusterState& state, const JobSpec& job) {
   if (!is_discoverable(job)) return {};
   std::string problem = problem_of_aliases(state, job);
-  if (!problem.empty() || ports_of_version(job).empty()) return problem;
+  if (!problem.empty() || ports_of_version(job).empty()) return {std::move(problem)};
   return problem_of_published_ports(state, job, {}, rival_services(state, job, {}));
 }
 
@@ -340,10 +341,8 @@ Result<ChangedService> claim_routes(const ClusterState& state, const ServiceReco
   const auto stored = documents::services.find(state, service.name);
   const bool keeps_owner =
       stored && !route_terms(*stored).empty() && with_route_owner(state, *stored).owner == owner;
-  if (std::string problem = problem_of_published_ports(state, *job, routes, all);
-      !problem.empty()) {
-    return Error{Errc::already_exists, std::move(problem)};
-  }
+  if (auto problem = problem_of_published_ports(state, *job, routes, all); !problem.empty())
+    return problem.as(Errc::already_exists);
   std::set<std::string> added = keys_of_routes(routes);
   if (known != nullptr) {
     for (const std::string& key : keys_of_routes(claiming_routes(*known))) added.erase(key);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/model/route_owners.hpp"
+#include "base/reasons/statement.hpp"
 #include "master/controllers/services/changes.hpp"
 
 namespace cluster::services {
@@ -19,7 +20,7 @@ std::vector<RoutedService> routed_services(const ClusterState&);
 std::vector<RouteClaim> route_claims(const std::vector<RoutedService>&);
 
 // Says which alias or published port of a job without a service has another owner, if any.
-std::string problem_of_job_claims(const ClusterState&, const JobSpec&);
+reasons::Statement problem_of_job_claims(const ClusterState&, const JobSpec&);
 
 // Records the new claims of a changed service, or fails with `already_exists` if one of them, or a
 // published port, has another owner. `known` is null for a new service.

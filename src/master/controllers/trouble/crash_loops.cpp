@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "base/reasons/sentences.hpp"
 #include "master/history/trouble.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -60,7 +61,7 @@ void CrashLoops::on_end(const TaskRecord& task) {
 
 void CrashLoops::on_report(const TaskKey& key, const TaskStatus& status) {
   if (status.reason != "restarting") return;
-  const std::string error = error_before_restart(status.message);
+  const std::string error = reasons::before_restart(status.message);
   const TaskRecord* task = context_.state.find(key);
   if (task != nullptr && !error.empty()) on_crash(*task, status, error);
 }

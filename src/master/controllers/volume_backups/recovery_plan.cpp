@@ -236,7 +236,7 @@ class RecoveryPlanner {
   Result<void> check_obstacles() const {
     const std::string_view project = project_of_name(first_.volume);
     if (registry::project_gate(state_.tables(), project) != ProjectGate::open)
-      return Error{Errc::failed, registry::migration_notice(project)};
+      return registry::migration_error(project);
     if (!facts_.can_serve(AgentId(plan_.to)))
       return Error{Errc::unsupported, "agent " + plan_.to + " needs an upgrade"};
     bool is_moving = cluster_.homes.evacuations().find_holding({.volumes = set_.volumes},

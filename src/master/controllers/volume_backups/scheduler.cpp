@@ -379,7 +379,8 @@ void VolumeBackupScheduler::finish(const admin::VolumeBackupTask& task,
     context_.logger.warning("a backup has failed", "volume", task.parts.front().volume, "why",
                             problem);
   // Another holder would not help if the source has failed, and would need a full copy.
-  const bool blames_holder = !problem.starts_with("on agent " + task.agent.id.value() + ":");
+  const bool blames_holder =
+      !result && result.error().reason.value("agent") != task.agent.id.value();
   for (std::size_t i = 0; i < task.parts.size(); ++i) {
     const admin::VolumeBackupPart& part = task.parts[i];
     const std::string key = key_of_backups(part.volume, part.identity.id);

@@ -168,7 +168,8 @@ bool Changes::settle(Round& round, Wait& wait) {
   const registry::AccessControl access(registry_.state());
   const registry::CallerRights rights = access.rights_of(wait.caller);
   if (!rights.allows_some(Right::view)) {
-    wait.reply(failure(Errc::permission, access.refusal_without_object(wait.caller, Right::view)));
+    wait.reply(
+        failure(access.denial_without_object(wait.caller, Right::view).as(Errc::permission)));
     return true;
   }
   const std::uint32_t sum = sum_of_grants(registry_.state(), wait.caller, rights);

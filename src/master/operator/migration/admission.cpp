@@ -68,7 +68,7 @@ Result<void> check_project_gate(const wire::AdminBody& body, const ClusterState&
   if (change.is_removal && now == receiving && project &&
       (project->is_removed || body.is<wire::ChangeProjectRequest>()))
     return {};
-  return Error{Errc::failed, registry::migration_notice(change.project)};
+  return registry::migration_error(change.project);
 }
 
 }  // namespace cluster::operators

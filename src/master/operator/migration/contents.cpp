@@ -12,6 +12,7 @@
 #include "api/rules/workloads.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/text/base64.hpp"
 #include "master/controllers/schedules/followers.hpp"
@@ -30,7 +31,7 @@ class ProjectReader {
   Result<wire::ProjectReport> read() {
     auto project = registry::find_project(state_.tables(), project_);
     if (!project && project_ == default_project) project = ProjectRecord{.name = project_};
-    if (!project || project->is_removed) return Error{Errc::not_found, "no project " + project_};
+    if (!project || project->is_removed) return reasons::not_found("project", project_);
     auto migration = find_migration(state_, project_);
     if (!migration) return migration.error();
     report_.migration = *std::move(migration);

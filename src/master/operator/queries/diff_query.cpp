@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/jobfile/spec_diff.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/services/image_mounts.hpp"
 #include "master/operator/request.hpp"
@@ -74,7 +75,7 @@ std::vector<SpecChange> planned_schedule_changes(const ClusterView& view, const 
 wire::AdminBody version_diff(const View& view, const wire::GetVersionDiff& request,
                              const registry::CallerRights& rights) {
   const auto service = visible_service(view.state, request.service, rights);
-  if (!service) return failure(Errc::not_found, "no service " + request.service);
+  if (!service) return failure(reasons::not_found("service", request.service));
   VersionDiff diff{.from = request.from, .to = request.to};
   if (diff.to == 0) diff.to = service->deployment ? service->deployment->to : service->current;
   if (diff.from == 0) diff.from = replaced_version(*service, diff.to);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/holdings.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
 
@@ -12,15 +13,6 @@ namespace cluster::operators {
 namespace {
 
 constexpr std::size_t named_max = 3;
-
-// Returns the place for the holders in a reason of the job scheduler, which knows no offers of
-// others (src/master/jobs/pending.cpp). 0: the task does not wait for room.
-std::size_t place_of_holders(const std::string& why) {
-  constexpr std::string_view end = " at present";
-  if (!why.starts_with("no agent has that much")) return 0;
-  const std::size_t found = why.find(end);
-  return found == std::string::npos ? 0 : found + end.size();
-}
 
 }  // namespace
 
@@ -79,11 +71,14 @@ std::string OfferHolders::holders_of(const Resources& need) const {
 }
 
 std::string OfferHolders::why(const wire::TaskRow& waiting) const {
-  const std::size_t place = place_of_holders(waiting.why);
-  if (view_.offers.empty() || place == 0) return waiting.why;
+  // The job scheduler knows no offers of others.
+  const TypedReason reason = wire::typed_reason_of(waiting);
+  if (view_.offers.empty() || reason != reasons::no_free_resources) return waiting.why;
   const auto [known, is_new] = holders_.try_emplace(waiting.resources.to_string());
   if (is_new) known->second = holders_of(waiting.resources);
   if (known->second.empty()) return waiting.why;
+  const std::string note = reason.value("note");  // It follows the sentence after "; ".
+  const std::size_t place = waiting.why.size() - (note.empty() ? 0 : note.size() + 2);
   return std::string(waiting.why).insert(place, ": " + known->second);
 }
 

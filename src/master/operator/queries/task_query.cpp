@@ -10,6 +10,7 @@
 #include "api/lists/json/object_json.hpp"
 #include "api/lists/standing.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/json_text.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/operator/request.hpp"
@@ -40,7 +41,7 @@ const TaskRecord* find_ended(const ClusterState& state, const CallerRights& righ
 
 Error no_task(const TaskKey& key) {
   const std::string framework = key.framework ? key.framework.value() + "/" : "";
-  return {Errc::not_found, "no task " + framework + key.task.value()};
+  return reasons::not_found("task", key.task.value(), "no task " + framework + key.task.value());
 }
 
 // How long a task of a job waited for an offer: since the job was submitted, or since the last
@@ -110,7 +111,7 @@ Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& call
                                    const TaskKey& key) {
   const registry::AccessControl access(state);
   if (!access.rights_of(caller).allows_some(right)) {
-    return Error{Errc::permission, access.refusal_without_object(caller, right)};
+    return access.denial_without_object(caller, right).as(Errc::permission);
   }
   const TaskRecord* task = state.find(key);
   if (task == nullptr) {
@@ -123,7 +124,7 @@ Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& call
   const AccessObject object = owner_of_task_files(state, *task);
   if (access.allows(caller, right, object)) return task;
   if (!access.allows(caller, Right::view, object)) return no_task(key);
-  return Error{Errc::permission, access.refusal(caller, right, object)};
+  return access.denial(caller, right, object).as(Errc::permission);
 }
 
 Result<TaskKey> find_task(const ClusterState& state, const CallerRights& rights,

@@ -6,6 +6,7 @@
 #include "api/model/group_names.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/hex.hpp"
 #include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -63,7 +64,8 @@ RequestNeeds needs_for(const Context&, const wire::RemoveGrantRequest& remove) {
 
 void remove_grant(const Call& call, const wire::RemoveGrantRequest& remove) {
   if (!call.state.grants().contains(remove.grant)) {
-    return call.fail(Errc::not_found, "there is no grant to " + remove.grant);
+    return call.fail(
+        reasons::not_found("grant", remove.grant, "there is no grant to " + remove.grant));
   }
   call.propose("remove the grant to " + remove.grant, RemoveGrant{remove.grant},
                [&state = call.state, id = remove.grant](const std::string& why) -> wire::AdminBody {
@@ -127,7 +129,9 @@ RequestNeeds needs_for(const Context& context, const wire::RemoveTokenRequest& r
 
 void remove_token(const Call& call, const wire::RemoveTokenRequest& remove) {
   const TokenRecord* token = call.state.tokens().get(remove.token);
-  if (!token) return call.fail(Errc::not_found, "there is no token " + remove.token);
+  if (!token)
+    return call.fail(
+        reasons::not_found("token", remove.token, "there is no token " + remove.token));
   call.propose("remove token " + token->id + " of " + token->principal, RemoveToken{token->id},
                // It was removed in the meantime.
                refusal_is_done);

@@ -6,6 +6,7 @@
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/bytes/crc32c.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 
@@ -84,7 +85,7 @@ std::string problem_of_labels(const AgentLabelChange& change) {
 
 void change_agent(const Call& call, const Change& change) {
   const AgentRecord* agent = call.state.find(change.agent);
-  if (agent == nullptr) return call.fail(Errc::not_found, "no agent " + change.agent.value());
+  if (agent == nullptr) return call.fail(reasons::not_found("agent", change.agent.value()));
   if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
     if (!call.is_valid(problem_of_labels(*labels))) return;
   }

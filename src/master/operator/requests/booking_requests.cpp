@@ -5,6 +5,7 @@
 
 #include "api/lists/amounts.hpp"
 #include "api/wire/resource_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/bookings/booking_choice.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -103,10 +104,10 @@ void change_booking(const Call& call, const wire::ChangeBookingRequest& change) 
     return call.change_document(document_of_booking(name), audit_text(change),
                                 [name](const DocumentRecord* known) -> Result<ChangedDocument> {
                                   if (known != nullptr) return ChangedDocument();
-                                  return Error{Errc::not_found,
-                                               "no reservation " + name +
-                                                   "; `cluster reservations` lists "
-                                                   "them"};
+                                  return reasons::not_found("reservation", name,
+                                                            "no reservation " + name +
+                                                                "; `cluster reservations` lists "
+                                                                "them");
                                 });
   }
   BookingRecord booking{.name = change.booking.name,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/importance.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/saturating.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/revisions.hpp"
@@ -98,7 +99,9 @@ bool Call::is_allowed(const JobSpec& job) const {
   std::string problem = problem_of_importance(job, state.roles());
   if (problem.empty()) problem = registry::problem_of_quota(state, job);
   if (problem.empty()) return true;
-  fail(Errc::permission, std::move(problem));
+  fail(reasons::over_role_limit.of(std::move(problem))
+           .with("role", role_of(job))
+           .as(Errc::permission));
   return false;
 }
 

@@ -26,6 +26,7 @@ wire::AdminBody refusal_is_done(const std::string& why);
 struct Call {
   // Each of these functions leads to the response.
   void fail(Errc, std::string why) const;
+  void fail(Error error) const { reply(wire::Failure{std::move(error)}); }
   // Responds with `done` once the command is applied. `what` describes it in the audit trail.
   void propose(std::string what, ClusterCommand, OnRefused = refusal_is_invalid,
                wire::AdminBody done = wire::Done{}) const;

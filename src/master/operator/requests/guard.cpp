@@ -136,7 +136,7 @@ Result<Guard> guard_of(const Request& request, const ClusterState& state) {
   if (wire::is_read_only(request.body)) return Guard();
   if (state.format() < registry::format_of_guards) {
     if (!wanted.is_users_key && !wanted.has_revision) return Guard();
-    return Error{Errc::unsupported, wire::format_is_too_old};
+    return wire::old_format_error();
   }
   if (wanted.wish && wanted.wish->note.size() > wire::receipt_note_size_max)
     return Error{Errc::too_large, "the note of a receipt has at most 256 KiB"};

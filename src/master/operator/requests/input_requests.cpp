@@ -12,6 +12,7 @@
 #include "api/wire/image_messages.hpp"
 #include "api/wire/input_messages.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/project_names.hpp"
 #include "master/operator/queries/image_query.hpp"
@@ -166,7 +167,8 @@ void hold_image(const Call& call, const wire::HoldImage& hold) {
     return call.fail(Errc::invalid_argument, "a stored image is cluster://NAME@sha256:DIGITS");
   const auto project = registry::find_project(call.state.tables(), hold.project);
   if (!project && hold.project != default_project)
-    return call.fail(Errc::not_found, "there is no project " + hold.project);
+    return call.fail(
+        reasons::not_found("project", hold.project, "there is no project " + hold.project));
   if (hold.is_held && !call.has_room()) return;
   const std::string name = std::string(held_image_documents) + hold.project + "/" + image->digest;
   if (project && hold.is_held && !call.state.documents().contains(name)) {

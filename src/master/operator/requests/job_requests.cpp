@@ -80,8 +80,8 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.fail(Errc::invalid_argument,
                      "an ordered service has versions; use `cluster deploy`");
   }
-  if (const std::string taken = services::problem_of_job_claims(call.state, spec); !taken.empty())
-    return call.fail(Errc::already_exists, taken);
+  if (const auto taken = services::problem_of_job_claims(call.state, spec); !taken.empty())
+    return call.fail(taken.as(Errc::already_exists));
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});
   }
@@ -160,7 +160,7 @@ std::string problem_of_job_network(const ClusterState& state, const JobRecord& j
   network = with_job_network(network, wanted);
   network.publish.clear();  // The job has claimed these already.
   const std::string problem = problem_of(spec);
-  return problem.empty() ? services::problem_of_job_claims(state, spec) : problem;
+  return problem.empty() ? services::problem_of_job_claims(state, spec).text : problem;
 }
 
 // A stored job may be retried, so its document stays.

@@ -8,6 +8,7 @@
 #include "api/model/migration.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/project_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/backup_policy.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
@@ -159,7 +160,7 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
                                 .backup = project->backup},
                                request.change);
   }
-  if (!exists) return Error{Errc::not_found, "no project " + name};
+  if (!exists) return reasons::not_found("project", name);
   if (request.action == ProjectAction::change) {
     if (project->is_removed) return Error{Errc::not_found, "project " + name + " was removed"};
     return project_with_change(*std::move(project), request.change);

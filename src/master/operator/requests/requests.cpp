@@ -17,7 +17,7 @@ void perform_request(const Call& call) {
   const wire::RequestDescriptor descriptor = wire::describe_request(request.body);
   const std::uint32_t format = call.state.format();
   if (format < descriptor.leader_format || (!descriptor.is_read_only && format < descriptor.format))
-    return call.fail(Errc::unsupported, wire::format_is_too_old);
+    return call.fail(wire::old_format_error());
   const RequestKind kind = request_kind_of(request.body);
   if (kind.perform != nullptr) return kind.perform(call);
   if (kind.answer != nullptr) return call.query();

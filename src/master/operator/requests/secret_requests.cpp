@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/wire/access_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/registry_secret.hpp"
 #include "base/task/secret_name.hpp"
 #include "base/text/base64.hpp"
@@ -84,7 +85,7 @@ RequestNeeds needs_for(const Context&, const wire::ResealSecretRequest& reseal) 
 void reseal_secret(const Call& call, const wire::ResealSecretRequest& reseal) {
   if (!has_secrets(call)) return;
   const SecretRecord* secret = call.state.secrets().get(reseal.name);
-  if (!secret) return call.fail(Errc::not_found, "no secret " + reseal.name);
+  if (!secret) return call.fail(reasons::not_found("secret", reseal.name));
   auto value = call.secrets->open(reseal.name, secret->value);
   if (!value) return call.reply(wire::Failure{std::move(value).error()});
   auto sealed = call.secrets->seal(reseal.name, value->view());
@@ -104,7 +105,7 @@ RequestNeeds needs_for(const Context& context, const wire::RemoveSecretRequest& 
 
 void remove_secret(const Call& call, const wire::RemoveSecretRequest& remove) {
   if (!call.state.secrets().contains(remove.name)) {
-    return call.fail(Errc::not_found, "no secret " + remove.name);
+    return call.fail(reasons::not_found("secret", remove.name));
   }
   // A refusal means that it was removed in the meantime.
   call.propose("remove secret " + remove.name, RemoveSecret{remove.name}, refusal_is_done);
@@ -118,7 +119,7 @@ void get_acme_secret(const Call& call, const wire::GetAcmeSecret& get) {
   if (!has_secrets(call)) return;
   const std::string name = wire::acme_secrets + get.name;
   const SecretRecord* secret = call.state.secrets().get(name);
-  if (!secret) return call.fail(Errc::not_found, "no secret " + name);
+  if (!secret) return call.fail(reasons::not_found("secret", name));
   auto value = call.secrets->open(name, secret->value);
   if (!value) return call.reply(wire::Failure{std::move(value).error()});
   call.reply(wire::AcmeSecret{*std::move(value)});

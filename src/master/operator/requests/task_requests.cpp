@@ -3,6 +3,7 @@
 
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
@@ -50,7 +51,7 @@ void kill_task(const Call& call, const wire::KillTaskRequest& kill) {
   const registry::AccessControl access(call.state);
   const Caller& caller = call.request.caller;
   std::vector<TaskKey> found;
-  std::string refusal;  // For a task that the caller may see, but not kill.
+  reasons::Statement refusal;  // For a task that the caller may see, but not kill.
   for (const auto& [framework, record] : call.state.frameworks()) {
     const TaskKey key{framework, kill.task};
     const bool is_named = kill.framework.empty() || kill.framework == framework;
@@ -61,12 +62,14 @@ void kill_task(const Call& call, const wire::KillTaskRequest& kill) {
     if (access.allows(caller, Right::kill, object)) {
       found.push_back(key);
     } else if (access.allows(caller, Right::view, object)) {
-      refusal = access.refusal(caller, Right::kill, object);
+      refusal = access.denial(caller, Right::kill, object);
     }
   }
-  if (found.empty() && !refusal.empty()) return call.fail(Errc::permission, std::move(refusal));
+  if (found.empty() && !refusal.empty()) return call.fail(refusal.as(Errc::permission));
   if (found.empty()) {
-    return call.fail(Errc::not_found, "no task " + kill.task.value() + " is running or about to");
+    return call.fail(
+        (reasons::no_such_object("task", kill.task.value()) + " is running or about to")
+            .as(Errc::not_found));
   }
   if (found.size() > 1) {
     std::string frameworks;
@@ -102,7 +105,7 @@ void remove_framework(const Call& call, const wire::RemoveFrameworkRequest& remo
       framework != nullptr && framework->state != FrameworkRecord::State::removed &&
       registry::AccessControl(call.state)
           .allows(call.request.caller, Right::framework, registry::object_of(*framework));
-  if (!is_found) return call.fail(Errc::not_found, "no framework " + id.value());
+  if (!is_found) return call.fail(reasons::not_found("framework", id.value()));
   call.propose("remove framework " + id.value(),
                RemoveFramework{.framework = id, .at = call.at.wall},
                // It was removed in the meantime.

@@ -6,6 +6,7 @@
 #include <ctime>
 #include <utility>
 
+#include "base/reasons/reasons.hpp"
 #include "cluster/gateway.hpp"
 #include "master/driver.hpp"
 #include "master/operator/queries/demand.hpp"
@@ -76,7 +77,7 @@ auto row_with(const operators::View& view, const Query& query, const Id& id, con
   auto rows = operators::answer(query, view, rights).template get<Rows>();
   const auto found =
       std::ranges::find_if(rows.rows, [&](const auto& row) { return row.record.id.value() == id; });
-  if (found == rows.rows.end()) return Error{Errc::not_found, "no " + std::string(kind) + " " + id};
+  if (found == rows.rows.end()) return reasons::not_found(kind, id);
   return std::move(*found);
 }
 
@@ -139,17 +140,17 @@ Result<void> WebApi::admit(const WebRoute& route, const WebCall& call) const {
   const registry::AccessControl access(parts_.registry.state());
   if (!route.is_cluster_wide && access.rights_of(call.caller).allows_some(*route.right)) return {};
   if (route.other_right && access.allows(call.caller, *route.other_right, {})) return {};
-  std::string why = route.is_cluster_wide
-                        ? access.refusal(call.caller, *route.right, {})
-                        : access.refusal_without_object(call.caller, *route.right);
+  const reasons::Statement why = route.is_cluster_wide
+                                     ? access.denial(call.caller, *route.right, {})
+                                     : access.denial_without_object(call.caller, *route.right);
   if (why.empty()) return {};
   if (route.uses_client()) {
     constexpr std::size_t audited_path_max = 200;
     parts_.operators.record_refusal(
         call.request_for({}),
-        call.request.method + " " + call.request.target.substr(0, audited_path_max), why);
+        call.request.method + " " + call.request.target.substr(0, audited_path_max), why.text);
   }
-  return Error{Errc::permission, std::move(why)};
+  return why.as(Errc::permission);
 }
 
 void WebApi::serve_metrics(HttpRequest request, const std::shared_ptr<HttpReply>& reply) const {
@@ -263,7 +264,7 @@ void WebApi::serve_services(const WebCall& call) {
         const auto* services = answer.get_if<wire::ServiceRows>();
         if (services == nullptr) return call.refuse(answer_json(answer).error());
         if (!name.empty() && services->rows.empty()) {
-          return call.refuse(Errc::not_found, "no service " + name);
+          return call.refuse(reasons::not_found("service", name));
         }
         auto json = name.empty() ? services_page(*services, call.request.parameters, applied)
                                  : Result<std::string>(object_json(services->rows.front()));

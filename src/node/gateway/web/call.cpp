@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
-#include <nlohmann/json.hpp>
 #include <utility>
-#include "base/text/json_text.hpp"
 #include "cluster/client/json.hpp"
 
 #include "master/state/access_control.hpp"
 #include "node/gateway/admission.hpp"
-#include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -33,42 +30,12 @@ int status_of(Errc code, bool is_anonymous) {
   }
 }
 
-// Errors name the missing right in quotes: lacks the right "kill" for role web.
-std::string_view right_in(std::string_view text) {
-  constexpr std::string_view mark = "the right \"";
-  const std::size_t begin = text.find(mark);
-  if (begin == std::string_view::npos) return {};
-  text.remove_prefix(begin + mark.size());
-  return text.substr(0, text.find('"'));
-}
-
 std::string_view without_quotes(std::string_view text) {
   const bool is_quoted = text.size() > 1 && text.front() == '"' && text.back() == '"';
   return is_quoted ? text.substr(1, text.size() - 2) : text;
 }
 
 }  // namespace
-
-const FieldTable<Error>& failure_table() {
-  using Row = Error;
-  static const auto& table = *new FieldTable<Row>(
-      "Failure",
-      "An error. `code` is a word such as not_found, and `right` names a missing permission.",
-      {{"error",
-        [](const Row& row) {
-          return std::string(row.context.empty() ? to_string(row.code) : row.context);
-        }},
-       // The codes have the same names as in the bindings.
-       {"code",
-        [](const Row& row) {
-          return json_from<nlohmann::json>(record_to_json(row)).value("code", "");
-        }},
-       {"may_have_applied",
-        [](const Row& row) { return operators::null_unless(row.outcome == Outcome::maybe, true); },
-        omit_empty},
-       {"right", [](const Row& row) { return right_in(row.context); }, omit_empty}});
-  return table;
-}
 
 HttpResponse json_response(std::string json, int status) {
   return {
@@ -80,8 +47,7 @@ HttpResponse json_response(std::string json, int status) {
 
 HttpResponse json_refusal(const Error& error, const Caller& caller) {
   const bool is_anonymous = caller.name.empty() && !caller.is_trusted;
-  HttpResponse response =
-      json_response(failure_table().json(error), status_of(error.code, is_anonymous));
+  HttpResponse response = json_response(error_to_json(error), status_of(error.code, is_anonymous));
   // "Basic" would make browsers ask for a password by themselves.
   if (response.status == 401) response.headers.emplace_back("WWW-Authenticate", "Bearer");
   return response;

@@ -8,6 +8,7 @@
 #include "api/wire/access_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "client/json/error_json.hpp"
 #include "cluster/keys.hpp"
 
 namespace cluster::gateway {
@@ -27,7 +28,7 @@ const FieldTable<std::string>& created_table();
 const FieldTable<std::string>& uploaded_table();
 const FieldTable<struct DeployedResponse>& deployed_table();
 const FieldTable<wire::TokenAnswer>& created_token_table();
-const FieldTable<Error>& failure_table();
+using operators::failure_table;
 
 const FieldTable<struct PageResponse>& page_table();
 const FieldTable<wire::ChangesAnswer>& changes_table();

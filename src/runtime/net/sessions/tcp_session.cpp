@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
 #include "runtime/net/unix_socket.hpp"
 
@@ -212,7 +213,7 @@ void TcpSession::on_readable() {
     ByteView bytes(buffer.data(), static_cast<std::size_t>(size));
     tls_ ? on_cipher(bytes) : on_bytes(bytes);
   } else if (size == 0) {
-    fail({Errc::closed, to_string(peer_) + " closed the session", Outcome::maybe});
+    fail(reasons::session_closed(to_string(peer_)).as(Errc::closed, Outcome::maybe));
   } else if (errno != EAGAIN && errno != EINTR) {
     fail({Errc::unreachable, "lost " + to_string(peer_) + ": " + describe_errno(errno),
           Outcome::maybe});

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/reasons/reasons.hpp"
 #include "runtime/net/sessions/tcp_session.hpp"
 
 namespace cluster::net {
@@ -63,7 +64,8 @@ bool TcpSession::end_if_revoked() {
   const std::string why = context_.tls()->revocation_of(*tls_);
   if (why.empty()) return false;
   context_.warn("session closed", peer_, why);
-  fail({Errc::closed, "closed the session with " + to_string(peer_) + ": " + why, Outcome::maybe});
+  fail({Errc::closed, "closed the session with " + to_string(peer_) + ": " + why, Outcome::maybe,
+        reasons::session_closed(to_string(peer_)).reason});
   return true;
 }
 

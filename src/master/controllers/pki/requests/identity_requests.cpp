@@ -6,6 +6,7 @@
 #include "api/model/project.hpp"
 #include "api/pki/signer.hpp"
 #include "api/pki/token.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/hex.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
 #include "master/controllers/pki/requests/authority_query.hpp"
@@ -101,7 +102,8 @@ void remove_join_token(const Call& call, const wire::RemoveJoinTokenRequest& rem
   if (!can_change_authority(call)) return;
   const std::string name = pki::token_document(remove.id);
   if (!call.state.documents().contains(name))
-    return call.fail(Errc::not_found, "there is no join token " + remove.id);
+    return call.fail(
+        reasons::not_found("join token", remove.id, "there is no join token " + remove.id));
   call.change_document(name, "remove join token " + remove.id,
                        [](const DocumentRecord*) -> Result<ChangedDocument> {
                          return ChangedDocument{std::nullopt};
@@ -117,7 +119,9 @@ RequestNeeds needs_for(const Context& context, const wire::RevokeIdentityRequest
 void revoke_identity(const Call& call, const wire::RevokeIdentityRequest& revoke) {
   if (!can_change_authority(call)) return;
   const auto identity = documents::identities.find(call.state, revoke.id);
-  if (!identity) return call.fail(Errc::not_found, "there is no identity " + revoke.id);
+  if (!identity)
+    return call.fail(
+        reasons::not_found("identity", revoke.id, "there is no identity " + revoke.id));
   if (identity->info.kind == IdentityKind::master && !identity->info.is_revoked) {
     return call.fail(
         Errc::invalid_argument,

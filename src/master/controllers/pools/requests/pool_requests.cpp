@@ -6,6 +6,7 @@
 
 #include "api/model/pool.hpp"
 #include "api/wire/pool_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/controllers/pools/requests/pool_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 
@@ -46,7 +47,7 @@ Result<ChangedDocument> changed_pool(const ClusterState& state,
                                      const DocumentRecord* known) {
   const std::string& name = request.pool.name;
   if (known == nullptr && request.action != PoolAction::set)
-    return Error{Errc::not_found, "no pool " + name};
+    return reasons::not_found("pool", name);
   auto pool = documents::pools.read(known).copy();
   if (!pool) return std::move(pool).error();
   if (request.action == PoolAction::set) {

@@ -5,6 +5,7 @@
 #include "api/calendar/times.hpp"
 #include "api/model/format.hpp"
 #include "api/wire/schedule_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/followers.hpp"
 #include "master/controllers/schedules/requests/schedule_queries.hpp"
@@ -58,7 +59,7 @@ void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change
       [&state = call.state, change, caller = call.request.caller,
        at = call.at.wall](const DocumentRecord* document) -> Result<ChangedDocument> {
         if (document == nullptr) {
-          return Error{Errc::not_found, "no schedule " + change.name};
+          return reasons::not_found("schedule", change.name);
         }
         if (change.action == wire::ScheduleAction::remove) {
           return remove_schedule(state, change.name, caller);
@@ -80,7 +81,7 @@ void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
   // The descriptor cannot check this, because the codec does not link the calendar.
   const auto times = schedules::Times::parse(deploy.schedule);
   if (times && !times->is_plain() && call.state.format() < registry::format_of_iso_schedules)
-    return call.fail(Errc::unsupported, wire::format_is_too_old);
+    return call.fail(wire::old_format_error());
   call.change_document(document_of_schedule(deploy.job.name), "schedule " + deploy.job.name,
                        [&state = call.state, deploy, by = call.request.who, at = call.at.wall](
                            const DocumentRecord* document) -> Result<ChangedDocument> {

@@ -8,6 +8,7 @@
 
 #include "api/calendar/times.hpp"
 #include "api/model/caller.hpp"
+#include "base/reasons/reasons.hpp"
 #include "master/controllers/services/capacity_check.hpp"
 #include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/move_requests.hpp"
@@ -276,14 +277,14 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
     if (more > 0 && !call.is_valid(registry::problem_of_quota(call.state, job->spec))) return;
     return call.propose(audit_text(change), services::scale_job(*job, change.number, call.at.wall));
   }
-  if (!is_service) return call.fail(Errc::not_found, "no service " + change.name);
+  if (!is_service) return call.fail(reasons::not_found("service", change.name));
   const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
   call.change_document(document_of_service(change.name), audit_text(change),
                        make_document(call, change, change.name,
                                      [&state = call.state, change, origin](
                                          const ServiceRecord* known) -> Result<ChangedService> {
                                        if (known == nullptr) {
-                                         return Error{Errc::not_found, "no service " + change.name};
+                                         return reasons::not_found("service", change.name);
                                        }
                                        return services::change(state, *known, change, origin);
                                      }));

@@ -5,6 +5,7 @@
 #include <utility>
 #include "api/wire/member_messages.hpp"
 #include "base/field_json.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/base64.hpp"
 #include "node/gateway/web/change_json.hpp"
 #include "node/gateway/web/response_tables.hpp"
@@ -69,7 +70,7 @@ Result<std::string> keys_json(const WebCall& web, const registry::KeyAnswer& ans
   if (!web.is_get()) return key_revision_table().json(answer.revision);
   const auto& range = std::get<RangeResult>(answer.results.front());
   if (web.is({"keys"})) return key_list_table().json(range);
-  if (range.keys.empty()) return Error{Errc::not_found, "no key " + web.path[1]};
+  if (range.keys.empty()) return reasons::not_found("key", web.path[1]);
   return key_table().json(range.keys.front());
 }
 

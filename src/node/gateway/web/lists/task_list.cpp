@@ -165,7 +165,8 @@ const std::vector<TaskList::Field>& TaskList::fields() {
          return text_or_none(task.waiting != nullptr ? task.waiting->why : task.status->message);
        }},
       {"healthy", nullptr},
-      {"ready", nullptr}};
+      {"ready", nullptr},
+      {"detail", nullptr}};
   return all;
 }
 

@@ -1,0 +1,33 @@
+// The only place that reads our own sentences (`tools/check messages`). It serves peers of version
+// 1.0, which send no reasons, and records whose released formats store only a sentence. The words
+// that it looks for are therefore part of those formats.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/reasons/reasons.hpp"
+
+namespace cluster::reasons {
+
+TypedReason of_error(const Error&);  // Returns its own reason, if it has one.
+TypedReason of_waiting_task(std::string_view why);
+// `word` and `message` are those of a `TaskStatus`.
+TypedReason of_status(std::string_view word, std::string_view message);
+TypedReason of_exec_end(std::string_view problem);
+
+// Returns the text of a denial for the audit log.
+std::string without_advice(std::string_view denial);
+// Returns why the task was restarted in place; empty if its message counts no restart.
+std::string before_restart(std::string_view message);
+
+// True if the allocator explains that a framework has refused offers.
+bool is_about_filtered_offers(std::string_view why);
+
+// Each of these reads the sentence of one stored record.
+bool is_about_volume(std::string_view message);
+bool is_pause_of_schedule(std::string_view message);
+bool is_scaling_by_deployment(std::string_view why);
+bool is_backup_without_room(std::string_view problem, std::string_view agent);
+
+}  // namespace cluster::reasons

@@ -1,0 +1,53 @@
+"""Errors, waiting tasks and failed launches have typed reasons, in `--json` and over HTTP."""
+import json
+
+import team_cluster
+from harness import until
+
+API = "/cluster/v1/"
+
+
+class ReasonsTest(team_cluster.TeamTest):
+    def error_of(self, user, *arguments):
+        done = user(*arguments, "--json", check=False)
+        self.assertEqual((done.returncode != 0, done.stdout), (True, ""))
+        return json.loads(done.stderr.splitlines()[-1])
+
+    def test_command_and_route_give_the_same_error(self):
+        missing = self.error_of(self.admin, "services", "show", "web")
+        self.assertEqual(missing["reason"], {"name": "no_such_object", "values": {"kind": "service", "name": "web"}})
+        self.assertEqual(json.loads(self.admin.http(API + "services/web")[1]), missing)
+
+        denied = self.error_of(self.bob, "scale", "shop~web", "2")
+        self.assertEqual(denied["reason"], {"name": "missing_right", "values": {"right": "run", "job": "shop~web"}})
+        self.assertEqual(json.loads(self.bob.http(API + "services/shop~web/scale", {"instances": 2})[1]), denied)
+
+    def test_other_errors_are_json_too(self):
+        self.assertEqual(self.error_of(self.admin, "jobs", "--no-such-option")["code"], "invalid_argument")
+        self.assertEqual(self.error_of(self.admin, "jobs", "--token", "cluster_1_2")["reason"]["name"], "invalid_token")
+        self.assertNotIn("{", self.admin.refused("services", "show", "web"))
+
+    def test_tasks_say_why_they_wait_or_could_not_start(self):
+        self.admin("quota", "set", "small", "--limit", "cpus:0.1")
+        cases = [({"cpus": 9000, "mem": 1}, "no_agent_fits", {"needs": "cpus:9000;mem:1"}),
+                 ({"cpus": 0.2, "role": "small"}, "quota_exceeded", {"role": "small"}),
+                 ({"secrets": [{"name": "absent", "variable": "A"}]}, "secret_missing", {}),
+                 ({"command": ["/no such"]}, "program_not_found", {"program": "/no such"}),
+                 ({"command": ["/etc/passwd"]}, "program_not_executable", {"program": "/etc/passwd"})]
+        for settings, name, values in cases:
+            with self.subTest(name):
+                status, text = self.admin.http(API + "jobs", {"name": "j", "command": ["true"]} | settings)
+                self.assertEqual(status, 200, text)
+                job = json.loads(text)["id"]
+
+                def details(rows, job=job, name=name):
+                    return [row["detail"] for row in rows if row["job"] == job and row.get("detail", {}).get("name") == name]
+
+                detail = until(lambda: details(self.admin.json("tasks")), 30, name)[0]
+                self.assertLessEqual(values.items(), detail["values"].items())
+                self.assertIn(detail, details(json.loads(self.admin.http(API + "tasks")[1])["rows"]))
+                self.assertIn(detail, details(json.loads(self.admin.http(API + "calls/tasks", {})[1])))
+
+
+if __name__ == "__main__":
+    team_cluster.main()
