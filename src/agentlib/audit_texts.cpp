@@ -86,10 +86,7 @@ std::vector<std::string> audit_texts_of(const wire::StartVolumeOperation& start)
 std::vector<std::string> audit_texts(const Caller& caller, const wire::AdminBody& request) {
   const bool is_for_agents =
       request.visit([]<class Body>(const Body&) { return In<Body, wire::AgentRequests>; });
-  const bool is_step =
-      request
-          .is<wire::WriteExec, wire::ControlExec, wire::StepVolumeOperation, wire::PutImageBlob>();
-  if (!is_for_agents || is_step || wire::is_read_only(request)) return {};
+  if (!is_for_agents || !wire::describe_request(request).effect.is_audited()) return {};
   if (const auto* start = request.get_if<wire::StartExec>()) return audit_texts_of(*start);
   if (const auto* start = request.get_if<wire::StartVolumeOperation>())
     return audit_texts_of(*start);

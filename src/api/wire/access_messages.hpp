@@ -146,31 +146,38 @@ struct AcmeSecret {
 };
 
 inline RequestDescriptor descriptor_of(const GetAccess&) {
-  return {.is_read_only = true, .permission = for_everybody()};
+  return {.effect = only_reads(), .permission = for_everybody()};
 }
 
 inline RequestDescriptor descriptor_of(const SetGrantRequest& request) {
-  return {.permission = for_cluster(Right::permissions),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions),
           .leader_format = has_right_of_format_11(request.grant.rights) ? 11U : 8U,
           .row = {RowTable::grants, grant_id(request.grant)}};
 }
 
 inline RequestDescriptor descriptor_of(const RemoveGrantRequest& request) {
-  return {.permission = for_cluster(Right::permissions),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions),
           .leader_format = 8,
           .row = {RowTable::grants, request.grant}};
 }
 
 inline RequestDescriptor descriptor_of(const MakeTokenRequest&) {
-  return {.permission = for_cluster(Right::permissions), .leader_format = 8, .yields_secret = true};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions),
+          .leader_format = 8,
+          .yields_secret = true};
 }
 
 inline RequestDescriptor descriptor_of(const RemoveTokenRequest&) {
-  return {.permission = for_cluster(Right::permissions), .leader_format = 8};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions),
+          .leader_format = 8};
 }
 
 inline RequestDescriptor descriptor_of(const CheckAccess& request) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_everybody(),
           .format = request.right == Right::host || request.right == Right::ingress ? 11U : 0U};
 }
@@ -178,7 +185,8 @@ inline RequestDescriptor descriptor_of(const CheckAccess& request) {
 inline RequestDescriptor descriptor_of(const SetSecretRequest& request) {
   static constexpr MethodRoute routes[] = {
       {.http = "POST secrets/{name}", .call = "set_secret", .summary = "Store a secret"}};
-  return {.permission = for_object(Right::secrets),
+  return {.effect = changes_object(request.name, ProjectEffect::addition),
+          .permission = for_object(Right::secrets),
           .leader_format = 8,
           .row = {RowTable::secrets, request.name},
           .has_secret = true,
@@ -192,7 +200,8 @@ inline RequestDescriptor descriptor_of(const ResealSecretRequest& request) {
   static constexpr MethodRoute routes[] = {{.http = "POST reseal-secrets",
                                             .call = "reseal_secrets",
                                             .summary = "Encrypt all secrets with the newest key"}};
-  return {.permission = for_object(Right::secrets),
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::secrets),
           .leader_format = 8,
           .row = {RowTable::secrets, request.name},
           .routes = {"Secrets", routes}};
@@ -202,7 +211,8 @@ inline RequestDescriptor descriptor_of(const RemoveSecretRequest& request) {
   static constexpr MethodRoute routes[] = {{.http = "POST secrets/{name}/remove",
                                             .call = "remove_secret",
                                             .summary = "Remove a secret"}};
-  return {.permission = for_object(Right::secrets),
+  return {.effect = changes_object(request.name, ProjectEffect::removal),
+          .permission = for_object(Right::secrets),
           .leader_format = 8,
           .row = {RowTable::secrets, request.name},
           .routes = {"Secrets", routes}};
@@ -212,16 +222,17 @@ inline RequestDescriptor descriptor_of(const GetSecrets&) {
   static constexpr MethodRoute routes[] = {
       {.http = "GET secrets", .call = "secrets", .summary = "List secrets", .takes_project = true},
       {.http = "GET secrets/{name}", .call = "secret", .summary = "Describe a secret"}};
-  return {
-      .is_read_only = true, .permission = for_some(Right::secrets), .routes = {"Secrets", routes}};
+  return {.effect = only_reads(),
+          .permission = for_some(Right::secrets),
+          .routes = {"Secrets", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetAudit&) {
-  return {.is_read_only = true, .permission = for_cluster(Right::view, "read the audit trail")};
+  return {.effect = only_reads(), .permission = for_cluster(Right::view, "read the audit trail")};
 }
 
 inline RequestDescriptor descriptor_of(const GetAcmeSecret&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(Right::secrets, Right::ingress),
           .leader_format = 8,
           .no_route = "only ingresses send it"};
@@ -231,7 +242,7 @@ inline RequestDescriptor descriptor_of(const GetHostPrivileges&) {
   static constexpr MethodRoute routes[] = {{.http = "GET host-privileges",
                                             .call = "host_privileges",
                                             .summary = "List what relies on host privileges"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_some(Right::view, "list host privileges"),
           .format = 11,
           .routes = {"Permissions", routes}};
@@ -241,7 +252,8 @@ inline RequestDescriptor descriptor_of(const SetHostPolicy&) {
   static constexpr MethodRoute routes[] = {{.http = "POST host-privileges",
                                             .call = "enforce_host_privileges",
                                             .summary = "Enforce the permission host"}};
-  return {.permission = for_cluster(Right::permissions),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions),
           .format = 11,
           .routes = {"Permissions", routes}};
 }

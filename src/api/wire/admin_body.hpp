@@ -96,7 +96,7 @@ struct AdminMessage {
   friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
 };
 
-RequestDescriptor describe_request(const AdminBody&);  // A response has the default one.
+RequestDescriptor describe_request(const AdminBody&);  // Accepts a response too.
 bool is_read_only(const AdminBody&);
 std::string_view message_name(const AdminBody&);  // Its member of the schema: "getTasks".
 std::vector<AdminBody> all_requests();  // Returns the default value of each type of request.

@@ -130,11 +130,11 @@ inline RequestDescriptor descriptor_of(const GetUsageHistory&) {
                                             .summary = "Show what tasks have used over time",
                                             .options = "job agent since until step",
                                             .takes_project = true}};
-  return {.is_read_only = true, .permission = for_some(Right::view), .routes = {"Tasks", routes}};
+  return {.effect = only_reads(), .permission = for_some(Right::view), .routes = {"Tasks", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const ListLoggedTasks&) {
-  return {.is_read_only = true, .permission = for_some(Right::output), .part_of = "search_logs"};
+  return {.effect = only_reads(), .permission = for_some(Right::output), .part_of = "search_logs"};
 }
 
 inline RequestDescriptor descriptor_of(const SearchLogs&) {
@@ -147,7 +147,8 @@ inline RequestDescriptor descriptor_of(const SearchLogs&) {
        .options = "name pattern ignore_case since until tail follow standard_output standard_error "
                   "container",
        .takes_project = true}};
-  return {.is_read_only = true, .permission = for_some(Right::output), .routes = {"Tasks", routes}};
+  return {
+      .effect = only_reads(), .permission = for_some(Right::output), .routes = {"Tasks", routes}};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -53,7 +53,7 @@ inline RequestDescriptor descriptor_of(const GetBackupSchedule&) {
        .call = "backup_schedule",
        .summary = "Describe the schedule of backups",
        .note = "It includes the result of the latest attempt."}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_cluster(Right::view, "see the schedule of backups"),
           .format = 10,
           .routes = {"Masters", routes}};
@@ -66,14 +66,18 @@ inline RequestDescriptor descriptor_of(const SetBackupScheduleRequest&) {
        .summary = "Schedule backups to S3",
        .note = "`place` is s3://BUCKET/PATH/. A directory of the masters cannot be set over HTTP.",
        .options = "schedule time_zone keep credentials_secret"}};
-  return {.permission = for_cluster(Right::members), .format = 10, .routes = {"Masters", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::members),
+          .format = 10,
+          .routes = {"Masters", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const RemoveBackupScheduleRequest&) {
   static constexpr MethodRoute routes[] = {{.http = "POST backup-schedule/remove",
                                             .call = "remove_backup_schedule",
                                             .summary = "End the scheduled backups"}};
-  return {.permission = for_cluster(Right::members, "remove the schedule of backups"),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::members, "remove the schedule of backups"),
           .format = 10,
           .routes = {"Masters", routes}};
 }
@@ -84,7 +88,7 @@ inline RequestDescriptor descriptor_of(const GetVolumeBackups&) {
                                             .summary = "List recorded backups of volumes",
                                             .options = "name",
                                             .takes_project = true}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_some(Right::view, "see backups of volumes"),
           .format = 10,
           .routes = {"Volumes", routes}};
@@ -96,7 +100,8 @@ inline RequestDescriptor descriptor_of(const RecordVolumeBackupsRequest&) {
        .call = "forget_volume_backup",
        .summary = "Remove the record of a backup",
        .note = "A dump needs `exec` for its service instead."}};
-  return {.permission = for_object(Right::run, Right::agents),
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run, Right::agents),
           .format = 10,
           .routes = {"Volumes", routes}};
 }

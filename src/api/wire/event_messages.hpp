@@ -43,7 +43,7 @@ inline RequestDescriptor descriptor_of(const GetEventHistory&) {
        .summary = "Follow the event history",
        .options = event_filters,
        .takes_project = true}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list events"),
           .format = 10,
@@ -55,7 +55,7 @@ inline RequestDescriptor descriptor_of(const GetVersionDiff&) {
                                             .call = "diff_versions",
                                             .summary = "Compare two versions of a service",
                                             .options = "from to show_values"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see services"),
           .format = 10,

@@ -128,22 +128,26 @@ struct ExecOutput {
 };
 
 inline RequestDescriptor descriptor_of(const StartExec&) {
-  return {.permission = for_object(Right::exec)};
+  return {.effect = changes_despite_migration(), .permission = for_object(Right::exec)};
 }
 
 inline RequestDescriptor descriptor_of(const WriteExec&) {
-  return {.permission = for_object(Right::exec), .part_of = "exec"};
+  return {.effect = changes_despite_migration().unaudited("its start is"),
+          .permission = for_object(Right::exec),
+          .part_of = "exec"};
 }
 
 inline RequestDescriptor descriptor_of(const ReadExec& request) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(Right::exec),
           .wait = request.wait,
           .part_of = "exec"};
 }
 
 inline RequestDescriptor descriptor_of(const ControlExec&) {
-  return {.permission = for_object(Right::exec), .part_of = "exec"};
+  return {.effect = changes_despite_migration().unaudited("its start is"),
+          .permission = for_object(Right::exec),
+          .part_of = "exec"};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -92,11 +92,11 @@ struct HostPaths {
 };
 
 inline RequestDescriptor descriptor_of(const ListFiles&) {
-  return {.is_read_only = true, .permission = for_object(Right::output)};
+  return {.effect = only_reads(), .permission = for_object(Right::output)};
 }
 
 inline RequestDescriptor descriptor_of(const ReadFile&) {
-  return {.is_read_only = true, .permission = for_object(Right::output)};
+  return {.effect = only_reads(), .permission = for_object(Right::output)};
 }
 
 inline RequestDescriptor descriptor_of(const ReadTaskLog& request) {
@@ -107,14 +107,14 @@ inline RequestDescriptor descriptor_of(const ReadTaskLog& request) {
        .note = "With `follow`, it includes tasks that start later.",
        .options = "follow standard_output standard_error tail since timestamps all_attempts stage "
                   "container"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(Right::output),
           .wait = request.wait,
           .routes = {"Tasks", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetHostPaths&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(Right::run),
           .no_route = "it serves calls that use the caller's files"};
 }

@@ -87,7 +87,8 @@ inline RequestDescriptor descriptor_of(const GetAuthority&) {
        .call = "identities",
        .summary = "List the machines and users that have joined"},
       {.http = "GET ca", .call = "authority", .summary = "Describe the cluster's CA"}};
-  return {.is_read_only = true, .permission = for_everybody(), .routes = {"Certificates", routes}};
+  return {
+      .effect = only_reads(), .permission = for_everybody(), .routes = {"Certificates", routes}};
 }
 
 // An earlier master would grant no scoped rights, and knows no `host` and `ingress`.
@@ -98,7 +99,8 @@ inline RequestDescriptor descriptor_of(const AddJoinTokenRequest& request) {
        .summary = "Create a join token",
        .note = identity_rights_note,
        .options = "kind user rights lifetime uses addresses role project"}};
-  return {.permission = for_object(),
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(),
           .format = request.scoped_rights.empty() ? 0U : 11U,
           .leader_format = has_right_of_format_11(request.rights) ? 11U : 0U,
           .routes = {"Certificates", routes}};
@@ -109,7 +111,9 @@ inline RequestDescriptor descriptor_of(const RemoveJoinTokenRequest&) {
                                             .call = "remove_join_token",
                                             .summary = "Remove a join token",
                                             .note = identity_rights_note}};
-  return {.permission = for_object(), .routes = {"Certificates", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(),
+          .routes = {"Certificates", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const RevokeIdentityRequest&) {
@@ -117,7 +121,9 @@ inline RequestDescriptor descriptor_of(const RevokeIdentityRequest&) {
                                             .call = "revoke_identity",
                                             .summary = "Revoke an identity",
                                             .note = identity_rights_note}};
-  return {.permission = for_object(), .routes = {"Certificates", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(),
+          .routes = {"Certificates", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const ChangeAuthorityRequest&) {
@@ -130,13 +136,16 @@ inline RequestDescriptor descriptor_of(const ChangeAuthorityRequest&) {
                                             .call = "rotate_authority",
                                             .summary = "Rotate the CA",
                                             .options = "disconnect force"}};
-  return {.permission = for_cluster(Right::permissions), .routes = {"Certificates", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions),
+          .routes = {"Certificates", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const ImportAuthorityRequest&) {
   static constexpr MethodRoute routes[] = {
       {.http = "POST ca/import", .call = "import_authority", .summary = "Import a CA"}};
-  return {.permission = for_cluster(Right::permissions, "import a CA"),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::permissions, "import a CA"),
           .format = 10,
           .has_secret = true,
           .routes = {"Certificates", routes}};

@@ -75,29 +75,34 @@ struct KeepImage {
 };
 
 inline RequestDescriptor descriptor_of(const LocateImages&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_some(Right::run),
           .format = 10,
           .no_route = "images are built on the caller's machine"};
 }
 
 inline RequestDescriptor descriptor_of(const HoldImage&) {
-  return {.permission = for_object(Right::run), .format = 10, .part_of = "call_method"};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run),
+          .format = 10,
+          .part_of = "call_method"};
 }
 
 inline RequestDescriptor descriptor_of(const PutImageBlob&) {
-  return {.permission = for_object(Right::run),
+  return {.effect = changes_despite_migration().unaudited("keeping the image is"),
+          .permission = for_object(Right::run),
           .no_route = "images are built on the caller's machine"};
 }
 
 inline RequestDescriptor descriptor_of(const ReadImageBlob&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_cluster(Right::agents),
           .no_route = "only agents send it"};
 }
 
 inline RequestDescriptor descriptor_of(const KeepImage&) {
-  return {.permission = for_object(Right::run),
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run),
           .no_route = "images are built on the caller's machine"};
 }
 

@@ -38,12 +38,14 @@ struct ReadTaskInput {
 };
 
 inline RequestDescriptor descriptor_of(const PutUploadChunk&) {
-  return {.permission = for_object(Right::run), .format = 10};
+  return {.effect = changes_despite_migration().unaudited("the job that uses it is"),
+          .permission = for_object(Right::run),
+          .format = 10};
 }
 inline void normalize_for_receipt(PutUploadChunk& request) { request.role.clear(); }
 
 inline RequestDescriptor descriptor_of(const ReadTaskInput&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(),
           .leader_format = 10,
           .no_route = "only agents send it"};

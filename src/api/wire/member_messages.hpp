@@ -218,20 +218,20 @@ inline RequestDescriptor descriptor_of(const GetStatus&) {
        .summary = "List the masters with their status",
        .needs_leader = false},
       {.http = "GET apis", .call = "apis", .summary = "List the optional APIs"}};
-  return {.is_read_only = true, .permission = for_everybody(), .routes = {"Masters", routes}};
+  return {.effect = only_reads(), .permission = for_everybody(), .routes = {"Masters", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetMetrics&) {
   static constexpr MethodRoute routes[] = {{.http = "GET metrics",
                                             .call = "metrics",
                                             .summary = "Collect the metrics of all processes"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_cluster(Right::view, "read metrics"),
           .routes = {"Monitoring", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetNode&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_everybody(),
           .no_route = "only a node's own socket answers it"};
 }
@@ -241,7 +241,7 @@ inline RequestDescriptor descriptor_of(const GetMembers&) {
                                             .call = "members",
                                             .summary = "List the members of the log",
                                             .needs_leader = false}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_some(Right::view, "list members"),
           .routes = {"Masters", routes}};
 }
@@ -252,7 +252,8 @@ inline RequestDescriptor descriptor_of(const ChangeMembersRequest&) {
                                             .summary = "Promote, remove or move members",
                                             .options = "promote remove move catch_up_timeout",
                                             .spread = "change"}};
-  return {.permission = for_cluster(Right::members, "change the members"),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::members, "change the members"),
           .routes = {"Masters", routes}};
 }
 
@@ -261,29 +262,33 @@ inline RequestDescriptor descriptor_of(const AddMemberRequest&) {
                                             .call = "add_member",
                                             .summary = "Add a member",
                                             .options = "is_witness"}};
-  return {.permission = for_cluster(Right::members), .routes = {"Masters", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::members),
+          .routes = {"Masters", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const TransferLeadershipRequest&) {
   static constexpr MethodRoute routes[] = {{.http = "POST members/{member}/lead",
                                             .call = "transfer_leadership",
                                             .summary = "Transfer the leadership"}};
-  return {.permission = for_cluster(Right::members), .routes = {"Masters", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::members),
+          .routes = {"Masters", routes}};
 }
 
 // A backup has everything that the masters store.
 inline RequestDescriptor descriptor_of(const BeginBackup&) {
-  return {.is_read_only = true, .permission = for_cluster(Right::members, "take a backup")};
+  return {.effect = only_reads(), .permission = for_cluster(Right::members, "take a backup")};
 }
 
 inline RequestDescriptor descriptor_of(const ReadSnapshot&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_cluster(Right::members, "take a backup"),
           .part_of = "back_up_masters"};
 }
 
 inline RequestDescriptor descriptor_of(const ReadEntries&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_cluster(Right::members, "take a backup"),
           .part_of = "back_up_masters"};
 }
@@ -292,11 +297,12 @@ inline RequestDescriptor descriptor_of(const ReadEntries&) {
 inline constexpr Duration forwarded_commit_max = std::chrono::seconds(4);
 
 inline RequestDescriptor descriptor_of(const AskKeys&) {
-  return {.permission = for_cluster(Right::keys)};
+  return {.effect = changes_despite_migration().unaudited("keys are the data of applications"),
+          .permission = for_cluster(Right::keys)};
 }
 
 inline RequestDescriptor descriptor_of(const WatchKeys& request) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_cluster(Right::keys),
           .wait = request.wait + forwarded_commit_max};
 }
@@ -309,7 +315,10 @@ inline RequestDescriptor descriptor_of(const SetApiRequest&) {
                                            {.http = "POST apis/{name}/disable",
                                             .call = "disable_api",
                                             .summary = "Stop serving an optional API"}};
-  return {.permission = for_cluster(Right::members), .format = 10, .routes = {"Masters", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::members),
+          .format = 10,
+          .routes = {"Masters", routes}};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -121,7 +121,7 @@ inline RequestDescriptor descriptor_of(const GetMigrations&) {
       {.http = "GET migrations",
        .call = "migrations",
        .summary = "List the migrations from and to this cluster"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list migrations"),
           .format = 10,
@@ -133,7 +133,7 @@ inline RequestDescriptor descriptor_of(const DescribeProject&) {
       {.http = "GET projects/{name}/export",
        .call = "export_project",
        .summary = "Get a project's services and schedules as job files"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_object(Right::run),
           .format = 10,
@@ -142,7 +142,7 @@ inline RequestDescriptor descriptor_of(const DescribeProject&) {
 }
 
 inline RequestDescriptor descriptor_of(const PlanMigration&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_object(),
           .format = 10,
@@ -151,7 +151,8 @@ inline RequestDescriptor descriptor_of(const PlanMigration&) {
 }
 
 inline RequestDescriptor descriptor_of(const ChangeMigration&) {
-  return {.is_json = true,
+  return {.effect = changes_despite_migration(),
+          .is_json = true,
           .permission = for_object(),
           .format = 10,
           .no_route = "a migration needs the credentials of two clusters"};

@@ -147,7 +147,7 @@ inline RequestDescriptor descriptor_of(const GetUsage&) {
                                             .call = "usage",
                                             .summary = "Measure what all running tasks use",
                                             .options = "job"}};
-  return {.is_read_only = true, .permission = for_some(Right::view), .routes = {"Tasks", routes}};
+  return {.effect = only_reads(), .permission = for_some(Right::view), .routes = {"Tasks", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetVolumes&) {
@@ -156,7 +156,8 @@ inline RequestDescriptor descriptor_of(const GetVolumes&) {
                                             .summary = "List volumes",
                                             .options = "agent",
                                             .takes_project = true}};
-  return {.is_read_only = true, .permission = for_some(Right::view), .routes = {"Volumes", routes}};
+  return {
+      .effect = only_reads(), .permission = for_some(Right::view), .routes = {"Volumes", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const RemoveVolume&) {
@@ -164,7 +165,9 @@ inline RequestDescriptor descriptor_of(const RemoveVolume&) {
                                             .call = "remove_volume",
                                             .summary = "Delete a volume",
                                             .options = "agent"}};
-  return {.permission = for_object(Right::run, Right::agents), .routes = {"Volumes", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run, Right::agents),
+          .routes = {"Volumes", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const StopAgent&) {
@@ -173,15 +176,17 @@ inline RequestDescriptor descriptor_of(const StopAgent&) {
                                             .summary = "Stop an agent's process",
                                             .note = "`agent` is an id or a host name.",
                                             .options = "kill_tasks"}};
-  return {.permission = for_cluster(Right::agents), .routes = {"Agents", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::agents),
+          .routes = {"Agents", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetNames&) {
-  return {.is_read_only = true, .permission = for_some(Right::view)};
+  return {.effect = only_reads(), .permission = for_some(Right::view)};
 }
 
 inline RequestDescriptor descriptor_of(const ResolveImage&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(),
           .no_route = "only the leader and migrations send it"};
 }
@@ -195,8 +200,10 @@ inline RequestDescriptor descriptor_of(const ChangeVolume& request) {
                                             .call = "share_volume",
                                             .summary = "Share a volume with all roles",
                                             .options = "agent"}};
-  return {
-      .permission = for_object(Right::agents), .wait = request.wait, .routes = {"Volumes", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::agents),
+          .wait = request.wait,
+          .routes = {"Volumes", routes}};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -52,7 +52,7 @@ inline RequestDescriptor descriptor_of(const GetPools&) {
   static constexpr MethodRoute routes[] = {
       {.http = "GET pools", .call = "pools", .summary = "List node pools with their machines"},
       {.http = "GET pools/{name}", .call = "pool", .summary = "Describe a node pool"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_cluster(Right::view, "list pools"),
           .format = 10,
@@ -78,7 +78,8 @@ inline RequestDescriptor descriptor_of(const ChangePoolRequest& request) {
                                             .call = "remove_pool_machine",
                                             .summary = "Drain and delete one machine",
                                             .options = "force"}};
-  return {.is_json = true,
+  return {.effect = changes_despite_migration(),
+          .is_json = true,
           .permission = for_cluster(Right::agents),
           .format = request.pool.keep_host_paths ? format_of_pools : format_of_pool_files,
           .row = {RowTable::documents, pool_document<PoolRecord>(request.pool.name)},

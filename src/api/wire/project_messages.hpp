@@ -50,7 +50,7 @@ inline RequestDescriptor descriptor_of(const GetProjects&) {
   static constexpr MethodRoute routes[] = {
       {.http = "GET projects", .call = "projects", .summary = "List projects"},
       {.http = "GET projects/{name}", .call = "project", .summary = "Describe a project"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list projects"),
           .format = 10,
@@ -73,7 +73,12 @@ inline RequestDescriptor descriptor_of(const ChangeProjectRequest& request) {
        .summary = "Stop and remove a project",
        .note = "Responds when its tasks have ended. `volumes` also needs `view` and `secrets`.",
        .options = "volumes"}};
-  return {.is_json = true,
+  const auto kind =
+      request.action == ProjectAction::remove || request.action == ProjectAction::release
+          ? ProjectEffect::project_removal
+          : ProjectEffect::update;
+  return {.effect = changes_project(request.name, kind),
+          .is_json = true,
           .permission = for_object(Right::run),
           .format = request.change.default_resources.empty() &&
                             request.change.backup == VolumeBackupPolicy()

@@ -61,7 +61,7 @@ inline RequestDescriptor descriptor_of(const GetVolumeProtection&) {
                                             .summary = "List scheduled backups of volumes",
                                             .options = "name",
                                             .takes_project = true}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see backups of volumes"),
           .format = 11,
@@ -73,14 +73,15 @@ inline RequestDescriptor descriptor_of(const RecoverVolumeRequest&) {
                                             .call = "recover_volumes",
                                             .summary = "Restore a scheduled backup",
                                             .options = "agent id at to allow_empty force"}};
-  return {.is_json = true,
+  return {.effect = changes_despite_migration(),
+          .is_json = true,
           .permission = for_object(Right::run, Right::agents),
           .format = 11,
           .routes = {"Volumes", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetVolumeRecovery&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see the recovery of a volume"),
           .format = 11,
@@ -92,7 +93,8 @@ inline RequestDescriptor descriptor_of(const RemoveRecoveryPointsRequest&) {
                                             .call = "remove_recovery_points",
                                             .summary = "Delete the scheduled backups of a volume",
                                             .options = "id"}};
-  return {.is_json = true,
+  return {.effect = changes_despite_migration(),
+          .is_json = true,
           .permission = for_object(Right::run, Right::agents),
           .format = 11,
           .routes = {"Volumes", routes}};

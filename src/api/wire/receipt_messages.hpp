@@ -54,11 +54,14 @@ inline AdminBody unpack_response(const Bytes& packed) {
 }
 
 inline RequestDescriptor descriptor_of(const GetReceipt&) {
-  return {.is_read_only = true, .permission = for_everybody(), .part_of = "remove_volume"};
+  return {.effect = only_reads(), .permission = for_everybody(), .part_of = "remove_volume"};
 }
 
 inline RequestDescriptor descriptor_of(const KeepNote&) {
-  return {.permission = for_object(), .leader_format = 11, .part_of = "remove_volume"};
+  return {.effect = changes_despite_migration().unaudited("it only completes a receipt"),
+          .permission = for_object(),
+          .leader_format = 11,
+          .part_of = "remove_volume"};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -8,6 +8,7 @@
 #include "api/wire/admin_messages.hpp"
 #include "base/check.hpp"
 #include "base/reasons/sentences.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::wire {
 namespace {
@@ -44,10 +45,20 @@ Bytes without_added_pointers(const Bytes& message, std::uint64_t kept) {
 
 }  // namespace
 
+RequestEffect only_reads() { return {true, ProjectEffect::none, {}}; }
+RequestEffect changes_despite_migration() { return {false, ProjectEffect::none, {}}; }
+RequestEffect changes_project(std::string_view project, ProjectEffect change) {
+  return {false, change, project};
+}
+RequestEffect changes_object(std::string_view name, ProjectEffect change) {
+  return {false, change, project_of_name(name)};
+}
+
 RequestDescriptor describe_request(const AdminBody& body) {
   return body.visit([]<class Body>([[maybe_unused]] const Body& request) -> RequestDescriptor {
     if constexpr (In<Body, AdminAnswers>) {
-      return {};
+      return {.effect = changes_despite_migration().unaudited("it is a response"),
+              .permission = for_cluster(Right::permissions)};
     } else {
       return descriptor_of(request);
     }
@@ -63,7 +74,7 @@ TypedReason typed_reason_of(const TaskRow& row) {
   return row.why_typed.empty() ? reasons::of_waiting_task(row.why) : row.why_typed;
 }
 
-bool is_read_only(const AdminBody& body) { return describe_request(body).is_read_only; }
+bool is_read_only(const AdminBody& body) { return describe_request(body).effect.is_read_only; }
 
 std::string_view message_name(const AdminBody& body) { return AdminBodies::names[body.index()]; }
 

@@ -2,11 +2,13 @@
 // 0068). Each request has a function `descriptor_of` in the header of its subject:
 //
 //   inline RequestDescriptor descriptor_of(const RemoveSecretRequest& request) {
-//     return {.permission = for_object(Right::secrets), .row = {RowTable::secrets, request.name}};
+//     return {.effect = changes_object(request.name, ProjectEffect::removal),
+//             .permission = for_object(Right::secrets),
+//             .row = {RowTable::secrets, request.name}};
 //   }
 //
-// It must accept any value, also an invalid one. Only formats, times and the names of rows may
-// depend on that value.
+// It must accept any value, also an invalid one. Only formats, times, names and the kind of a
+// project's change may depend on that value. The effect and the permission have no default.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +16,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "api/model/access.hpp"
 #include "api/model/change_guards.hpp"
@@ -21,16 +24,52 @@
 
 namespace cluster::wire {
 
-// By default, only administrators may send a request. A handler with a function for `needs`
-// decides by itself, and this then describes the usual case, for the routes.
+// Says how a request changes a project, which decides whether a migration blocks it.
+enum class ProjectEffect : std::uint8_t {
+  none,             // A migration need not know of it, or relies on it.
+  addition,         // Like `update`, and the project must exist.
+  update,           // It is blocked.
+  removal,          // It is blocked until the project has left this cluster.
+  job_stop,         // Like `removal`, but a migration waits for batches, so they can be stopped.
+  project_removal,  // Like `removal`, for the project itself.
+};
+
+struct RequestEffect {
+  RequestEffect(bool only_reads, ProjectEffect kind, std::string_view its_project)
+      : is_read_only(only_reads), change(kind), project(its_project) {}
+
+  // `why` says why the audit log needs no entry for this change.
+  RequestEffect unaudited(std::string_view why) && {
+    no_audit = why;
+    return std::move(*this);
+  }
+  bool is_audited() const { return !is_read_only && no_audit.empty(); }
+
+  bool is_read_only;  // It changes nothing, so it may be repeated and lost.
+  ProjectEffect change;
+  std::string project;  // Empty: the default project, which never migrates.
+  std::string_view no_audit{};
+};
+
+RequestEffect only_reads();
+RequestEffect changes_despite_migration();
+RequestEffect changes_project(std::string_view project, ProjectEffect);
+RequestEffect changes_object(std::string_view qualified_name, ProjectEffect);
+
+// A handler with a function for `needs` decides by itself, and this then describes the usual case,
+// for the routes.
 struct RequestPermission {
   enum class Scope : std::uint8_t {
     cluster,  // A grant for a role or job is not enough.
     some,     // Any grant of the right is enough. The response has only what it covers.
     object,   // The handler finds the role or job that the request concerns.
   };
-  std::optional<Right> right = Right::permissions;
-  Scope scope = Scope::cluster;
+  constexpr RequestPermission(std::optional<Right> its_right, Scope its_scope,
+                              std::string_view its_action = {}, std::optional<Right> other = {})
+      : right(its_right), scope(its_scope), action(its_action), other_right(other) {}
+
+  std::optional<Right> right;
+  Scope scope;
   std::string_view action{};           // For the audit trail: "list agents".
   std::optional<Right> other_right{};  // A cluster-wide grant of this one replaces `right`.
 };
@@ -76,9 +115,9 @@ struct RequestRoutes {
 };
 
 struct RequestDescriptor {
-  bool is_read_only = false;  // It changes nothing, so it may be repeated and lost.
-  bool is_json = false;       // Its member of the schema's `AdminMessage` is a text with JSON.
-  RequestPermission permission{};
+  RequestEffect effect;
+  bool is_json = false;  // Its member of the schema's `AdminMessage` is a text with JSON.
+  RequestPermission permission;
 
   // Masters that do not read this format of the state (model/format.hpp) would misunderstand the
   // request. Until the state has it, clients hold the request back, and the leader rejects a
@@ -100,6 +139,8 @@ struct RequestDescriptor {
   RequestRoutes routes{};
   std::string_view part_of{};   // The id of a route that sends it among other requests.
   std::string_view no_route{};  // Says why HTTP does not offer it.
+
+  bool is_waiting_query() const { return effect.is_read_only && wait > Duration(); }
 };
 
 // A receipt recognizes the repetition of a change by its hash. An overload beside the descriptor

@@ -170,17 +170,17 @@ struct RoleRows {
 };
 
 inline RequestDescriptor descriptor_of(const GetAgents&) {
-  return {.is_read_only = true, .permission = for_some(Right::view, "list agents")};
+  return {.effect = only_reads(), .permission = for_some(Right::view, "list agents")};
 }
 
 inline RequestDescriptor descriptor_of(const GetFrameworks&) {
-  return {.is_read_only = true, .permission = for_some(Right::view, "list frameworks")};
+  return {.effect = only_reads(), .permission = for_some(Right::view, "list frameworks")};
 }
 
 inline RequestDescriptor descriptor_of(const GetRoles&) {
   static constexpr MethodRoute routes[] = {
       {.http = "GET roles/{role}", .call = "role", .summary = "Describe a role"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_some(Right::view, "list roles"),
           .routes = {"Roles and frameworks", routes}};
 }
@@ -209,7 +209,8 @@ inline RequestDescriptor descriptor_of(const ChangeAgentRequest& request) {
       {.http = "POST agents/{agent}/cancel-maintenance",
        .call = "cancel_maintenance",
        .summary = "Remove a maintenance window"}};
-  return {.permission = for_cluster(Right::agents),
+  return {.effect = changes_despite_migration(),
+          .permission = for_cluster(Right::agents),
           .format = request.drain_seconds != 0                             ? 11U
                     : std::holds_alternative<AgentLabelChange>(request.to) ? 10U
                                                                            : 0U,
@@ -223,7 +224,9 @@ inline void normalize_for_receipt(ChangeAgentRequest& request) {
 }
 
 inline RequestDescriptor descriptor_of(const SetWeightRequest& request) {
-  return {.permission = for_object(Right::agents), .row = {RowTable::roles, request.role}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::agents),
+          .row = {RowTable::roles, request.role}};
 }
 
 inline RequestDescriptor descriptor_of(const SetQuotaRequest& request) {
@@ -233,7 +236,8 @@ inline RequestDescriptor descriptor_of(const SetQuotaRequest& request) {
   const bool limits_importance =
       (request.sets_class && request.importance.task_class != TaskClass::standard) ||
       (request.sets_priority && request.importance.has_priority);
-  return {.permission = for_object(Right::agents),
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::agents),
           .leader_format = limits_importance ? 9U : 0U,
           .row = {RowTable::roles, request.role},
           .routes = {"Roles and frameworks", routes}};
@@ -243,7 +247,9 @@ inline RequestDescriptor descriptor_of(const RemoveFrameworkRequest&) {
   static constexpr MethodRoute routes[] = {{.http = "POST frameworks/{framework}/remove",
                                             .call = "remove_framework",
                                             .summary = "Remove a framework"}};
-  return {.permission = for_object(Right::framework), .routes = {"Roles and frameworks", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::framework),
+          .routes = {"Roles and frameworks", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const ChangeReservationRequest& request) {
@@ -259,14 +265,15 @@ inline RequestDescriptor descriptor_of(const ChangeReservationRequest& request) 
                                             .options = "holders resources",
                                             .spread = "reservation",
                                             .required = "holders resources"}};
-  return {.permission = for_object(Right::agents),
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::agents),
           .leader_format = 9,
           .row = {RowTable::agents, request.agent.value()},
           .routes = {"Agents", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const GetBookings&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list reservations")};
 }
@@ -282,7 +289,8 @@ inline RequestDescriptor descriptor_of(const ChangeBookingRequest&) {
       {.http = "POST reservations/{name}/remove",
        .call = "remove_reservation",
        .summary = "Remove a reservation"}};
-  return {.is_json = true,
+  return {.effect = changes_despite_migration(),
+          .is_json = true,
           .permission = for_object(Right::agents),
           .leader_format = 8,
           .routes = {"Roles and frameworks", routes}};

@@ -53,14 +53,17 @@ struct ScheduleRows {
 inline RequestDescriptor descriptor_of(const GetSchedules&) {
   static constexpr MethodRoute routes[] = {
       {.http = "GET schedules/{name}", .call = "schedule", .summary = "Describe a schedule"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list schedules"),
           .routes = {"Schedules", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const ChangeScheduleRequest& request) {
-  return {.is_json = true,
+  const auto kind =
+      request.action == ScheduleAction::remove ? ProjectEffect::removal : ProjectEffect::update;
+  return {.effect = changes_object(request.name, kind),
+          .is_json = true,
           .permission = for_object(Right::run),
           .leader_format = 8,
           .row = {RowTable::documents, document_of_schedule(request.name)}};

@@ -302,7 +302,7 @@ inline RequestDescriptor descriptor_of(const GetServices& request) {
        .options = "goal version instances",
        .spread = "deployment",
        .required = "goal"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see services"),
           .wait = request.wait,
@@ -319,6 +319,7 @@ inline RequestDescriptor descriptor_of(const DeployRequest& request) {
                       (settings.expose && !is_basic_route(*settings.expose));
   const std::uint32_t stored = is_service ? 8U : std::max(8U, format_for(request.job));
   return {
+      .effect = changes_object(request.job.name, ProjectEffect::addition),
       .permission = for_object(Right::run),
       .format = is_new ? 10U : 0U,
       .leader_format = std::max(settings.parallel_start || !settings.pin_images ? 10U : 0U, stored),
@@ -350,7 +351,12 @@ inline RequestDescriptor descriptor_of(const ChangeServiceRequest& request) {
                                            {.http = "POST volumes/{volume}/cancel-move",
                                             .call = "cancel_volume_move",
                                             .summary = "Cancel a move"}};
-  return {.is_json = true,
+  const auto kind =
+      request.action == ServiceAction::remove || request.action == ServiceAction::forget_volume
+          ? ProjectEffect::removal
+          : ProjectEffect::update;
+  return {.effect = changes_object(request.name, kind),
+          .is_json = true,
           .permission = for_object(Right::run),
           .leader_format = request.action == ServiceAction::use_volume ? 10U : 8U,
           .row = {RowTable::documents, document_of_service(request.name)},
@@ -368,7 +374,7 @@ inline RequestDescriptor descriptor_of(const GetInstances& request) {
                                             .summary = "List ingress routes",
                                             .options = "service",
                                             .takes_project = true}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view),
           .wait = request.wait,
@@ -379,14 +385,14 @@ inline RequestDescriptor descriptor_of(const GetInstances& request) {
 inline constexpr Duration planning_max = std::chrono::seconds(30);
 
 inline RequestDescriptor descriptor_of(const GetExplanation&) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see services"),
           .work_max = planning_max};
 }
 
 inline RequestDescriptor descriptor_of(const PlanRequest& request) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(Right::run),
           .format = request.deploy ? descriptor_of(*request.deploy).format : 0U,
           .work_max = planning_max};

@@ -154,11 +154,11 @@ struct ChangesAnswer {
 };
 
 inline RequestDescriptor descriptor_of(const GetTasks&) {
-  return {.is_read_only = true, .permission = for_some(Right::view, "list tasks")};
+  return {.effect = only_reads(), .permission = for_some(Right::view, "list tasks")};
 }
 
 inline RequestDescriptor descriptor_of(const GetJobs&) {
-  return {.is_read_only = true, .permission = for_some(Right::view, "list jobs")};
+  return {.effect = only_reads(), .permission = for_some(Right::view, "list jobs")};
 }
 
 inline RequestDescriptor descriptor_of(const GetJob& request) {
@@ -167,7 +167,7 @@ inline RequestDescriptor descriptor_of(const GetJob& request) {
                                             .summary = "Wait for the end of a job",
                                             .note = "`state` and `exit_code` say how it has ended.",
                                             .spread = "job"}};
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_object(Right::view),
           .wait = request.wait,
           .routes = {"Jobs", routes}};
@@ -176,7 +176,8 @@ inline RequestDescriptor descriptor_of(const GetJob& request) {
 inline RequestDescriptor descriptor_of(const SubmitJobRequest& request) {
   const bool needs_lookup =
       !request.job.stages.empty() && request.job.stages.front().settings.image_volumes;
-  return {.permission = for_object(Right::run),
+  return {.effect = changes_object(request.job.id.value(), ProjectEffect::addition),
+          .permission = for_object(Right::run),
           .format = project_of(request.job).empty() ? 0U : 10U,
           .leader_format = format_for(request.job),
           .row = {RowTable::jobs, request.job.id.value()},
@@ -189,27 +190,29 @@ inline void normalize_for_receipt(SubmitJobRequest& request) {
 }
 
 inline RequestDescriptor descriptor_of(const StopJobRequest& request) {
-  return {.permission = for_object(Right::run),
+  return {.effect = changes_object(request.job.value(), ProjectEffect::job_stop),
+          .permission = for_object(Right::run),
           .row = {RowTable::jobs, request.job.value()},
           .fallback_row = {RowTable::documents, document_of_service(request.job.value())}};
 }
 
 inline RequestDescriptor descriptor_of(const KillTaskRequest&) {
-  return {.permission = for_object(Right::kill)};
+  return {.effect = changes_despite_migration(), .permission = for_object(Right::kill)};
 }
 
 inline RequestDescriptor descriptor_of(const GetTask&) {
-  return {.is_read_only = true, .permission = for_some(Right::view)};
+  return {.effect = only_reads(), .permission = for_some(Right::view)};
 }
 
 inline RequestDescriptor descriptor_of(const GetChanges& request) {
-  return {.is_read_only = true,
+  return {.effect = only_reads(),
           .permission = for_some(Right::view, "follow changes"),
           .wait = request.wait};
 }
 
 inline RequestDescriptor descriptor_of(const RetryJobRequest& request) {
-  return {.permission = for_object(Right::run),
+  return {.effect = changes_object(request.job.value(), ProjectEffect::update),
+          .permission = for_object(Right::run),
           .leader_format = 9,
           .row = {RowTable::jobs, request.job.value()}};
 }
@@ -220,7 +223,9 @@ inline RequestDescriptor descriptor_of(const SetJobNetwork&) {
                                             .summary = "Change the network of a running batch",
                                             .options = "segments aliases links internal",
                                             .spread = "network"}};
-  return {.permission = for_object(Right::run), .routes = {"Jobs", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run),
+          .routes = {"Jobs", routes}};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -125,11 +125,15 @@ inline RequestDescriptor descriptor_of(const StartVolumeOperation&) {
                                             .call = "snapshot_volumes",
                                             .summary = "Take a snapshot",
                                             .options = "name agent"}};
-  return {.permission = for_object(Right::run, Right::agents), .routes = {"Volumes", routes}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run, Right::agents),
+          .routes = {"Volumes", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const StepVolumeOperation&) {
-  return {.permission = for_object(), .part_of = "snapshot_volumes"};
+  return {.effect = changes_despite_migration().unaudited("its start is"),
+          .permission = for_object(),
+          .part_of = "snapshot_volumes"};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -52,7 +52,7 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   request.caller = *std::move(caller);
   if (const auto receipt = receipt_of(request, request.caller))
     request.fingerprint = receipt->request;
-  assign_project_roles(request, state);
+  if (const auto complete = request_kind_of(request.body).complete) complete(request, state);
   request.was_admitted = true;
   const registry::AccessControl access(state);
   if (request.caller.is_trusted || (!access.is_enforced() && !request.caller.workload)) return {};

@@ -4,12 +4,10 @@
 #include <cstdint>
 #include <string>
 
-#include "api/rules/workloads.hpp"
-#include "api/wire/admin_messages.hpp"
+#include "api/model/service.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
-#include "master/controllers/services/capacity_check.hpp"
-#include "master/controllers/services/changes.hpp"
+#include "master/operator/started_jobs.hpp"
 #include "master/state/access_control.hpp"
 
 namespace cluster::operators {
@@ -25,45 +23,18 @@ struct WantedPorts {
 
 WantedPorts ports_to_open(const Request& request, const ClusterState& state) {
   WantedPorts ports;
-  const auto add_routes = [&](const ServiceSettings& settings) {
-    for (const ExposeSettings& route : ingress_routes(settings)) {
-      if (route.tcp != 0) ports.routed.push_back(route.tcp);
-    }
-  };
-  const auto add = [&](const std::string& service, const JobSpec& job) {
-    for (const StageSpec& stage : job.stages) {
-      const auto its = published_ports_of(service, stage.settings.network);
+  for_each_started_job(request.body, state, [&](const StartedJob& started) {
+    using enum StartedJob::Origin;
+    if (started.origin != given && started.origin != restored) return;
+    for (const StageSpec& stage : started.job.stages) {
+      const auto its = published_ports_of(started.name, stage.settings.network);
       ports.published.insert(ports.published.end(), its.begin(), its.end());
     }
-  };
-  const auto add_service = [&](const auto& service) {
-    add(service.job.name, service.job);
-    add_routes(service.settings);
-  };
-  const wire::AdminBody& body = request.body;
-  if (const auto* deploy = body.get_if<wire::DeployRequest>()) add_service(*deploy);
-  if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
-    add(submit->job.name, submit->job);
-  if (const auto* plan = body.get_if<wire::PlanRequest>(); plan != nullptr && plan->deploy)
-    add_service(*plan->deploy);
-  const auto add_project = [&](const auto* migration) {
-    if (migration == nullptr) return;
-    const auto workloads = decode_workloads(migration->project, migration->contents);
-    if (!workloads) return;
-    for (const Workload& one : workloads->all) add_service(one);
-  };
-  add_project(body.get_if<wire::PlanMigration>());
-  add_project(body.get_if<wire::ChangeMigration>());
-  const auto* change = body.get_if<wire::ChangeServiceRequest>();
-  if (change == nullptr || change->action != wire::ServiceAction::rollback) return ports;
-  const auto service = services::find_service(state, change->name);
-  if (!service) return ports;
-  const auto changed = services::change(state, service->record, *change, {});
-  const JobSpec* job = changed ? services::target_job(state, *changed) : nullptr;
-  if (job == nullptr) return ports;
-  add(change->name, *job);
-  if (const ServiceVersion* version = find_version(changed->record, job->version))
-    add_routes(version->settings);
+    if (started.settings == nullptr) return;
+    for (const ExposeSettings& route : ingress_routes(*started.settings)) {
+      if (route.tcp != 0) ports.routed.push_back(route.tcp);
+    }
+  });
   return ports;
 }
 

@@ -1,6 +1,5 @@
 #include "master/operator/project_admission.hpp"
 
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,16 +7,12 @@
 
 #include "api/model/host_privileges.hpp"
 #include "api/model/project_scope.hpp"
-#include "api/wire/access_messages.hpp"
-#include "api/wire/input_messages.hpp"
-#include "api/wire/project_messages.hpp"
-#include "api/wire/service_messages.hpp"
-#include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "master/operator/host_admission.hpp"
 #include "master/operator/migration/admission.hpp"
+#include "master/operator/started_jobs.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/task_callers.hpp"
@@ -25,44 +20,11 @@
 namespace cluster::operators {
 namespace {
 
-// Returns an empty text for the default project and for unknown ones.
-std::string role_of_project(const ClusterState& state, std::string_view name) {
-  if (name.empty()) return {};
-  return registry::find_project(state.tables(), name).value_or(ProjectRecord()).role;
-}
-
 void assign_role(JobSpec& job, const ClusterState& state) {
   const std::string role = role_of_project(state, project_of(job));
   for (StageSpec& stage : job.stages) {
     if (stage.settings.role.empty() && role != "*") stage.settings.role = role;
   }
-}
-
-// Every job that is submitted, deployed, scheduled or planned passes through here, possibly twice.
-void complete_job(JobSpec& job, const Request& request, const ClusterState& state) {
-  assign_role(job, state);
-  registry::record_submitter(job, request.caller);
-  registry::assign_default_resources(job, state);
-  apply_confinement(job, request, state);
-}
-
-// A removed project returns with its role.
-std::string role_of_new_project(const std::string& name, const Caller& caller,
-                                const ClusterState& state) {
-  const registry::AccessControl access(state);
-  const auto may_own = [&](const std::string& role) {
-    return access.allows(caller, Right::run,
-                         registry::object_of(ProjectRecord{.name = name, .role = role}));
-  };
-  if (std::string role = role_of_project(state, name); !role.empty() && may_own(role)) return role;
-  if (may_own("*")) return "*";
-  std::set<std::string> roles;
-  for (const auto& [id, grant] : state.grants()) {
-    if (registry::AccessControl::concerns(grant, caller) && !grant.role.ends_with('*') &&
-        may_own(grant.role))
-      roles.insert(grant.role);
-  }
-  return roles.size() == 1 ? *roles.begin() : "*";
 }
 
 Result<void> check_active(const ClusterState& state, const std::string& name) {
@@ -109,21 +71,16 @@ Result<void> check_job(const ClusterState& state, const JobSpec& job, const std:
 
 }  // namespace
 
-void assign_project_roles(Request& request, const ClusterState& state) {
-  wire::AdminBody& body = request.body;
-  if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
-    complete_job(submit->job, request, state);
-  } else if (auto* deploy = body.get_if<wire::DeployRequest>()) {
-    complete_job(deploy->job, request, state);
-  } else if (auto* plan = body.get_if<wire::PlanRequest>()) {
-    if (plan->deploy) complete_job(plan->deploy->job, request, state);
-  } else if (auto* put = body.get_if<wire::PutUploadChunk>()) {
-    std::string role = role_of_project(state, project_of_name(put->job));
-    if (put->role.empty() && role != "*") put->role = std::move(role);
-  } else if (auto* change = body.get_if<wire::ChangeProjectRequest>()) {
-    if (change->action == wire::ProjectAction::create && change->role.empty())
-      change->role = role_of_new_project(change->name, request.caller, state);
-  }
+std::string role_of_project(const ClusterState& state, std::string_view name) {
+  if (name.empty()) return {};
+  return registry::find_project(state.tables(), name).value_or(ProjectRecord()).role;
+}
+
+void complete_job(JobSpec& job, const Request& request, const ClusterState& state) {
+  assign_role(job, state);
+  registry::record_submitter(job, request.caller);
+  registry::assign_default_resources(job, state);
+  apply_confinement(job, request, state);
 }
 
 void add_project_needs(RequestNeeds& all, const ClusterState& state) {
@@ -143,17 +100,17 @@ void add_project_needs(RequestNeeds& all, const ClusterState& state) {
 
 Result<void> check_project(const wire::AdminBody& body, const ClusterState& state) {
   if (auto open = check_project_gate(body, state); !open) return open;
-  if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
-    return check_job(state, submit->job, submit->job.id.value());
-  if (const auto* deploy = body.get_if<wire::DeployRequest>())
-    return check_job(state, deploy->job, deploy->job.name);
-  if (const auto* retry = body.get_if<wire::RetryJobRequest>()) {
-    if (const JobRecord* job = state.find(retry->job))
-      return check_job(state, job->spec, retry->job.value());
-  }
-  if (const auto* set = body.get_if<wire::SetSecretRequest>())
-    return check_active(state, std::string(project_of_name(set->name)));
-  return {};
+  const wire::RequestEffect effect = wire::describe_request(body).effect;
+  if (effect.change == wire::ProjectEffect::none) return {};
+  Result<void> fits;
+  for_each_started_job(body, state, [&](const StartedJob& started) {
+    using enum StartedJob::Origin;
+    if (fits && (started.origin == given || started.origin == retried))
+      fits = check_job(state, started.job, started.name);
+  });
+  return fits && effect.change == wire::ProjectEffect::addition
+             ? check_active(state, effect.project)
+             : fits;
 }
 
 }  // namespace cluster::operators

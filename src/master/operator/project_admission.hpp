@@ -8,9 +8,8 @@
 
 namespace cluster::operators {
 
-// Fills in the roles that a request leaves open: a job in a project gets the project's, and a new
-// project the caller's. The caller must have been identified.
-void assign_project_roles(Request&, const ClusterState&);
+// Returns an empty text for the default project and for unknown ones.
+std::string role_of_project(const ClusterState&, std::string_view name);
 
 // Running something in a project, and using its secrets, needs the right for the project's role.
 void add_project_needs(RequestNeeds&, const ClusterState&);

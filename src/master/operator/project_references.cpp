@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "api/model/project_scope.hpp"
-#include "api/wire/service_messages.hpp"
-#include "api/wire/task_messages.hpp"
+#include "api/model/service.hpp"
+#include "master/operator/started_jobs.hpp"
 #include "master/state/host_policy.hpp"
 
 namespace cluster::operators {
@@ -21,26 +21,29 @@ bool is_open_to_project(const ClusterState& state, const std::string& name,
          });
 }
 
-}  // namespace
-
-void add_reference_needs(RequestNeeds& all, const wire::AdminBody& body,
-                         const ClusterState& state) {
-  const auto* submit = body.get_if<wire::SubmitJobRequest>();
-  const auto* plan = body.get_if<wire::PlanRequest>();
-  const auto* deploy = plan && plan->deploy ? &*plan->deploy : body.get_if<wire::DeployRequest>();
-  if ((!submit && !deploy) || !registry::enforces_host_privileges(state.tables())) return;
-  const JobSpec& job = submit ? submit->job : deploy->job;
+void add_references_of(RequestNeeds& all, const StartedJob& started, const ClusterState& state) {
+  const JobSpec& job = started.job;
   const auto add = [&](const std::string& name) {
     if (!is_open_to_project(state, name, project_of(job)))
       all.needs.push_back({Right::view, registry::object_of_service(state, name)});
   };
-  if (deploy) std::ranges::for_each(deploy->settings.depends_on, add);
+  if (started.settings != nullptr) std::ranges::for_each(started.settings->depends_on, add);
   for (const StageSpec& stage : job.stages) {
     for (const PlacementRule& rule : stage.settings.placement) {
       if (rule.rule == PlacementOperator::near || rule.rule == PlacementOperator::apart)
         add(rule.value);
     }
   }
+}
+
+}  // namespace
+
+void add_reference_needs(RequestNeeds& all, const wire::AdminBody& body,
+                         const ClusterState& state) {
+  if (!registry::enforces_host_privileges(state.tables())) return;
+  for_each_started_job(body, state, [&](const StartedJob& started) {
+    if (started.origin == StartedJob::Origin::given) add_references_of(all, started, state);
+  });
 }
 
 }  // namespace cluster::operators

@@ -94,8 +94,7 @@ Reply checked_after_wait(runtime::Host& host, const ServiceParts& parts,
                          const runtime::Lifeline& lifeline, const Caller& sender,
                          const Request& request, Reply reply) {
   if (sender.token.empty() && (sender.is_trusted || is_agent(sender))) return reply;
-  const wire::RequestDescriptor kind = wire::describe_request(request.body);
-  if (!kind.is_read_only || kind.wait <= Duration()) return reply;
+  if (!wire::describe_request(request.body).is_waiting_query()) return reply;
   const Rights before = held_rights(parts.registry.state(), request.caller);
   auto conclude = lifeline.guard([&parts, sender, request, before, reply](wire::AdminBody news) {
     const ClusterState& state = parts.registry.state();

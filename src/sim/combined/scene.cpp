@@ -4,7 +4,7 @@
 
 #include "api/wire/admin_messages.hpp"
 #include "master/jobs/driver.hpp"
-#include "master/operator/project_admission.hpp"
+#include "master/operator/requests/request_kinds.hpp"
 #include "master/operator/requests/requests.hpp"
 
 namespace cluster::sim {
@@ -45,7 +45,7 @@ void Scene::request(wire::AdminBody body) {
                                                       [this] { return world.random().next(); });
     }
     operators::Request sent{.body = body, .who = "an operator"};
-    operators::assign_project_roles(sent, state);
+    if (const auto complete = operators::request_kind_of(body).complete) complete(sent, state);
     handler->on(at, *core, sent, reply, effects);
   });
 }

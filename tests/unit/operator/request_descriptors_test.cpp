@@ -14,9 +14,9 @@ TEST_CASE("each request has a handler that fits its descriptor", "[operator][des
     CHECK((descriptor.format == 0 || descriptor.format >= 10));
     CHECK((kind.answered_by == AnsweredBy::leader) ==
           (kind.perform != nullptr || kind.answer != nullptr));
-    if (kind.answer != nullptr) CHECK(descriptor.is_read_only);
+    if (kind.answer != nullptr) CHECK(descriptor.effect.is_read_only);
     for (const wire::MethodRoute& route : descriptor.routes.all)
-      CHECK(route.http.starts_with(descriptor.is_read_only ? "GET " : "POST "));
+      CHECK(route.http.starts_with(descriptor.effect.is_read_only ? "GET " : "POST "));
     if (kind.needs != nullptr || kind.answered_by == AnsweredBy::agent) continue;
     CHECK(descriptor.permission.scope != wire::RequestPermission::Scope::object);
     CHECK(descriptor.permission.right.has_value() != descriptor.permission.action.empty());

@@ -15,6 +15,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/project_names.hpp"
+#include "master/operator/project_admission.hpp"
 #include "master/operator/queries/image_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
@@ -183,10 +184,15 @@ void hold_image(const Call& call, const wire::HoldImage& hold) {
                        [value](const DocumentRecord*) { return ChangedDocument{value}; });
 }
 
+void add_defaults(const Context& context, wire::PutUploadChunk& request) {
+  std::string role = role_of_project(context.state, project_of_name(request.job));
+  if (request.role.empty() && role != "*") request.role = std::move(role);
+}
+
 }  // namespace
 
 RequestKind handle_with(Handler<wire::PutUploadChunk> handler) {
-  return handler.needs<needs_for>().performs<put_upload_chunk>();
+  return handler.completes<add_defaults>().needs<needs_for>().performs<put_upload_chunk>();
 }
 RequestKind handle_with(Handler<wire::ReadTaskInput> handler) {
   return handler.needs<needs_for>().performs<read_task_input>();

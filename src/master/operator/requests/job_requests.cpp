@@ -203,6 +203,21 @@ wire::AdminBody job_row(const View& view, const wire::GetJob& request,
   return response;
 }
 
+void add_defaults(const Context& context, wire::SubmitJobRequest& request) {
+  complete_job(request.job, context.request, context.state);
+}
+
+void started_jobs(const ClusterState&, const wire::SubmitJobRequest& request,
+                  const OnStartedJob& each) {
+  each({request.job, request.job.id.value(), StartedJob::Origin::given});
+}
+
+void started_jobs(const ClusterState& state, const wire::RetryJobRequest& request,
+                  const OnStartedJob& each) {
+  if (const JobRecord* job = state.find(request.job))
+    each({job->spec, request.job.value(), StartedJob::Origin::retried});
+}
+
 }  // namespace
 
 RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::string& name) {
@@ -218,13 +233,16 @@ RequestKind handle_with(Handler<wire::GetJob> handler) {
   return handler.needs<needs_for>().performs<get_job>().answers<job_row>();
 }
 RequestKind handle_with(Handler<wire::SubmitJobRequest> handler) {
-  return handler.needs<needs_for>().performs<submit_job>();
+  return handler.completes<add_defaults>()
+      .starts<started_jobs>()
+      .needs<needs_for>()
+      .performs<submit_job>();
 }
 RequestKind handle_with(Handler<wire::StopJobRequest> handler) {
   return handler.needs<needs_for>().performs<stop_job>();
 }
 RequestKind handle_with(Handler<wire::RetryJobRequest> handler) {
-  return handler.needs<needs_for>().performs<retry_job>();
+  return handler.starts<started_jobs>().needs<needs_for>().performs<retry_job>();
 }
 RequestKind handle_with(Handler<wire::SetJobNetwork> handler) {
   return handler.needs<needs_for>().performs<set_job_network>();

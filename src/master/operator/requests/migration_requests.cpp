@@ -10,6 +10,7 @@
 #include "api/wire/file_messages.hpp"
 #include "base/text/base64.hpp"
 #include "master/operator/migration/arrival_plan.hpp"
+#include "master/operator/migration/installation.hpp"
 #include "master/operator/migration/permissions.hpp"
 #include "master/operator/migration/transition.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -171,6 +172,24 @@ wire::AdminBody arrival_plan_of(const View& view, const wire::PlanMigration& req
   return *std::move(planned);
 }
 
+void arriving_jobs(const ClusterState& state, const std::string& project,
+                   const wire::ProjectContents& contents, const OnStartedJob& each) {
+  const auto workloads = arriving_workloads(state, project, contents);
+  if (!workloads) return;
+  for (const Workload& one : workloads->all)
+    each({one.job, one.job.name, StartedJob::Origin::restored, &one.settings});
+}
+
+void started_jobs(const ClusterState& state, const wire::PlanMigration& request,
+                  const OnStartedJob& each) {
+  arriving_jobs(state, request.project, request.contents, each);
+}
+
+void started_jobs(const ClusterState& state, const wire::ChangeMigration& request,
+                  const OnStartedJob& each) {
+  arriving_jobs(state, request.project, request.contents, each);
+}
+
 }  // namespace
 
 RequestKind handle_with(Handler<wire::GetMigrations> handler) {
@@ -180,10 +199,13 @@ RequestKind handle_with(Handler<wire::DescribeProject> handler) {
   return handler.needs<needs_for>().performs<answer_description>();
 }
 RequestKind handle_with(Handler<wire::PlanMigration> handler) {
-  return handler.needs<needs_for>().performs<plan_migration>().answers<arrival_plan_of>();
+  return handler.starts<started_jobs>()
+      .needs<needs_for>()
+      .performs<plan_migration>()
+      .answers<arrival_plan_of>();
 }
 RequestKind handle_with(Handler<wire::ChangeMigration> handler) {
-  return handler.needs<needs_for>().performs<change_migration>();
+  return handler.starts<started_jobs>().needs<needs_for>().performs<change_migration>();
 }
 
 }  // namespace cluster::operators

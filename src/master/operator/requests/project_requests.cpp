@@ -14,6 +14,7 @@
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/pki/authority/documents.hpp"
+#include "master/operator/project_admission.hpp"
 #include "master/operator/queries/project_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/projects.hpp"
@@ -199,10 +200,34 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
                        });
 }
 
+// A removed project returns with its role.
+std::string role_of_new_project(const std::string& name, const Caller& caller,
+                                const ClusterState& state) {
+  const registry::AccessControl access(state);
+  const auto may_own = [&](const std::string& role) {
+    return access.allows(caller, Right::run,
+                         registry::object_of(ProjectRecord{.name = name, .role = role}));
+  };
+  if (std::string role = role_of_project(state, name); !role.empty() && may_own(role)) return role;
+  if (may_own("*")) return "*";
+  std::set<std::string> roles;
+  for (const auto& [id, grant] : state.grants()) {
+    if (registry::AccessControl::concerns(grant, caller) && !grant.role.ends_with('*') &&
+        may_own(grant.role))
+      roles.insert(grant.role);
+  }
+  return roles.size() == 1 ? *roles.begin() : "*";
+}
+
+void add_defaults(const Context& context, wire::ChangeProjectRequest& request) {
+  if (request.action == wire::ProjectAction::create && request.role.empty())
+    request.role = role_of_new_project(request.name, context.request.caller, context.state);
+}
+
 }  // namespace
 
 RequestKind handle_with(Handler<wire::ChangeProjectRequest> handler) {
-  return handler.needs<needs_for>().performs<change_project>();
+  return handler.completes<add_defaults>().needs<needs_for>().performs<change_project>();
 }
 RequestKind handle_with(Handler<wire::GetProjects> handler) {
   return handler.answers<project_rows>();

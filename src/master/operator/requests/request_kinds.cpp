@@ -21,4 +21,9 @@ RequestKind request_kind_of(const wire::AdminBody& body) {
   });
 }
 
+void for_each_started_job(const wire::AdminBody& body, const ClusterState& state,
+                          const OnStartedJob& each) {
+  if (const auto starts = request_kind_of(body).starts) starts(body, state, each);
+}
+
 }  // namespace cluster::operators

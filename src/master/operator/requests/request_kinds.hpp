@@ -12,6 +12,7 @@
 #include "master/operator/access.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/operator/requests/call.hpp"
+#include "master/operator/started_jobs.hpp"
 
 namespace cluster::operators {
 
@@ -33,6 +34,8 @@ enum class AnsweredBy : std::uint8_t {
 struct RequestKind {
   AnsweredBy answered_by = AnsweredBy::leader;
   RequestNeeds (*needs)(const Context&) = nullptr;  // Null: the descriptor's permission applies.
+  void (*complete)(Request&, const ClusterState&) = nullptr;  // Adds defaults before `needs`.
+  void (*starts)(const wire::AdminBody&, const ClusterState&, const OnStartedJob&) = nullptr;
   void (*perform)(const Call&) = nullptr;  // Runs after admission. Null: `Call::query` does.
   // Runs on another thread, after `Call::query`.
   wire::AdminBody (*answer)(const wire::AdminBody&, const View&,
@@ -48,6 +51,21 @@ class Handler {
     kind_.needs = [](const Context& context) {
       return function(context, context.request.body.get<Body>());
     };
+    return *this;
+  }
+
+  template <void (*function)(const Context&, Body&)>
+  Handler& completes() {
+    kind_.complete = [](Request& request, const ClusterState& state) {
+      function({request, state}, request.body.get<Body>());
+    };
+    return *this;
+  }
+
+  template <void (*function)(const ClusterState&, const Body&, const OnStartedJob&)>
+  Handler& starts() {
+    kind_.starts = [](const wire::AdminBody& body, const ClusterState& state,
+                      const OnStartedJob& each) { function(state, body.get<Body>(), each); };
     return *this;
   }
 

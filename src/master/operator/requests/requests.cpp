@@ -16,7 +16,8 @@ void perform_request(const Call& call) {
     return call.reply(wire::Failure{fits.error()});
   const wire::RequestDescriptor descriptor = wire::describe_request(request.body);
   const std::uint32_t format = call.state.format();
-  if (format < descriptor.leader_format || (!descriptor.is_read_only && format < descriptor.format))
+  if (format < descriptor.leader_format ||
+      (!descriptor.effect.is_read_only && format < descriptor.format))
     return call.fail(wire::old_format_error());
   const RequestKind kind = request_kind_of(request.body);
   if (kind.perform != nullptr) return kind.perform(call);

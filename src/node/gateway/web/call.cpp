@@ -86,8 +86,7 @@ Result<wire::ChangeGuard> WebCall::guard() const {
 operators::Request WebCall::request_for(wire::AdminBody body, std::stop_token cancel) const {
   const auto token = registry::parse_token(sender.token);
   // The token of a waiting query is checked again with the response.
-  const wire::RequestDescriptor kind = wire::describe_request(body);
-  const bool waits = kind.is_read_only && kind.wait > Duration();
+  const bool waits = wire::describe_request(body).is_waiting_query();
   return {.body = std::move(body),
           .who = audit_name(caller),
           .cancel = std::move(cancel),

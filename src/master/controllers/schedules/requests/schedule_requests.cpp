@@ -12,6 +12,7 @@
 #include "master/controllers/services/requests/service_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/host_policy.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -75,6 +76,14 @@ void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change
       });
 }
 
+void started_jobs(const ClusterState& state, const wire::ChangeScheduleRequest& request,
+                  const OnStartedJob& each) {
+  if (request.action != wire::ScheduleAction::run && request.action != wire::ScheduleAction::resume)
+    return;
+  if (const auto schedule = documents::schedules.find(state, request.name))
+    each({registry::scheduled_job_of(*schedule), request.name, StartedJob::Origin::active});
+}
+
 }  // namespace
 
 void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
@@ -102,7 +111,7 @@ void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
 }
 
 RequestKind handle_with(Handler<wire::ChangeScheduleRequest> handler) {
-  return handler.needs<needs_for>().performs<change_schedule>();
+  return handler.starts<started_jobs>().needs<needs_for>().performs<change_schedule>();
 }
 RequestKind handle_with(Handler<wire::GetSchedules> handler) {
   return handler.answers<schedule_rows>();

@@ -258,6 +258,54 @@ RequestNeeds needs_for(const Context& context, const wire::GetInstances& get) {
   return needs_some("see services", Right::view);
 }
 
+void add_defaults(const Context& context, wire::DeployRequest& request) {
+  complete_job(request.job, context.request, context.state);
+}
+
+void started_jobs(const ClusterState&, const wire::DeployRequest& request,
+                  const OnStartedJob& each) {
+  each({request.job, request.job.name, StartedJob::Origin::given, &request.settings});
+}
+
+void add_defaults(const Context& context, wire::PlanRequest& request) {
+  if (request.deploy) complete_job(request.deploy->job, context.request, context.state);
+}
+
+void started_jobs(const ClusterState&, const wire::PlanRequest& request, const OnStartedJob& each) {
+  if (const auto& deploy = request.deploy)
+    each({deploy->job, deploy->job.name, StartedJob::Origin::given, &deploy->settings});
+}
+
+void started_jobs(const ClusterState& state, const wire::ChangeServiceRequest& request,
+                  const OnStartedJob& each) {
+  using enum wire::ServiceAction;
+  using Origin = StartedJob::Origin;
+  const wire::ServiceAction action = request.action;
+  // Stopping, shrinking and moving a service start nothing that did not run before.
+  if (action == remove || action == pause || (action == cancel && request.number == 0) ||
+      services::changes_volumes(action))
+    return;
+  const auto service = services::find_service(state, request.name);
+  if (!service) {
+    const JobRecord* job = state.find(JobId(request.name));
+    if (job != nullptr && request.number > std::ranges::count_if(job->tasks.front(), is_wanted))
+      each({job->spec, request.name, Origin::active});
+    return;
+  }
+  if (action == scale && request.number <= service->record.instances) return;
+  const auto changed = services::change(state, service->record, request, {});
+  if (const JobSpec* job = changed ? services::target_job(state, *changed) : nullptr) {
+    const ServiceVersion* version = find_version(changed->record, job->version);
+    return each({*job, request.name, action == rollback ? Origin::restored : Origin::active,
+                 version != nullptr ? &version->settings : nullptr});
+  }
+  // The change is made again if another one comes first, and may then succeed.
+  for (const ServiceVersion& version : service->record.versions) {
+    if (const JobRecord* job = state.find(JobId(version.job)))
+      each({job->spec, request.name, Origin::active});
+  }
+}
+
 }  // namespace
 
 void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
@@ -291,13 +339,19 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
 }
 
 RequestKind handle_with(Handler<wire::DeployRequest> handler) {
-  return handler.needs<needs_for>().performs<deploy_job>();
+  return handler.completes<add_defaults>()
+      .starts<started_jobs>()
+      .needs<needs_for>()
+      .performs<deploy_job>();
 }
 RequestKind handle_with(Handler<wire::PlanRequest> handler) {
-  return handler.needs<needs_for>().answers<plan_of>();
+  return handler.completes<add_defaults>()
+      .starts<started_jobs>()
+      .needs<needs_for>()
+      .answers<plan_of>();
 }
 RequestKind handle_with(Handler<wire::ChangeServiceRequest> handler) {
-  return handler.needs<needs_for>().performs<change_service>();
+  return handler.starts<started_jobs>().needs<needs_for>().performs<change_service>();
 }
 RequestKind handle_with(Handler<wire::GetServices> handler) {
   return handler.performs<get_services>().answers<service_rows>();

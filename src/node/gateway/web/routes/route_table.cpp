@@ -26,7 +26,7 @@ RouteTable& RouteTable::sends(const wire::AdminBody& request) {
   route.right = descriptor.permission.right;
   route.is_cluster_wide = descriptor.permission.scope == wire::RequestPermission::Scope::cluster;
   route.other_right = descriptor.permission.other_right;
-  if (descriptor.is_read_only || route.method == "GET") return *this;
+  if (descriptor.effect.is_read_only || route.method == "GET") return *this;
   return guarded(descriptor.row.table ? key_and_revision : only_key);
 }
 RouteTable& RouteTable::without_leader() { return set(&WebRoute::needs_leader, false); }
