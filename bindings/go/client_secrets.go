@@ -92,6 +92,13 @@ func (c *Client) Revoke(
 	return invoke[GrantRecord](ctx, c, "revoke", given)
 }
 
+// RemoveGrant removes the grant that has this `id` in `grants`.
+func (c *Client) RemoveGrant(ctx context.Context, id string, options ...ChangeOptions) error {
+	given := withOptions(arguments{"id": id}, options)
+	_, err := invoke[any](ctx, c, "remove_grant", given)
+	return err
+}
+
 // Tokens lists the access tokens, without their secret parts.
 func (c *Client) Tokens(ctx context.Context) ([]TokenInfo, error) {
 	given := arguments{}

@@ -157,6 +157,7 @@ var methods = map[string]methodTraits{
 	"grant":                         {kind: keyedMethod},
 	"set_grant":                     {kind: keyedMethod},
 	"revoke":                        {kind: onceMethod},
+	"remove_grant":                  {kind: keyedMethod},
 	"tokens":                        {kind: readMethod},
 	"create_token":                  {kind: onceMethod},
 	"remove_token":                  {kind: keyedMethod},

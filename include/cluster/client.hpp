@@ -584,6 +584,8 @@ class Client {
   Op<GrantRecord> revoke(std::string principal, std::vector<std::string> rights,
                          GrantOptions scope = defaults_of<GrantOptions>(),
                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Removes the grant that has this `id` in `grants`.
+  Op<void> remove_grant(std::string id, ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Lists the access tokens, without their secret parts.
   Op<std::vector<TokenInfo>> tokens() const;
   // Creates an access token. One for another principal needs the right "permissions".

@@ -146,6 +146,7 @@ Duration Call::timeout() const {
   return std::min(state_->connection->options().timeout, call_time_max);
 }
 const std::string& Call::token() const { return state_->token; }
+bool Call::is_literal() const { return state_->connection->is_literal(); }
 std::shared_ptr<void>& Call::exec_sessions() const { return state_->connection->exec_sessions(); }
 std::atomic<bool>& Call::has_seen_receipts() const { return state_->connection->has_receipts(); }
 runtime::Host& Call::host() const { return state_->connection->host(); }
@@ -246,7 +247,8 @@ Op<void> await_format(Call call, std::uint32_t wanted) {
     const auto format = co_await Call::read_format(call, wanted);
     if (!format) co_return format.error();
     if (*format >= wanted) co_return Result<void>();
-    if (*format == 0 || call.host().now() >= deadline) co_return wire::old_format_error();
+    if (*format == 0 || call.is_literal() || call.host().now() >= deadline)
+      co_return wire::old_format_error();
     const auto slept = co_await call.sleep(format_poll_interval);
     if (!slept) co_return slept;
   }
@@ -350,7 +352,7 @@ Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelop
       if (response || response.error().reason != reasons::format_too_old) co_return response;
     }
     if (!deadline) deadline = call.host().now() + call.timeout();
-    if (call.host().now() >= *deadline) co_return wire::old_format_error();
+    if (call.is_literal() || call.host().now() >= *deadline) co_return wire::old_format_error();
     const auto slept = co_await call.sleep(format_poll_interval);
     if (!slept) co_return slept.error();
   }

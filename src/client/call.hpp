@@ -119,6 +119,9 @@ class Call {
   // The scope of `Client::with_project`: "shop", "default", or empty for all projects.
   const std::string& project() const;
   bool shows(std::string_view name) const;  // True if lists include this qualified name.
+  // True if ids are exact and specs are complete, as in the paths and bodies of HTTP routes. The
+  // call then reads no local file, and needs no right to view what it changes.
+  bool is_literal() const;
   // Fails if `what` would pass a network in plain text.
   Result<void> check_privacy(const std::string& what) const;
   runtime::Host& host() const;  // For the time and random seeds. It delivers on the node thread.

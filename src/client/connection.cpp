@@ -6,8 +6,13 @@
 
 namespace cluster::calls {
 
-Connection::Connection(runtime::Host& outer, ClientOptions options, const MakeBackend& make)
-    : outer_(outer), inner_(outer), options_(std::move(options)), backend_(make(inner_)) {}
+Connection::Connection(runtime::Host& outer, ClientOptions options, const MakeBackend& make,
+                       bool is_literal)
+    : outer_(outer),
+      inner_(outer),
+      options_(std::move(options)),
+      is_literal_(is_literal),
+      backend_(make(inner_)) {}
 
 void Connection::close() {
   if (closing_.stop_requested()) return;

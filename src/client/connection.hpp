@@ -31,7 +31,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   using MakeBackend = std::function<std::unique_ptr<Backend>(runtime::Host&)>;
 
   // `outer` is the host of the user's runtime.
-  Connection(runtime::Host& outer, ClientOptions, const MakeBackend&);
+  Connection(runtime::Host& outer, ClientOptions, const MakeBackend&, bool is_literal = false);
 
   // Ends all calls with `closed`. The runtime's threads run until then. Any thread may call.
   void close();
@@ -40,6 +40,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   runtime::Host& outer() const { return outer_; }
   runtime::Host& host() { return inner_; }
   const ClientOptions& options() const { return options_; }
+
+  bool is_literal() const { return is_literal_; }  // See `Call::is_literal`.
 
   // These are for the node thread.
   Backend* backend() const { return backend_.get(); }  // Null after `close`.
@@ -56,6 +58,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   runtime::HostHold hold_ = outer_.hold();
   runtime::InnerHost inner_;
   const ClientOptions options_;
+  const bool is_literal_;
   std::unique_ptr<Backend> backend_;
   std::shared_ptr<void> exec_sessions_;
   std::stop_source closing_;

@@ -17,7 +17,7 @@ CHANGES = """
     take_over_migration
     cancel_deployment remove_service kill_task signal_task pause_task resume_task exec copy_volume
     drain_agent deactivate_agent activate_agent remove_agent set_weight set_quota remove_role drain_agents
-    activate_agents grant set_grant revoke create_token remove_token create_login_link""".split()
+    activate_agents grant set_grant revoke remove_grant create_token remove_token create_login_link""".split()
 NOT_OFFERED = {name: reason for reason, names in {
     "it uses files of the caller's machine": """
         deploy_application build_image store_image download_outputs copy_to_task copy_from_task back_up_masters

@@ -187,6 +187,7 @@ METHOD_KINDS = {
     "grant": "keyed",
     "set_grant": "keyed",
     "revoke": "once",
+    "remove_grant": "keyed",
     "tokens": "read",
     "create_token": "once",
     "remove_token": "keyed",

@@ -136,7 +136,8 @@ std::shared_ptr<calls::Connection> MasterAccess::connect(
 
 std::unique_ptr<calls::Backend> MasterAccess::trusted_backend() const {
   return std::make_unique<gateway::CallerBackend>(
-      *parts_, Caller{.name = "master", .is_trusted = true}, false, [](const Error&) {});
+      *parts_, Caller{.name = "master", .is_trusted = true}, gateway::CallerBackend::Options(),
+      [](const Error&) {});
 }
 
 std::string token_over_tls(const Caller& sender) {

@@ -125,6 +125,11 @@ Op<NewToken> Client::create_token(TokenOptions settings, ChangeOptions options) 
   return calls::start(*this, calls::issue_token, std::move(settings), std::move(options));
 }
 
+Op<void> Client::remove_grant(std::string id, ChangeOptions options) const {
+  return calls::start(*this, calls::apply_change, wire::RemoveGrantRequest{std::move(id)},
+                      std::move(options));
+}
+
 Op<void> Client::remove_token(std::string id, ChangeOptions options) const {
   return calls::start(*this, calls::apply_change, wire::RemoveTokenRequest{std::move(id)},
                       std::move(options));

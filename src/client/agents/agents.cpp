@@ -72,7 +72,7 @@ Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
   const CallKey key{options.idempotency_key};
   const auto first = co_await recall(call, key);
   if (!first) co_return first.error();
-  AgentId id(noted_id(first->note, name).value_or(""));
+  AgentId id(noted_id(first->note, name).value_or(call.is_literal() ? name : ""));
   if (id.empty()) {
     auto before = co_await get_agent(call, name);
     if (!before) co_return before;
@@ -83,6 +83,7 @@ Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
   const wire::ReceiptWish wish{.note = note_of_lines({name, id.value()}), .wants_row = true};
   const auto done = co_await commit(call, std::move(request), options, wish);
   if (!done) co_return done.error();
+  if (call.is_literal()) co_return AgentInfo{.id = id};
   if (!done->row.agents.empty())
     co_return co_await with_present_use(call, done->row.agents.front());
   auto after = co_await get_agent(call, id.value());

@@ -122,9 +122,11 @@ Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options)
   const CallKey key = call_key(options.idempotency_key, "stop_job", name);
   const auto first = co_await recall(call, key);
   if (auto earlier = earlier_result<JobHandle>(first)) co_return *std::move(earlier);
-  const auto jobs = co_await find_jobs(call, name);
-  if (!jobs) co_return jobs.error();
-  auto handle = job_to_stop(*jobs, name);
+  Result<JobHandle> handle = JobHandle{name};
+  if (!call.is_literal()) {
+    const auto jobs = co_await find_jobs(call, name);
+    handle = jobs ? job_to_stop(*jobs, name) : jobs.error();
+  }
   if (!handle) co_return handle;
   const wire::StopJobRequest stop{.job = JobId(handle->id)};
   co_return co_await commit_with_result(call, stop, options, key, *handle);
@@ -139,10 +141,14 @@ Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
   const CallKey key = call_key(options.idempotency_key, "retry_job", name, from.stage);
   const auto first = co_await recall(call, key);
   if (auto earlier = earlier_result<JobHandle>(first)) co_return *std::move(earlier);
-  const auto jobs = co_await find_jobs(call, name);
-  if (!jobs) co_return jobs.error();
-  const JobRecord& job = jobs->back();
-  if (!from.stage.empty()) {
+  JobRecord job;
+  job.spec.id = JobId(name);
+  if (!call.is_literal()) {
+    auto jobs = co_await find_jobs(call, name);
+    if (!jobs) co_return jobs.error();
+    job = std::move(jobs->back());
+  }
+  if (!call.is_literal() && !from.stage.empty()) {
     if (const auto stage = find_stage(job.spec, from.stage); !stage) co_return stage.error();
   }
   JobHandle handle{.id = job.spec.id.value()};

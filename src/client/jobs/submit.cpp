@@ -91,6 +91,7 @@ Op<Bytes> resolve_after_jobs(Call call, JobSpec* spec, ChangeOptions options) {
     std::optional<std::string> id = noted_id(first->note, name);
     if (!id) {
       auto found = co_await find_jobs(call, name);
+      if (!found && call.is_literal()) continue;
       if (!found)
         co_return reasons::reworded(found.error(), "after_jobs: " + found.error().context);
       // A repeated submission may find itself.
@@ -107,7 +108,7 @@ Op<Bytes> resolve_after_jobs(Call call, JobSpec* spec, ChangeOptions options) {
 }  // namespace
 
 Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
-  if (!has_local_uploads(spec)) co_return spec;
+  if (call.is_literal() || !has_local_uploads(spec)) co_return spec;
   std::vector<Bytes> chunks;
   const std::function<Result<void>()> pack = [&]() -> Result<void> {
     auto made = transfers::pack_uploads(spec, spec.upload_directory);

@@ -89,6 +89,7 @@ Op<ProjectInfo> change_project(Call call, wire::ChangeProjectRequest request,
 }
 
 Result<JobSpec> scoped_spec(const Call& call, JobSpec given) {
+  if (call.is_literal()) return given;
   auto spec = qualified(std::move(given), call.project());
   if (!spec) return spec;
   return jobfile::normalize(*std::move(spec), call.host().wall_now());

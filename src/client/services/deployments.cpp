@@ -90,7 +90,9 @@ Op<Deployment> change_service(Call call, wire::ChangeServiceRequest request,
 
 Op<Deployment> commit_service_change(Call call, wire::ChangeServiceRequest request,
                                      ChangeOptions options, wire::ReceiptWish wish) {
-  request.wants_version = true;
+  // This is part of the hash in stored receipts, and only these two routes of HTTP name a version.
+  request.wants_version = !call.is_literal() || request.action == wire::ServiceAction::rollback ||
+                          request.action == wire::ServiceAction::restart;
   request.is_forced = request.is_forced || options.force;
   const auto receipt = co_await commit(call, request, options, wish);
   if (!receipt) co_return receipt.error();
@@ -100,6 +102,7 @@ Op<Deployment> commit_service_change(Call call, wire::ChangeServiceRequest reque
     if (!receipt->is_repeated || options.idempotency_key.empty()) co_return deployment;
     co_return co_await repeated_deployment(call, deployment);
   }
+  if (!request.wants_version) co_return deployment_of(request, wire::Deployed());
   // The master is older, or this has scaled a job that belongs to no service.
   const auto now = co_await get_service_row(call, request.name);
   co_return deployment_of(request, now ? infer_change(now->record) : wire::Deployed());

@@ -1,9 +1,9 @@
 #include "node/gateway/web/change_json.hpp"
 
-#include "api/wire/access_messages.hpp"
-#include "api/wire/resource_messages.hpp"
-#include "api/wire/schedule_messages.hpp"
-#include "api/wire/task_messages.hpp"
+#include <nlohmann/json.hpp>
+
+#include "base/text/json_text.hpp"
+#include "cluster/client/json.hpp"
 #include "node/gateway/web/routes.hpp"
 #include "runtime/http/target.hpp"
 #include "tests/catch.hpp"
@@ -32,13 +32,18 @@ Result<wire::DeployRequest> read_any_file(std::string_view text,
   return file;
 }
 
-template <class Request>
-Request request_in(const WebCall& call) {
-  const auto change = read_change(call, read_any_file);
+WebChange change_in(const char* target, const char* body = "") {
+  const auto change = read_change(post(target, body), read_any_file);
   INFO((change ? "" : change.error().context));
   REQUIRE(change);
-  REQUIRE(change->request.is<Request>());
-  return change->request.get<Request>();
+  return *change;
+}
+
+// Returns the method, and its arguments or the name of its job.
+std::string call_in(const char* target, const char* body = "") {
+  const WebChange change = change_in(target, body);
+  return std::string(change.method) + " " +
+         (change.job ? change.job->name : json_from<nlohmann::json>(change.arguments).dump());
 }
 
 std::string problem_with(const char* target, const char* body = "") {
@@ -77,70 +82,69 @@ TEST_CASE("no route changes anything with another method, or with a parameter th
   CHECK_FALSE(problem_with("services/db/remove", R"({"check": true})").empty());
 }
 
-TEST_CASE("web requests about services are those of operators", "[gateway][web]") {
-  using Action = wire::ServiceAction;
-  using Change = wire::ChangeServiceRequest;
-  CHECK(request_in<wire::DeployRequest>(post("services", "web")).job.name == "web");
+TEST_CASE("web requests about services are calls of Client", "[gateway][web]") {
+  CHECK(call_in("services", "web") == "deploy web");
   CHECK(
       problem_with("services?check=1", "My Shop").starts_with("the service's name is \"My Shop\""));
-  CHECK(request_in<wire::DeployRequest>(post("jobs", "nightly")).schedule.times == "0 2 * * *");
-  CHECK(read_change(post("jobs", "nightly"), read_any_file)->done == R"({"schedule":"nightly"})");
-  CHECK(problem_with("jobs", "My Shop").empty());  // Jobs may have any name.
-  CHECK(request_in<Change>(post("services/web/scale", R"({"instances": 5})")) ==
-        Change{.name = "web", .action = Action::scale, .number = 5});
-  CHECK(request_in<Change>(post("jobs/web-1/scale", R"({"instances": 0})")) ==
-        Change{.name = "web-1", .action = Action::scale, .number = 0});
-  CHECK(request_in<Change>(post("services/web/rollback")) ==
-        Change{.name = "web", .action = Action::rollback, .number = 0, .wants_version = true});
-  CHECK(request_in<Change>(post("services/web/rollback", R"({"version": 3})")).number == 3);
-  CHECK(request_in<Change>(post("services/web/remove")).action == Action::remove);
-  CHECK(request_in<wire::PlanRequest>(post("plan?drain=rack%3D3,a-1")).drain ==
-        std::vector<std::string>{"rack=3", "a-1"});
-  CHECK(request_in<wire::PlanRequest>(post("plan", "web")).deploy->job.name == "web");
+  CHECK(call_in("services", "nightly") == "set_schedule nightly");
+  CHECK(change_in("jobs", "nightly").job->schedule.times == "0 2 * * *");
+  CHECK(change_in("jobs", "nightly").respond(R"({"name":"nightly"})") ==
+        R"({"schedule":"nightly"})");
+  CHECK(call_in("jobs", "My Shop") == "submit My Shop");  // Jobs may have any name.
+  CHECK(call_in("services/web/scale", R"({"instances": 5})") ==
+        R"(scale {"instances":5,"name":"web"})");
+  CHECK(change_in("services/web/scale?force=1", R"({"instances": 5})").options.force);
+  CHECK(call_in("jobs/web-1/scale", R"({"instances": 0})") ==
+        R"(scale {"instances":0,"name":"web-1"})");
+  CHECK(call_in("services/web/rollback") == R"(rollback {"name":"web","version":0})");
+  CHECK(call_in("services/web/rollback", R"({"version": 3})") ==
+        R"(rollback {"name":"web","version":3})");
+  CHECK(call_in("services/web/remove") == R"(remove_service {"name":"web"})");
+  CHECK(
+      record_from_json<PlanOptions>(change_in("plan?drain=rack%3D3,a-1").arguments).value().drain ==
+      std::vector<std::string>{"rack=3", "a-1"});
+  CHECK(call_in("plan", "web") == "plan web");
 }
 
-TEST_CASE("web requests about batches and schedules are those of operators", "[gateway][web]") {
-  using Retry = wire::RetryJobRequest;
-  CHECK(request_in<Retry>(post("jobs/etl-1/retry")) == Retry{.job = JobId("etl-1"), .stage = ""});
-  CHECK(request_in<Retry>(post("jobs/etl-1/retry", R"({"stage": "load"})")).stage == "load");
+TEST_CASE("web requests about batches and schedules are calls of Client", "[gateway][web]") {
+  CHECK(call_in("jobs/etl-1/retry") == R"(retry_job {"name":"etl-1","stage":""})");
+  CHECK(call_in("jobs/etl-1/retry", R"({"stage": "load"})") ==
+        R"(retry_job {"name":"etl-1","stage":"load"})");
   CHECK(problem_with("jobs/etl-1/retry", R"({"stages": ["load"]})") ==
         "stages: there is no such field; did you mean stage?");
-  using Change = wire::ChangeScheduleRequest;
-  CHECK(request_in<Change>(post("schedules/report/run")) ==
-        Change{.name = "report", .action = wire::ScheduleAction::run, .wants_run = true});
+  CHECK(call_in("schedules/report/run") == R"(run_schedule {"name":"report"})");
   CHECK(problem_with("schedules/report/start")
             .ends_with("the actions are pause, resume, run, remove"));
 }
 
 TEST_CASE("a part of a path may contain a slash", "[gateway][web]") {
-  const WebCall call = post("grants/alice%20role%3Dweb%2Ffront/remove");
-  CHECK(request_in<wire::RemoveGrantRequest>(call).grant == "alice role=web/front");
+  CHECK(call_in("grants/alice%20role%3Dweb%2Ffront/remove") ==
+        R"(remove_grant {"id":"alice role=web/front"})");
 }
 
-TEST_CASE("web requests about permissions are those of operators", "[gateway][web]") {
-  const auto set = request_in<wire::SetGrantRequest>(
-      post("grants", R"({"principal": "bob", "rights": ["run"], "job": "web-*"})"));
-  CHECK(set.grant.principal == "bob");
-  CHECK(set.grant.rights == std::vector<std::string>{"run"});
-  CHECK(set.grant.job == "web-*");
-  const auto own = request_in<wire::MakeTokenRequest>(post("tokens", R"({"lifetime": "2h"})"));
+TEST_CASE("web requests about permissions are calls of Client", "[gateway][web]") {
+  CHECK(call_in("grants", R"({"principal": "bob", "rights": ["run"], "job": "web-*"})") ==
+        R"(set_grant {"job":"web-*","principal":"bob","rights":["run"],"role":"","users":[]})");
+  const auto own =
+      record_from_json<TokenOptions>(change_in("tokens", R"({"lifetime": "2h"})").arguments)
+          .value();
   CHECK(own.principal == "alice");
   CHECK(own.lifetime == std::chrono::hours(2));
-  CHECK(request_in<wire::SetWeightRequest>(post("roles/web/weight", R"({"weight": 2.5})")).weight ==
-        Scalar::thousandths(2500));
+  CHECK(call_in("roles/web/weight", R"({"weight": 2.5})") ==
+        R"(set_weight {"role":"web","weight":2.5})");
 }
 
 TEST_CASE("web requests set the guarantee of a role, its limit, or both", "[gateway][web]") {
-  const auto both = request_in<wire::SetQuotaRequest>(
-      post("roles/eng%2Fads/quota", R"({"guarantee": "mem:1GiB", "limit": "gpus:0"})"));
-  CHECK(both == wire::SetQuotaRequest{.role = "eng/ads",
-                                      .guarantee = {{"mem", Scalar::whole(1024)}},
-                                      .limit = {{"gpus", Scalar()}}});
-  const auto one = request_in<wire::SetQuotaRequest>(
-      post("roles/eng/quota", R"({"guarantee": "cpus:9", "force": true})"));
-  CHECK(one.keeps_limit);
-  CHECK_FALSE(one.keeps_guarantee);
-  CHECK(one.is_forced);
+  using Json = nlohmann::json;
+  Json both = json_from<Json>(
+      change_in("roles/eng%2Fads/quota", R"({"guarantee": "mem:1GiB", "limit": "gpus:0"})")
+          .arguments);
+  CHECK(both["role"] == "eng/ads");
+  CHECK(both["quota"]["guarantee"] == Json{{"mem", 1024}});
+  CHECK(both["quota"]["limit"] == Json{{"gpus", 0}});
+  const WebChange one = change_in("roles/eng/quota", R"({"guarantee": "cpus:9", "force": true})");
+  CHECK(json_from<Json>(one.arguments)["quota"]["limit"].is_null());
+  CHECK(one.options.force);
   CHECK(problem_with("roles/eng/quota").starts_with(R"(write {"guarantee")"));
   CHECK(problem_with("roles/eng/quota", R"({"limit": "cpus"})").starts_with("limit: resources"));
 }
@@ -149,14 +153,14 @@ TEST_CASE("a job file can be checked without a change", "[gateway][web]") {
   const auto checked = read_change(post("jobs?check=1", "web"), read_any_file);
   REQUIRE(checked);
   CHECK(checked->only_checks);
-  CHECK(checked->done == R"({"id":"web-1"})");
+  CHECK(checked->job->id == JobId("web-1"));
   CHECK(problem_with("jobs", "bad") == "job:1:1: it is bad");
   CHECK(read_change(post("jobs", "web"), {}).error().code == Errc::unsupported);
 }
 
 TEST_CASE("the parameters of a job file are those of the request", "[gateway][web]") {
-  const WebCall call = post("jobs?param.date=2026-01-31&param.note=a%20b&check=", "web");
-  CHECK(request_in<wire::SubmitJobRequest>(call).job.name == "web date=2026-01-31 note=a b");
+  CHECK(call_in("jobs?param.date=2026-01-31&param.note=a%20b&check=", "web") ==
+        "submit web date=2026-01-31 note=a b");
 }
 
 TEST_CASE("a wrong change says what is right", "[gateway][web]") {

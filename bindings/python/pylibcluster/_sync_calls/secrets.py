@@ -196,6 +196,31 @@ class SecretsCalls(SyncCaller):
             "force": force,
         })
 
+    def remove_grant(
+        self,
+        id: str,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Removes the grant that has this `id` in `grants`.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        self._call(object, "remove_grant", timeout, {
+            "id": id,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
     def tokens(self, *, timeout: Seconds | None = None) -> list[api.TokenInfo]:
         """Lists the access tokens, without their secret parts."""
         return self._call(list[api.TokenInfo], "tokens", timeout, {})

@@ -154,6 +154,7 @@
 {.name = "grant"},
 {.name = "set_grant"},
 {.name = "revoke"},
+{.name = "remove_grant"},
 {.name = "tokens"},
 {.name = "create_token"},
 {.name = "remove_token"},

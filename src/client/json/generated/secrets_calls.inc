@@ -97,6 +97,14 @@ static void add_secrets_calls(std::vector<Method>& table) {
     encode_result(client.revoke(take<std::string>(given, 0), take<std::vector<std::string>>(given, 1), take<GrantOptions>(given, 2), take<ChangeOptions>(given, 3)), done);
   };
 
+  method = &add_method(table, "remove_grant", subject,
+      "Removes the grant that has this `id` in `grants`.");
+  add_parameter<std::string>(*method, "id");
+  add_parameter<ChangeOptions>(*method);
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.remove_grant(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "tokens", subject,
       "Lists the access tokens, without their secret parts.");
   method->result = &type_of<std::vector<TokenInfo>>();

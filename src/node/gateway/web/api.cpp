@@ -193,7 +193,7 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
     case WebHandler::usage: return files_.respond_usage(call);
     case WebHandler::files: return files_.respond_files(call);
     case WebHandler::download: return files_.respond_download(call);
-    case WebHandler::forward: return ask(call, {.request = route.query(call)});
+    case WebHandler::forward: return ask(call, route.query(call));
     case WebHandler::openapi: return call.respond(openapi_document());
     case WebHandler::by_name:
       if (creates_access(route.id) &&
@@ -275,16 +275,12 @@ void WebApi::serve_services(const WebCall& call) {
       });
 }
 
-void WebApi::ask(const WebCall& call, WebChange change) {
-  operators::Request request = call.request_for(std::move(change.request));
-  request.is_dry_run = change.only_checks;
-  request.guard = std::move(change.guard);
-  parts_.operators.handle(
-      std::move(request), [call, done = std::move(change.done)](const wire::AdminBody& answer) {
-        const auto* task = answer.get_if<wire::TaskAnswer>();
-        auto json = task == nullptr ? answer_json(answer, done) : object_json(*task);
-        json ? call.respond(*std::move(json)) : call.refuse(json.error());
-      });
+void WebApi::ask(const WebCall& call, wire::AdminBody query) {
+  parts_.operators.handle(call.request_for(std::move(query)),
+                          [call](const wire::AdminBody& answer) {
+                            auto json = answer_json(answer);
+                            json ? call.respond(*std::move(json)) : call.refuse(json.error());
+                          });
 }
 
 void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
@@ -348,7 +344,7 @@ void WebApi::perform(const WebCall& call, Result<WebChange> change) {
   if (!change) return call.refuse(change.error());
   const bool is_about_access = call.path[0] == "grants" || call.path[0] == "tokens";
   if (is_about_access && !access.is_enforced()) return call.refuse(no_permissions_yet());
-  ask(call, *std::move(change));
+  calls_.start(*std::move(change), call);
 }
 
 }  // namespace cluster::gateway

@@ -50,7 +50,7 @@ class WebApi {
   void serve_services(const WebCall&);  // The list, or one of them.
   void serve_overview(const WebCall&, const registry::CallerRights&);
   Result<void> admit(const WebRoute&, const WebCall&) const;
-  void ask(const WebCall&, WebChange);  // Makes the request of an operator.
+  void ask(const WebCall&, wire::AdminBody query);
   // Responds on another thread with what `make` returns for a view of the cluster.
   using Make = std::function<Result<std::string>(const operators::View&)>;
   void read(WebCall, Make make, operators::ViewDetail = operators::ViewDetail::basic);

@@ -6,17 +6,14 @@
 #include <utility>
 
 #include "api/jobfile/job_file.hpp"
-#include "api/jobfile/job_id.hpp"
 #include "api/lists/amounts.hpp"
-#include "api/model/group_names.hpp"
 #include "api/model/project_scope.hpp"
-#include "api/wire/access_messages.hpp"
-#include "api/wire/resource_messages.hpp"
-#include "api/wire/task_messages.hpp"
+#include "base/check.hpp"
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
-#include "base/text/json_writer.hpp"
+#include "cluster/client/json.hpp"
 #include "node/gateway/web/response_tables.hpp"
+#include "node/gateway/web/routes.hpp"
 #include "node/gateway/web/routes/bodies.hpp"
 #include "runtime/http/parameters.hpp"
 
@@ -39,40 +36,44 @@ Result<Body> read_body(const WebCall& call) {
   return invalid((reader.place.empty() ? "" : reader.place + ": ") + reader.problem);
 }
 
-std::vector<std::string> comma_separated(std::string_view text) {
-  std::vector<std::string> parts;
-  while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    if (comma > 0) parts.emplace_back(text.substr(0, comma));
-    text.remove_prefix(std::min(comma + 1, text.size()));
-  }
-  return parts;
+// The path names the object between its kind and the action.
+WebChange call_on_object(const WebCall& call, std::string_view method,
+                         fields::Json arguments = fields::Json::object()) {
+  const ApiMethod* described = api_description().find(method);
+  CLUSTER_CHECK(described != nullptr, "a route names a method of Client", method);
+  arguments[described->parameters.front().name] =
+      call.path[1] + (call.path.size() > 3 ? "/" + call.path[2] : "");
+  return {.method = method, .arguments = printed(arguments)};
 }
 
-std::string object_with(std::string_view name, const std::string& value) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_object();
-  out.field(name, value);
-  out.close_object();
-  return text;
+template <class Record>
+Record result_as(const std::string& result) {
+  auto record = record_from_json<Record>(result);
+  return record ? *std::move(record) : Record();
 }
 
-Result<wire::DeployRequest> job_file_in(const WebCall& call, const ReadJobFile& read_job) {
+std::string field_of_result(const std::string& result, const char* name) {
+  return json_from<fields::Json>(result).value(name, "");
+}
+
+std::string created_json(const std::string& result) {
+  return created_table().json(field_of_result(result, "id"));
+}
+
+std::string deployed_json(const std::string& result) {
+  return deployed_table().json(result_as<Deployment>(result));
+}
+
+Result<JobSpec> job_file_in(const WebCall& call, const ReadJobFile& read_job) {
   if (!read_job) return Error{Errc::unsupported, "this master cannot read job files"};
   if (call.request.body.size() > job_file_size_max) {
     return Error{Errc::too_large, "a job file has at most 4 MiB"};
   }
   auto file = read_job(call.request.body, job_parameters_of(call));
-  if (!file) return file;
+  if (!file) return std::move(file).error();
   file->job.service_settings = std::move(file->settings);
   file->job.schedule = std::move(file->schedule);
-  auto job = qualified(std::move(file->job), call.parameter("project"));
-  if (!job) return std::move(job).error();
-  file->settings = std::exchange(job->service_settings, {});
-  file->schedule = std::exchange(job->schedule, {});
-  file->job = *std::move(job);
-  return file;
+  return qualified(std::move(file->job), call.parameter("project"));
 }
 
 }  // namespace
@@ -104,51 +105,51 @@ Result<void> expect_no_fields(const WebCall& call) {
   return invalid(call.request.path + " takes no fields; send an empty body");
 }
 
+Result<WebChange> action_on_object(const WebCall& call, std::string_view method) {
+  if (auto empty = expect_no_fields(call); !empty) return std::move(empty).error();
+  return call_on_object(call, method);
+}
+
 Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job) {
-  auto file = job_file_in(call, read_job);
-  if (!file) return std::move(file).error();
-  if (!file->schedule.times.empty()) {
-    std::string name = submitted_table().json({.schedule = file->job.name});
-    return WebChange{.request = *std::move(file), .done = std::move(name)};
+  auto job = job_file_in(call, read_job);
+  if (!job) return std::move(job).error();
+  if (!job->schedule.times.empty()) {
+    return WebChange{
+        .method = "set_schedule",
+        .job = *std::move(job),
+        .respond = [](const std::string& schedule) {
+          return submitted_table().json({.schedule = field_of_result(schedule, "name")});
+        }};
   }
-  // A repeated request must name the same job.
-  if (const auto guard = call.guard(); guard && guard->is_users_key) {
-    JobSpec& job = file->job;
-    job.id = jobfile::derived_job_id(job.name, role_of(job) + '\n' + job.name + '\n' + guard->key,
-                                     project_of(job));
-  }
-  std::string done = submitted_table().json({.id = file->job.id.value()});
-  return WebChange{.request = wire::SubmitJobRequest{std::move(file->job)},
-                   .done = std::move(done)};
+  job->service_settings = {};  // This route runs the file of a service as a plain job.
+  if (call.request.has_header("idempotency-key")) job->id = {};  // It follows from the key.
+  return WebChange{.method = "submit", .job = *std::move(job), .respond = created_json};
 }
 
 Result<WebChange> deployed_job(const WebCall& call, const ReadJobFile& read_job) {
-  auto file = job_file_in(call, read_job);
-  if (!file) return std::move(file).error();
-  if (auto problem = rules::problem_of_scoped_id("the service's name", file->job.name);
-      !problem.empty()) {
+  auto job = job_file_in(call, read_job);
+  if (!job) return std::move(job).error();
+  if (auto problem = rules::problem_of_scoped_id("the service's name", job->name); !problem.empty())
     return invalid(std::move(problem));
-  }
-  file->wants_version = true;
-  file->is_forced = http::flag_of(call.request, "force");
-  std::string done = object_with("name", file->job.name);
-  return WebChange{.request = *std::move(file), .done = std::move(done)};
+  if (job->schedule.times.empty())
+    return WebChange{.method = "deploy", .job = *std::move(job), .respond = deployed_json};
+  return WebChange{
+      .method = "set_schedule", .job = *std::move(job), .respond = [](const std::string& schedule) {
+        return printed(fields::Json{{"name", field_of_result(schedule, "name")}});
+      }};
 }
 
 Result<WebChange> planned_change(const WebCall& call, const ReadJobFile& read_job) {
-  std::vector<std::string> drain = comma_separated(call.parameter("drain"));
-  if (!drain.empty()) {
-    return WebChange{.request = wire::PlanRequest{.deploy = {}, .drain = std::move(drain)}};
+  if (const auto drain = route_words(call.parameter("drain"), ','); !drain.empty()) {
+    return WebChange{.method = "plan", .arguments = record_to_json(PlanOptions{.drain = drain})};
   }
   if (call.request.body.empty()) {
     return invalid("send a job file, or name agents: plan?drain=rack=3");
   }
-  auto file = job_file_in(call, read_job);
-  if (!file) return std::move(file).error();
-  return WebChange{
-      .request = wire::PlanRequest{.deploy = *std::move(file),
-                                   .drain = {},
-                                   .show_values = http::flag_of(call.request, "show_values")}};
+  auto job = job_file_in(call, read_job);
+  if (!job) return std::move(job).error();
+  const PlanOptions options{.show_values = http::flag_of(call.request, "show_values")};
+  return WebChange{.method = "plan", .arguments = record_to_json(options), .job = *std::move(job)};
 }
 
 // Also for jobs of kind `service`, which can only be scaled.
@@ -156,48 +157,41 @@ Result<WebChange> scale_of_service(const WebCall& call) {
   const auto body = read_body<ScaleBody>(call);
   if (!body) return body.error();
   if (body->instances == not_given) return invalid(R"(write {"instances": 3})");
-  return WebChange{
-      .request = wire::ChangeServiceRequest{.name = call.path[1],
-                                            .action = wire::ServiceAction::scale,
-                                            .number = body->instances,
-                                            .is_forced = http::flag_of(call.request, "force")}};
+  return call_on_object(call, "scale", {{"instances", body->instances}});
 }
 
 Result<WebChange> rollback_of_service(const WebCall& call) {
   const auto body = read_body<RollbackBody>(call);
   if (!body) return body.error();
-  return WebChange{
-      .request = wire::ChangeServiceRequest{.name = call.path[1],
-                                            .action = wire::ServiceAction::rollback,
-                                            .number = body->version,
-                                            .is_forced = http::flag_of(call.request, "force"),
-                                            .wants_version = true},
-      .done = object_with("name", call.path[1])};
+  WebChange change = call_on_object(call, "rollback", {{"version", body->version}});
+  change.respond = deployed_json;
+  return change;
 }
 
 Result<WebChange> restart_of_service(const WebCall& call) {
-  if (auto empty = expect_no_fields(call); !empty) return std::move(empty).error();
-  return WebChange{
-      .request = wire::ChangeServiceRequest{.name = call.path[1],
-                                            .action = wire::ServiceAction::restart,
-                                            .is_forced = http::flag_of(call.request, "force"),
-                                            .wants_version = true},
-      .done = object_with("name", call.path[1])};
+  auto change = action_on_object(call, "restart");
+  if (change) change->respond = deployed_json;
+  return change;
+}
+
+Result<WebChange> run_of_schedule(const WebCall& call) {
+  auto change = action_on_object(call, "run_schedule");
+  if (change) change->respond = created_json;
+  return change;
 }
 
 Result<WebChange> retry_of_job(const WebCall& call) {
-  auto body = read_body<RetryBody>(call);
-  if (!body) return std::move(body).error();
-  return WebChange{.request = wire::RetryJobRequest{.job = JobId(call.path[1]),
-                                                    .stage = std::move(body->stage)}};
+  const auto body = read_body<RetryBody>(call);
+  if (!body) return body.error();
+  return call_on_object(call, "retry_job", {{"stage", body->stage}});
 }
 
 Result<WebChange> weight_of_role(const WebCall& call) {
   const auto body = read_body<WeightBody>(call);
   if (!body) return body.error();
-  const Scalar weight = Scalar::from_double(body->weight);
-  if (weight <= Scalar()) return invalid(R"(write a weight over 0: {"weight": 2.5})");
-  return WebChange{.request = wire::SetWeightRequest{call.path[1], weight}};
+  if (Scalar::from_double(body->weight) <= Scalar())
+    return invalid(R"(write a weight over 0: {"weight": 2.5})");
+  return call_on_object(call, "set_weight", {{"weight", body->weight}});
 }
 
 Result<WebChange> quota_of_role(const WebCall& call) {
@@ -210,37 +204,42 @@ Result<WebChange> quota_of_role(const WebCall& call) {
   if (!guarantee) return invalid("guarantee: " + guarantee.error().context);
   auto limit = operators::parse_amounts(body->limit.value_or(""));
   if (!limit) return invalid("limit: " + limit.error().context);
-  return WebChange{.request = wire::SetQuotaRequest{.role = call.path[1],
-                                                    .guarantee = *std::move(guarantee),
-                                                    .limit = *std::move(limit),
-                                                    .keeps_guarantee = !body->guarantee,
-                                                    .keeps_limit = !body->limit,
-                                                    .is_forced = body->force}};
+  QuotaChange quota;
+  if (body->guarantee) quota.guarantee = *std::move(guarantee);
+  if (body->limit) quota.limit = *std::move(limit);
+  WebChange change = call_on_object(call, "set_quota",
+                                    {{"quota", json_from<fields::Json>(record_to_json(quota))}});
+  change.options.force = body->force;
+  return change;
 }
 
 Result<WebChange> new_grant(const WebCall& call) {
-  auto body = read_body<GrantBody>(call);
-  if (!body) return std::move(body).error();
-  const GrantRecord grant{.principal = std::move(body->principal),
-                          .role = std::move(body->role),
-                          .job = std::move(body->job),
-                          .rights = std::move(body->rights),
-                          .users = std::move(body->users)};
-  GrantRecord stored = grant;
-  stored.principal = operators::stored_principal(grant.principal);
-  return WebChange{.request = wire::SetGrantRequest{grant},
-                   .done = created_table().json(grant_id(stored))};
+  const auto body = read_body<GrantBody>(call);
+  if (!body) return body.error();
+  const fields::Json arguments{{"principal", body->principal},
+                               {"rights", body->rights},
+                               {"role", body->role},
+                               {"job", body->job},
+                               {"users", body->users}};
+  return WebChange{.method = "set_grant", .arguments = printed(arguments), .respond = created_json};
 }
 
 Result<WebChange> new_token(const WebCall& call) {
-  auto body = read_body<TokenBody>(call);
-  if (!body) return std::move(body).error();
+  const auto body = read_body<TokenBody>(call);
+  if (!body) return body.error();
   // Without a name, callers make a token for themselves.
-  if (body->principal.empty()) body->principal = call.caller.name;
-  return WebChange{.request = wire::MakeTokenRequest{.principal = std::move(body->principal),
-                                                     .groups = std::move(body->groups),
-                                                     .lifetime = body->lifetime,
-                                                     .description = std::move(body->description)}};
+  const TokenOptions token{
+      .principal = body->principal.empty() ? call.caller.name : body->principal,
+      .groups = body->groups,
+      .lifetime = body->lifetime,
+      .description = body->description};
+  if (token.principal.empty() && !call.caller.is_trusted)
+    return Error{Errc::permission, "without a login, nobody can make a token"};
+  return WebChange{.method = "create_token",
+                   .arguments = record_to_json(token),
+                   .respond = [](const std::string& made) {
+                     return created_token_table().json(result_as<NewToken>(made));
+                   }};
 }
 
 }  // namespace cluster::gateway

@@ -1,16 +1,16 @@
-// Reads the bodies of web requests that change something; routes.hpp has their paths. Pure.
-//
-// Each of them is a request of an operator's tool, so it needs the same rights and appears in the
-// audit trail in the same way.
+// Reads the changes whose released bodies or responses differ from those of their `Client` method,
+// and turns them into calls of that method; routes.hpp has their paths. Pure.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "api/wire/admin_body.hpp"
 #include "api/wire/service_messages.hpp"
+#include "cluster/client/options.hpp"
 #include "cluster/result.hpp"
 #include "node/gateway/web/call.hpp"
 
@@ -28,10 +28,13 @@ Result<wire::DeployRequest> parse_posted_job(std::string_view text,
                                              const std::map<std::string, std::string>& parameters);
 
 struct WebChange {
-  wire::AdminBody request{};
-  std::string done = "{}";   // The response to a request that is answered with `Done`.
+  std::string_view method{};     // Of `Client`.
+  std::string arguments = "{}";  // As for `call_json`, without the job and `options`.
+  std::optional<JobSpec> job{};  // As JSON, a large one would stall the node thread.
+  ChangeOptions options{};
+  // Makes the response from the JSON of the method's result. Null: it is empty.
+  std::string (*respond)(const std::string& result) = nullptr;
   bool only_checks = false;  // It is a dry run.
-  wire::ChangeGuard guard{};
 };
 
 // These read a job file, and fail with `unsupported` if the reader is empty.
@@ -43,11 +46,15 @@ Result<WebChange> planned_change(const WebCall&, const ReadJobFile&);
 Result<WebChange> scale_of_service(const WebCall&);
 Result<WebChange> rollback_of_service(const WebCall&);
 Result<WebChange> restart_of_service(const WebCall&);
+Result<WebChange> run_of_schedule(const WebCall&);
 Result<WebChange> retry_of_job(const WebCall&);
 Result<WebChange> weight_of_role(const WebCall&);
 Result<WebChange> quota_of_role(const WebCall&);
 Result<WebChange> new_grant(const WebCall&);
 Result<WebChange> new_token(const WebCall&);
+
+// Calls a method whose one argument is the object in the path. It accepts no fields.
+Result<WebChange> action_on_object(const WebCall&, std::string_view method);
 
 // Accepts only an empty body or an empty object.
 Result<void> expect_no_fields(const WebCall&);

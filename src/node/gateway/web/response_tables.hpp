@@ -9,6 +9,8 @@
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "client/json/error_json.hpp"
+#include "cluster/client/access.hpp"
+#include "cluster/client/services.hpp"
 #include "cluster/keys.hpp"
 
 namespace cluster::gateway {
@@ -26,8 +28,8 @@ struct SubmittedResponse {
 const FieldTable<SubmittedResponse>& submitted_table();
 const FieldTable<std::string>& created_table();
 const FieldTable<std::string>& uploaded_table();
-const FieldTable<struct DeployedResponse>& deployed_table();
-const FieldTable<wire::TokenAnswer>& created_token_table();
+const FieldTable<Deployment>& deployed_table();
+const FieldTable<NewToken>& created_token_table();
 using operators::failure_table;
 
 const FieldTable<struct PageResponse>& page_table();

@@ -1,6 +1,7 @@
 #include "node/gateway/web/routes.hpp"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -24,6 +25,36 @@ constexpr std::string_view subject_order[] = {"Services",     "Jobs",
                                               "Masters",      "Keys",
                                               "Monitoring",   "Client libraries"};
 
+// Other routes yield the objects of these queries as records of `Client`.
+constexpr std::string_view queries_with_two_forms[] = {"agents",    "agent", "jobs",        "job",
+                                                       "schedules", "roles", "reservations"};
+constexpr RouteParameter form_parameter{
+    "form", "=record",
+    "Yields the records of `Client`, as other routes do. Lists then have no pages or filters."};
+
+// Returns the route that calls the method of a query, or null.
+const WebRoute* record_route_of(const WebRoute& query) {
+  static const auto routes = [] {
+    std::map<std::string_view, WebRoute> all;
+    for (const std::string_view id : queries_with_two_forms) {
+      WebRoute& route = all[id] = *std::ranges::find(web_routes(), id, &WebRoute::id);
+      route.handler = WebHandler::method;
+      if (id == "job") route.path = "jobs/{name}";
+    }
+    return all;
+  }();
+  const auto found = routes.find(query.id);
+  return found == routes.end() ? nullptr : &found->second;
+}
+
+Result<void> check_record_query(const WebRoute& route, const WebCall& call) {
+  for (const auto& [name, value] : call.request.parameters) {
+    if (std::ranges::count(route.parameters, name, &RouteParameter::name) == 0)
+      return Error{Errc::invalid_argument, "form=record cannot be combined with " + name};
+  }
+  return {};
+}
+
 std::vector<WebRoute> make_routes() {
   RouteTable table;
   add_workload_routes(table);
@@ -32,6 +63,8 @@ std::vector<WebRoute> make_routes() {
   add_cluster_routes(table);
   add_request_routes(table);
   std::vector<WebRoute> routes = std::move(table).routes();
+  for (const std::string_view id : queries_with_two_forms)
+    std::ranges::find(routes, id, &WebRoute::id)->parameters.push_back(form_parameter);
   std::ranges::stable_sort(routes, {}, [](const WebRoute& route) {
     return std::tuple(std::ranges::find(subject_order, route.subject), route.subject,
                       route.method != "GET");
@@ -114,9 +147,9 @@ Result<WebChange> change_of_route(const WebRoute& route, const WebCall& call,
                                   const ReadJobFile& read_job) {
   if (route.read_file != nullptr) return route.read_file(call, read_job);
   if (route.read_fields != nullptr) return route.read_fields(call);
-  if (route.action == nullptr) return Error{Errc::not_found, call.request.path + " is no change"};
-  if (auto empty = expect_no_fields(call); !empty) return std::move(empty).error();
-  return WebChange{.request = route.action(call)};
+  if (route.handler != WebHandler::change)
+    return Error{Errc::not_found, call.request.path + " is no change"};
+  return action_on_object(call, route.id);
 }
 
 }  // namespace
@@ -140,6 +173,12 @@ Result<const WebRoute*> find_route(const WebCall& call, std::string* warning) {
   const std::string method = call.is_get() ? "GET" : call.request.method;
   for (const WebRoute& route : web_routes()) {
     if (route.method != method || !matches_path(route.path, call.path)) continue;
+    if (const WebRoute* other =
+            call.parameter("form") == "record" ? record_route_of(route) : nullptr) {
+      if (auto checked = check_record_query(*other, call); !checked)
+        return std::move(checked).error();
+      return other;
+    }
     if (auto checked = check_parameters(route, call, warning); !checked)
       return std::move(checked).error();
     if (auto checked = check_guards(route, call); !checked) return std::move(checked).error();
@@ -164,7 +203,11 @@ Result<WebChange> read_change(const WebCall& call, const ReadJobFile& read_job) 
   auto change = change_of_route(**route, call, read_job);
   if (!change) return change;
   change->only_checks = http::flag_of(call.request, "check");
-  change->guard = *call.guard();  // `find_route` has checked it.
+  const wire::ChangeGuard guard = *call.guard();  // `find_route` has checked it.
+  // A dry run must not yield an earlier result, but the id of a job follows from the key.
+  if (!change->only_checks || change->job) change->options.idempotency_key = guard.key;
+  if (guard.has_revision) change->options.expected_revision = guard.revision;
+  change->options.force |= http::flag_of(call.request, "force");
   return change;
 }
 

@@ -84,12 +84,12 @@ struct WebRoute {
   bool is_cluster_wide = false;        // A grant for a role or job is not enough.
   std::optional<Right> other_right{};  // A cluster-wide grant of this one replaces `right`.
   std::string_view request{};          // The `wire::message_name` of the request that it sends.
+  bool is_audited = false;
 
   bool needs_leader = true;  // Other masters redirect.
   WebHandler handler = WebHandler::change;
   wire::AdminBody (*query)(const WebCall&) = nullptr;  // For `forward`.
-  // A `change` has one of these three, depending on its body: none, JSON fields, or a job file.
-  wire::AdminBody (*action)(const WebCall&) = nullptr;
+  // A `change` with a body has one of these. Any other calls the method that has the route's id.
   Result<WebChange> (*read_fields)(const WebCall&) = nullptr;
   Result<WebChange> (*read_file)(const WebCall&, const ReadJobFile&) = nullptr;
   Op<std::string> (*serve)(calls::Call, WebCall) = nullptr;  // Yields the response.

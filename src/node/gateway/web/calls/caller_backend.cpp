@@ -24,11 +24,11 @@ Error deposed_error() {
 
 }  // namespace
 
-CallerBackend::CallerBackend(MasterParts parts, Caller sender, bool is_plain,
+CallerBackend::CallerBackend(MasterParts parts, Caller sender, Options options,
                              std::function<void(Error)> on_deposed)
     : parts_(std::move(parts)),
       sender_(std::move(sender)),
-      is_plain_(is_plain),
+      options_(options),
       on_deposed_(std::move(on_deposed)) {}
 
 CallerBackend::~CallerBackend() {
@@ -43,7 +43,7 @@ Op<wire::AdminBody> CallerBackend::send(admin::Envelope envelope) {
   const auto decoded = wire::decode_admin_message(
       wire::encode(wire::AdminMessage{.id = 1, .body = envelope.body}).view());
   if (!decoded) return fail({Errc::invalid_argument, decoded.error().context});
-  if (is_plain_ && wire::describe_request(envelope.body).has_secret) {
+  if (options_.is_plain && wire::describe_request(envelope.body).has_secret) {
     return fail({Errc::invalid_argument,
                  "the secret has passed a network in plain text, and was not stored; use HTTPS"});
   }
@@ -52,6 +52,9 @@ Op<wire::AdminBody> CallerBackend::send(admin::Envelope envelope) {
     return fail(
         {Errc::invalid_argument,
          "place: write s3://BUCKET/PATH/; a directory of the masters cannot be set over HTTP"});
+  }
+  if (options_.is_change && !envelope.guard) {
+    if (const auto admitted = admit(envelope.body); !admitted) return fail(admitted.error());
   }
   if (envelope.agent) return send_to_agent(std::move(envelope));
   if (!envelope.at) return send_here(std::move(envelope));
@@ -76,7 +79,8 @@ Op<wire::AdminBody> CallerBackend::send_here(admin::Envelope envelope) {
                            .who = audit_name(sender_),
                            .cancel = envelope.cancel,
                            .caller = sender_,
-                           .is_plain = is_plain_,
+                           .is_plain = options_.is_plain,
+                           .is_dry_run = options_.is_dry_run,
                            .guard = envelope.guard.value_or(wire::ChangeGuard())},
                           [promise, on_deposed = on_deposed_](wire::AdminBody response) {
                             if (const auto* failure = response.get_if<wire::Failure>())
@@ -114,10 +118,9 @@ Op<wire::AdminBody> CallerBackend::send_to_agent(admin::Envelope envelope) {
 // The other master trusts this one, so the caller's permissions are applied here.
 Op<wire::AdminBody> CallerBackend::send_to_member(admin::Envelope envelope) {
   const ClusterState& state = parts_.registry.state();
-  operators::Request request{.body = envelope.body, .who = {}, .cancel = {}, .caller = sender_};
-  const auto admitted = operators::admit(request, parts_.master.identify(sender_), state);
+  const auto admitted = admit(envelope.body);
   if (!admitted) return fail(admitted.error());
-  const bool sees_all = registry::AccessControl(state).allows(request.caller, Right::view, {});
+  const bool sees_all = registry::AccessControl(state).allows(*admitted, Right::view, {});
   Promise<wire::AdminBody> promise(parts_.host.delivery());
   Op<wire::AdminBody> op = promise.op();
   envelope.token = sender_.token;
@@ -132,6 +135,14 @@ Op<wire::AdminBody> CallerBackend::send_to_member(admin::Envelope envelope) {
         done.complete(std::move(response));
       });
   return op;
+}
+
+Result<Caller> CallerBackend::admit(const wire::AdminBody& body) const {
+  operators::Request request{.body = body, .who = {}, .cancel = {}, .caller = sender_};
+  const auto admitted =
+      operators::admit(request, parts_.master.identify(sender_), parts_.registry.state());
+  if (!admitted) return admitted.error();
+  return std::move(request.caller);
 }
 
 Op<wire::AdminBody> CallerBackend::fail(Error error) const {

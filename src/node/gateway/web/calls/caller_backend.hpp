@@ -18,9 +18,15 @@ namespace cluster::gateway {
 // Used on the node thread. The master must outlive it.
 class CallerBackend final : public calls::Backend {
  public:
-  // `sender` still has its token, which is verified for each request. `is_plain`: its request has
-  // passed a network in plain text. `on_deposed` is called when a request needs another leader.
-  CallerBackend(MasterParts, Caller sender, bool is_plain, std::function<void(Error)> on_deposed);
+  struct Options {
+    bool is_plain = false;   // The caller's request has passed a network in plain text.
+    bool is_change = false;  // The caller has asked for no query, so their denials are not audited.
+    bool is_dry_run = false;
+  };
+
+  // `sender` still has its token, which is verified for each request. `on_deposed` is called when a
+  // request needs another leader.
+  CallerBackend(MasterParts, Caller sender, Options, std::function<void(Error)> on_deposed);
   ~CallerBackend() override;
 
   Op<wire::AdminBody> send(admin::Envelope) override;
@@ -30,12 +36,13 @@ class CallerBackend final : public calls::Backend {
   Op<wire::AdminBody> send_here(admin::Envelope);
   Op<wire::AdminBody> send_to_agent(admin::Envelope);
   Op<wire::AdminBody> send_to_member(admin::Envelope);
+  Result<Caller> admit(const wire::AdminBody&) const;
   Op<wire::AdminBody> fail(Error) const;
   admin::Client& network();
 
   MasterParts parts_;
   const Caller sender_;
-  const bool is_plain_;
+  const Options options_;
   const std::function<void(Error)> on_deposed_;
   std::map<AgentId, std::string> delegations_;  // Each token is valid only at its agent.
   // Its connections are not shared, so that agents end its commands when it is destroyed.

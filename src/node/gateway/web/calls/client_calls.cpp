@@ -6,6 +6,7 @@
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/calls/by_name.hpp"
 #include "node/gateway/web/calls/caller_backend.hpp"
+#include "node/gateway/web/calls/changes.hpp"
 #include "node/gateway/web/calls/transfers.hpp"
 #include "runtime/inner_host.hpp"
 
@@ -82,14 +83,29 @@ void ClientCalls::start(const WebRoute& route, const WebCall& call) {
   }
 }
 
-std::shared_ptr<CallerClient> ClientCalls::make_client(ExchangeId id, const WebCall& call) {
+// The leader limits the changes that wait.
+void ClientCalls::start(WebChange change, const WebCall& call) {
+  const ExchangeId id = ++last_id_;
+  const std::shared_ptr<CallerClient> owner = make_client(id, call, &change);
+  open_[id] = std::make_unique<Exchange>(Exchange{
+      .caller = call.caller, .reply = call.reply, .owner = owner, .client = owner->client()});
+  call_change(open_[id]->client, std::move(change), finisher(id));
+}
+
+std::shared_ptr<CallerClient> ClientCalls::make_client(ExchangeId id, const WebCall& call,
+                                                       const WebChange* change) {
   const auto make_backend = [&](runtime::Host&) {
-    const bool is_plain = !is_secure_ && !is_loopback(Endpoint{call.request.address, 0});
+    // The routes of changes also serve behind a proxy that terminates TLS.
+    const CallerBackend::Options options{
+        .is_plain =
+            change == nullptr && !is_secure_ && !is_loopback(Endpoint{call.request.address, 0}),
+        .is_change = change != nullptr,
+        .is_dry_run = change != nullptr && change->only_checks};
     // The call would wait for the next leader, which only the HTTP client can reach.
-    return std::make_unique<CallerBackend>(parts_, call.sender, is_plain, finisher(id));
+    return std::make_unique<CallerBackend>(parts_, call.sender, options, finisher(id));
   };
   const std::shared_ptr<calls::Connection> connection(
-      new calls::Connection(*host_, {}, make_backend),
+      new calls::Connection(*host_, {}, make_backend, change != nullptr),
       [host = host_](const calls::Connection* ended) { delete ended; });
   return std::make_shared<CallerClient>(connection, call.sender);
 }

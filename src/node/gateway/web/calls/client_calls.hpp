@@ -25,12 +25,13 @@ class ClientCalls {
   ~ClientCalls();  // Open calls fail with `closed`.
 
   void start(const WebRoute&, const WebCall&);
+  void start(WebChange, const WebCall&);  // It continues if the caller leaves.
 
  private:
   struct Exchange;
   using ExchangeId = std::uint64_t;
 
-  std::shared_ptr<CallerClient> make_client(ExchangeId, const WebCall&);
+  std::shared_ptr<CallerClient> make_client(ExchangeId, const WebCall&, const WebChange* = nullptr);
   Result<void> call_method(ExchangeId, const WebRoute&, const WebCall&);
   // A stream is sent as one JSON value per line, as fast as its client reads.
   void read_next(ExchangeId);

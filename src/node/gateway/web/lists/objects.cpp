@@ -13,10 +13,6 @@
 
 namespace cluster::gateway {
 
-struct DeployedResponse : wire::Deployed {
-  std::string name;
-};
-
 struct UsageResponse : TaskUsage {
   std::string hostname;
 };
@@ -45,16 +41,18 @@ const FieldTable<SubmittedResponse>& submitted_table() {
   return table;
 }
 
-const FieldTable<DeployedResponse>& deployed_table() {
-  using Row = DeployedResponse;
+const FieldTable<Deployment>& deployed_table() {
+  using Row = Deployment;
   static const auto& table = *new FieldTable<Row>(
       "DeployedVersion", "The version that a service has, or that is being deployed.",
-      {{"name", &Row::name}, {"version", &Row::version}, {"warnings", &Row::warnings, omit_empty}});
+      {{"name", &Row::service},
+       {"version", &Row::version},
+       {"warnings", &Row::warnings, omit_empty}});
   return table;
 }
 
-const FieldTable<wire::TokenAnswer>& created_token_table() {
-  using Row = wire::TokenAnswer;
+const FieldTable<NewToken>& created_token_table() {
+  using Row = NewToken;
   static const auto& table = *new FieldTable<Row>("CreatedToken", "The token is not shown again.",
                                                   {{"id", &Row::id}, {"token", &Row::token}});
   return table;
@@ -96,21 +94,12 @@ std::string object_json(const wire::TaskAnswer& task) {
   return operators::task_details_table().json(task);
 }
 
-Result<std::string> answer_json(const wire::AdminBody& answer, const std::string& done) {
-  if (answer.is<wire::Done>()) return done;
-  if (const auto* deployed = answer.get_if<wire::Deployed>()) {
-    return deployed_table().json({*deployed, text_in(json_from<nlohmann::json>(done), "name")});
-  }
-  if (const auto* schedules = answer.get_if<wire::ScheduleRows>()) {
-    if (schedules->rows.empty() || schedules->rows.front().record.runs.empty()) return done;
-    return created_table().json(schedules->rows.front().record.runs.back());
-  }
+Result<std::string> answer_json(const wire::AdminBody& answer) {
+  if (const auto* task = answer.get_if<wire::TaskAnswer>()) return object_json(*task);
   if (const auto* job = answer.get_if<wire::JobAnswer>()) {
     return text_of(json_of(job->job, {.tasks = false, .settings = true, .commands = true}));
   }
-  if (const auto* token = answer.get_if<wire::TokenAnswer>()) {
-    return created_token_table().json(*token);
-  }
+
   if (const auto* plan = answer.get_if<wire::PlanAnswer>()) return operators::to_json(*plan);
   if (const auto* explanation = answer.get_if<wire::Explanation>()) {
     return operators::to_json(*explanation);

@@ -17,8 +17,8 @@ std::string object_json(const wire::FrameworkRow&);
 std::string object_json(const wire::ServiceRow&);
 std::string object_json(const wire::TaskAnswer&);
 
-// Returns the JSON of any other response to an operator's request. `done` is that of `Done`.
-Result<std::string> answer_json(const wire::AdminBody&, const std::string& done = "{}");
+// Returns the JSON of the response to a query.
+Result<std::string> answer_json(const wire::AdminBody&);
 
 // One row of what `cluster top` measures: amounts since the task's start.
 std::string usage_json(const TaskUsage&, const std::string& hostname);

@@ -93,6 +93,7 @@ class OperationWriter {
                               {"cluster_wide", route_.is_cluster_wide}};
     if (route_.other_right)
       out_["x-permission"]["or_cluster_wide"] = to_string(*route_.other_right);
+    if (route_.is_audited) out_["x-audited"] = true;
     add_responses();
     add_path_parameters();
     add_query_parameters();

@@ -7,11 +7,6 @@
 namespace cluster::gateway {
 namespace {
 
-template <class Request>
-wire::AdminBody removal_by_id(const WebCall& call) {
-  return Request{call.path[1]};
-}
-
 void add_permission_routes(RouteTable& table) {
   const char* only_own = "A caller without the right `permissions` sees only its own.";
   table.subject("Permissions");
@@ -39,7 +34,6 @@ void add_permission_routes(RouteTable& table) {
       .returns("Created");
   table.post("grants/{id}/remove", "remove_grant", "Remove a grant")
       .sends(wire::RemoveGrantRequest())
-      .changes(removal_by_id<wire::RemoveGrantRequest>)
       .guarded(only_key);
   table.get("tokens", "tokens", "List access tokens").note(only_own).lists("TokenRow");
   table.post("tokens", "create_token", "Create an access token")
@@ -52,8 +46,7 @@ void add_permission_routes(RouteTable& table) {
       .returns("CreatedToken");
   table.post("tokens/{id}/remove", "remove_token", "Revoke an access token")
       .note("The caller's own tokens need no permission.")
-      .sends(wire::RemoveTokenRequest())
-      .changes(removal_by_id<wire::RemoveTokenRequest>);
+      .sends(wire::RemoveTokenRequest());
   table.get("audit", "audit", "List the audit trail").sends(wire::GetAudit()).lists("AuditRow");
 }
 

@@ -7,17 +7,7 @@
 namespace cluster::gateway {
 namespace {
 
-template <AgentRecord::Service to>
-wire::AdminBody agent_action(const WebCall& call) {
-  return wire::ChangeAgentRequest{.agent = AgentId(call.path[1]), .to = to};
-}
-wire::AdminBody agent_removal(const WebCall& call) {
-  return wire::ChangeAgentRequest{.agent = AgentId(call.path[1]),
-                                  .to = wire::ChangeAgentRequest::Gone{}};
-}
-
 void add_agent_routes(RouteTable& table) {
-  using Mode = AgentRecord::Service;
   table.subject("Agents");
   table.get("agents", "agents", "List agents").sends(wire::GetAgents()).lists("AgentRow");
   table.get("agents/{agent}", "agent", "Describe an agent")
@@ -30,14 +20,10 @@ void add_agent_routes(RouteTable& table) {
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
     return table.post(path, id, summary).sends(wire::ChangeAgentRequest());
   };
-  change("agents/{agent}/drain", "drain_agent", "Move all tasks off an agent")
-      .changes(agent_action<Mode::draining>);
-  change("agents/{agent}/deactivate", "deactivate_agent", "Start no more tasks on an agent")
-      .changes(agent_action<Mode::deactivated>);
-  change("agents/{agent}/activate", "activate_agent", "Start tasks on an agent again")
-      .changes(agent_action<Mode::active>);
-  change("agents/{agent}/gone", "remove_agent", "Declare an agent permanently gone")
-      .changes(agent_removal);
+  change("agents/{agent}/drain", "drain_agent", "Move all tasks off an agent");
+  change("agents/{agent}/deactivate", "deactivate_agent", "Start no more tasks on an agent");
+  change("agents/{agent}/activate", "activate_agent", "Start tasks on an agent again");
+  change("agents/{agent}/gone", "remove_agent", "Declare an agent permanently gone");
 }
 
 void add_site_routes(RouteTable& table) {

@@ -23,6 +23,7 @@ RouteTable& RouteTable::sends(const wire::AdminBody& request) {
   const wire::RequestDescriptor descriptor = wire::describe_request(request);
   WebRoute& route = routes_.back();
   route.request = wire::message_name(request);
+  route.is_audited = descriptor.effect.is_audited() && route.method != "GET";
   route.right = descriptor.permission.right;
   route.is_cluster_wide = descriptor.permission.scope == wire::RequestPermission::Scope::cluster;
   route.other_right = descriptor.permission.other_right;
@@ -45,9 +46,6 @@ RouteTable& RouteTable::lists(Text row, WebHandler handler) {
 }
 RouteTable& RouteTable::forwards(decltype(WebRoute::query) query) {
   return by(WebHandler::forward).set(&WebRoute::query, query);
-}
-RouteTable& RouteTable::changes(decltype(WebRoute::action) read) {
-  return set(&WebRoute::action, read);
 }
 RouteTable& RouteTable::changes(decltype(WebRoute::read_fields) read) {
   return set(&WebRoute::read_fields, read);

@@ -46,12 +46,11 @@ class RouteTable {
   RouteTable& body(Text type);
   RouteTable& returns(Text type);
 
-  // Each route has one of these.
+  // Without one of these, a route calls the method that has its id, for the object in its path.
   RouteTable& by(WebHandler);
   RouteTable& by(decltype(WebRoute::serve));
   RouteTable& lists(Text row, WebHandler = WebHandler::list);
   RouteTable& forwards(decltype(WebRoute::query));
-  RouteTable& changes(decltype(WebRoute::action));
   RouteTable& changes(decltype(WebRoute::read_fields));
   RouteTable& changes(decltype(WebRoute::read_file));
   RouteTable& calls(Text options = {});

@@ -25,20 +25,6 @@ wire::AdminBody explanation_query(const WebCall& call) {
   return wire::GetExplanation{.name = call.path[1]};
 }
 
-wire::AdminBody job_stop(const WebCall& call) { return wire::StopJobRequest{JobId(call.path[1])}; }
-wire::AdminBody task_kill(const WebCall& call) {
-  return wire::KillTaskRequest{FrameworkId(call.path[1]), TaskId(call.path[2])};
-}
-template <wire::ServiceAction action>
-wire::AdminBody service_action(const WebCall& call) {
-  return wire::ChangeServiceRequest{.name = call.path[1], .action = action};
-}
-template <wire::ScheduleAction action>
-wire::AdminBody schedule_action(const WebCall& call) {
-  return wire::ChangeScheduleRequest{
-      .name = call.path[1], .action = action, .wants_run = action == wire::ScheduleAction::run};
-}
-
 void add_service_routes(RouteTable& table) {
   table.subject("Services");
   table.get("services", "services", "List services")
@@ -68,7 +54,6 @@ void add_service_routes(RouteTable& table) {
 }
 
 void add_deployment_routes(RouteTable& table) {
-  using Action = wire::ServiceAction;
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
     return table.post(path, id, summary)
         .sends(wire::ChangeServiceRequest())
@@ -84,20 +69,15 @@ void add_deployment_routes(RouteTable& table) {
       .body(shape_of<RollbackBody>())
       .takes(force_parameter)
       .returns("DeployedVersion");
-  change("services/{name}/pause", "pause_deployment", "Pause a deployment")
-      .changes(service_action<Action::pause>);
-  change("services/{name}/resume", "resume_deployment", "Resume a deployment")
-      .changes(service_action<Action::resume>);
-  change("services/{name}/promote", "promote", "Promote a canary")
-      .changes(service_action<Action::promote>);
-  change("services/{name}/cancel", "cancel_deployment", "Undo the current deployment")
-      .changes(service_action<Action::cancel>);
+  change("services/{name}/pause", "pause_deployment", "Pause a deployment");
+  change("services/{name}/resume", "resume_deployment", "Resume a deployment");
+  change("services/{name}/promote", "promote", "Promote a canary");
+  change("services/{name}/cancel", "cancel_deployment", "Undo the current deployment");
   change("services/{name}/restart", "restart", "Replace all instances")
       .changes(restart_of_service)
       .takes(force_parameter)
       .returns("DeployedVersion");
-  change("services/{name}/remove", "remove_service", "Remove a service")
-      .changes(service_action<Action::remove>);
+  change("services/{name}/remove", "remove_service", "Remove a service");
 }
 
 void add_job_routes(RouteTable& table) {
@@ -120,7 +100,6 @@ void add_job_routes(RouteTable& table) {
       .calls("stage");
   table.post("jobs/{id}/stop", "stop_job", "Stop a job")
       .sends(wire::StopJobRequest())
-      .changes(job_stop)
       .takes(dry_run_parameter);
   table.post("jobs/{id}/retry", "retry_job", "Retry a batch that has ended")
       .note("Runs again what has not succeeded, and also `stage` with all stages after it.")
@@ -147,7 +126,6 @@ void add_job_routes(RouteTable& table) {
 }
 
 void add_schedule_routes(RouteTable& table) {
-  using Action = wire::ScheduleAction;
   table.subject("Schedules");
   table.get("schedules", "schedules", "List schedules")
       .sends(wire::GetSchedules())
@@ -158,15 +136,12 @@ void add_schedule_routes(RouteTable& table) {
         .sends(wire::ChangeScheduleRequest())
         .takes(dry_run_parameter);
   };
-  change("schedules/{name}/pause", "pause_schedule", "Pause a schedule")
-      .changes(schedule_action<Action::pause>);
-  change("schedules/{name}/resume", "resume_schedule", "Resume a schedule")
-      .changes(schedule_action<Action::resume>);
+  change("schedules/{name}/pause", "pause_schedule", "Pause a schedule");
+  change("schedules/{name}/resume", "resume_schedule", "Resume a schedule");
   change("schedules/{name}/run", "run_schedule", "Start a run now")
-      .changes(schedule_action<Action::run>)
+      .changes(run_of_schedule)
       .returns("Created");
-  change("schedules/{name}/remove", "remove_schedule", "Remove a schedule")
-      .changes(schedule_action<Action::remove>);
+  change("schedules/{name}/remove", "remove_schedule", "Remove a schedule");
 }
 
 void add_task_routes(RouteTable& table) {
@@ -203,8 +178,7 @@ void add_task_routes(RouteTable& table) {
       .takes(sandbox_path)
       .returns("binary");
   table.post("tasks/{framework}/{task}/kill", "kill_task", "Kill a task")
-      .sends(wire::KillTaskRequest())
-      .changes(task_kill);
+      .sends(wire::KillTaskRequest());
   table.post("exec/{task}", "exec", "Run a command in a task")
       .note(
           "`task` is an id, an instance such as db.0, or a job or service with one running task. "
