@@ -61,7 +61,7 @@ class AuditTest(team_cluster.TeamTest):
         rows = self.admin.json("audit", "--limit", 100000)
         self.assertLessEqual({row["position"] for row in before if "bob" not in row["who"]},
                              {row["position"] for row in rows})
-        evicted = max(row.get("last_evicted", 0) for row in rows)
+        evicted = max(row["last_evicted"] or 0 for row in rows)
         for options in ((), ("--limit", 100000), ("--who", "nobody")):
             self.assertIn(f"the last at {evicted};", self.admin("audit", "--after", after, *options).stderr)
             self.assertEqual(self.admin("audit", "--after", evicted, *options).stderr, "")

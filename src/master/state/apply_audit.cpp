@@ -26,6 +26,11 @@ std::string_view audit_author(std::string_view who) {
   return colon != who.npos && who[colon] == ':' ? who.substr(0, colon) : who;
 }
 
+// The leader writes these words into each row that an agent reports.
+bool is_reported_by_agent(std::string_view text) {
+  return text.find(" on agent ") != text.npos || text.find(" on task ") != text.npos;
+}
+
 // Chooses, `count` times, the oldest row of the author who has the most. Of equal authors, the one
 // with the older row loses, so the newest row of the trail comes last.
 std::vector<bool> audit_rows_to_evict(const AuditTrail& trail, std::size_t count) {
@@ -35,7 +40,20 @@ std::vector<bool> audit_rows_to_evict(const AuditTrail& trail, std::size_t count
     ranks.emplace_back(rows_of[audit_author(trail[trail.size() - 1 - age].who)]++, age);
   std::sort(ranks.rbegin(), ranks.rend());
   std::vector<bool> chosen(trail.size());
-  for (std::size_t i = 0; i < count; ++i) chosen[trail.size() - 1 - ranks[i].second] = true;
+  // An agent could name any author, so its rows go first while they fill more than half of the
+  // trail.
+  std::size_t reported = 0;
+  for (const AuditRecord& row : trail) reported += is_reported_by_agent(row.what) ? 1 : 0;
+  for (const bool takes_any : {false, true}) {
+    for (const auto& [rank, age] : ranks) {
+      const std::size_t i = trail.size() - 1 - age;
+      if (count == 0 || (!takes_any && reported <= trail.size() / 2)) break;
+      if (chosen[i] || (!takes_any && !is_reported_by_agent(trail[i].what))) continue;
+      chosen[i] = true;
+      --count;
+      if (!takes_any) --reported;
+    }
+  }
   return chosen;
 }
 

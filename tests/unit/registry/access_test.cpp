@@ -187,6 +187,19 @@ TEST_CASE("of too many tokens those that expire first make room", "[registry][ac
   CHECK_THAT(world.refusal(grant("bob", {"view"})), Contains("1 grants already"));
 }
 
+TEST_CASE("an agent that invents authors cannot flush the audit trail", "[registry][audit]") {
+  World world(RegistryLimits{.audit_kept = 40});
+  world.apply(RaiseFormat{.format = 12});
+  for (int i = 0; i < 10; ++i) world.apply(audited("alice", "change", wall(7), NoChange()));
+
+  for (int i = 0; i < 200; ++i) {
+    world.apply(RecordRefusal{
+        {.at = wall(7), .who = "user" + std::to_string(i), .what = "remove volume v on agent a"}});
+  }
+
+  for (std::size_t i = 0; i < 10; ++i) CHECK(world.state.audit()[i].who == "alice");
+}
+
 TEST_CASE("from format 12, a flood evicts its author's audit rows and marks the gaps",
           "[registry][audit]") {
   const std::uint32_t format = GENERATE(11U, 12U);
