@@ -11,11 +11,24 @@
 #include "node/gateway/authentication.hpp"
 
 namespace cluster::marathon {
+namespace {
+
+// The callbacks of other users need the right for the whole cluster. A URL may contain a secret.
+bool may_use_callback(const ClusterState& state, const Caller& caller, Right right,
+                      const Callback& callback) {
+  return callback.principal == caller.name ||
+         registry::AccessControl(state).allows(caller, right, {});
+}
+
+}  // namespace
 
 void MarathonApi::respond_subscriptions(const Call& call) const {
   const auto callbacks = active_callbacks(parts_.registry.state(), parts_.host.wall_now());
   Json urls = Json::array();
-  for (const Callback& one : callbacks) urls.push_back(one.url);
+  for (const Callback& one : callbacks) {
+    if (may_use_callback(parts_.registry.state(), call.caller, Right::view, one))
+      urls.push_back(one.url);
+  }
   call.reply->respond(answer({{"callbackUrls", std::move(urls)}}));
 }
 
@@ -49,10 +62,15 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
     page["timestamp"] = operators::iso_text(parts_.host.wall_now());
     call->reply->respond(answer(page));
   });
-  const auto edit = [callback, is_new, parts = parts_](std::string_view text) {
+  const auto edit = [callback, is_new, parts = parts_,
+                     caller = call->caller](std::string_view text) -> Result<std::string> {
+    const ClusterState& state = parts.registry.state();
+    const auto active = active_callbacks(state, parts.host.wall_now());
+    const auto known = std::ranges::find(active, callback.url, &Callback::url);
+    if (known != active.end() && !may_use_callback(state, caller, Right::run, *known))
+      return Error{Errc::permission, "another user has subscribed this URL"};
     if (!is_new) return remove_callback(text, callback.url);
     // Callbacks that have ended must not fill the list.
-    const auto active = active_callbacks(parts.registry.state(), parts.host.wall_now());
     return add_callback(callbacks_text(active), callback);
   };
   change_document(parts_,

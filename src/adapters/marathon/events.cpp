@@ -263,7 +263,8 @@ void MarathonEvents::send(const AppEvent& event) {
   for (const std::string& service : event.services) {
     services.push_back(registry::object_of_service(parts_.registry.state(), service));
   }
-  if (!callbacks_.empty()) read_callbacks();  // A token may have expired.
+  if (event.fields.contains("callbackUrl")) services.emplace_back();  // For the whole cluster.
+  if (!callbacks_.empty()) read_callbacks();                          // A token may have expired.
   callbacks_.send(json, [&](const auto& rights) { return may_see(rights, services); });
   for (auto one = listeners_.begin(); one != listeners_.end();) {
     const bool is_wanted =
