@@ -194,6 +194,39 @@ class StreamTest(unittest.TestCase):
         until(lambda: b"visible" in stream.data, 20, "the stream continues")
         self.assertNotIn(b"hidden", stream.data)
 
+    def test_logs_and_commands_say_that_their_right_is_lost(self):
+        token = self.user("narrow")
+        self.cluster("rights", "grant", "narrow", "viewer", check=True)
+        session = self.call("/cluster/v1/exec/web/start", token, {"command": ["sh", "-c", "while echo x; do sleep 0.5; done"]})
+        streams = {"logs": Stream(send(self.master, "/cluster/v1/logs/web?follow", token)),
+                   "exec": Stream(send(self.master, f"/cluster/v1/exec-sessions/{session['id']}/output", token, method="POST"))}
+
+        self.cluster("rights", "revoke", "narrow", "admin", check=True)
+
+        self.assert_end(streams)
+        for stream in streams.values():
+            error = json.loads(stream.data.splitlines()[-1])
+            self.assertEqual((error["code"], error["reason"]["name"]), ("permission", "missing_right"))
+
+    def test_callbacks_belong_to_their_user(self):
+        admin, member = self.user("owner"), self.user("member")
+        self.cluster("rights", "grant", "member", "developer", "--job", "visible", check=True)
+        self.cluster("rights", "revoke", "member", "admin", check=True)
+        events = Stream(send(self.master, "/v2/events", member))
+        url, path = f"http://{self.master}/hook-", "/v2/eventSubscriptions"
+        for name, token in ("owner", admin), ("member", member):
+            self.call(f"{path}?callbackUrl={url}{name}", token, method="POST")
+
+        for method in "POST", "DELETE":
+            with contextlib.closing(send(self.master, f"{path}?callbackUrl={url}owner", member, method=method)) as attempt:
+                self.assertEqual(attempt.getresponse().status, 403)
+        self.assertEqual(self.call(path, member)["callbackUrls"], [url + "member"])
+        self.call(f"{path}?callbackUrl={url}member", admin, method="DELETE")
+        self.assertEqual(self.call(path, admin)["callbackUrls"], [url + "owner"])
+        self.create_app("visible", admin)
+        until(lambda: b"visible" in events.data, 20, "a later event arrives")
+        self.assertNotIn(b"hook-owner", events.data)
+
     def test_callbacks_end_with_their_token_also_after_a_restart(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
         server.events = []

@@ -65,9 +65,11 @@ Op<ExecEvent> ExecChannel::read(Call call) {
   if (!event && is_closed()) co_return exec_closed_error();
   static_cast<void>(co_await close(call));
   if (event) co_return event;
-  co_return Error{Errc::unreachable,
-                  "the connection to the command was lost: " + event.error().message(),
-                  Outcome::maybe};
+  const Error& why = event.error();
+  const bool is_denied = why.code == Errc::permission && why.reason != reasons::permission_unknown;
+  co_return Error{is_denied ? Errc::permission : Errc::unreachable,
+                  "the connection to the command was lost: " + why.message(), Outcome::maybe,
+                  why.reason};
 }
 
 Op<ExecEvent> ExecChannel::receive(Call call) {

@@ -297,7 +297,9 @@ bool is_log_refusal(const Error& error) {
 void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, const Error& error,
                            Time now) {
   const bool is_refused = is_log_refusal(error);
-  if (is_refused && !has_read_) {
+  // The masters may have forgotten whose task an ended one was.
+  const bool has_lost_access = is_refused && error.code == Errc::permission && !task.has_ended;
+  if (has_lost_access || (is_refused && !has_read_)) {
     failure_ = error;
     return;
   }

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "cluster/client/json.hpp"
 #include "master/operator/service.hpp"
 #include "node/gateway/web/response_tables.hpp"
 
@@ -102,9 +103,7 @@ void EventStreams::send(const std::shared_ptr<Stream>& stream, const wire::Admin
   if (changes == nullptr) {  // Another master leads now, or the caller has lost its rights.
     const auto* failed = answer.get_if<wire::Failure>();
     if (failed != nullptr) {
-      std::string why;
-      append_json_string(failed->error.context, why);
-      stream->http->write("event: failure\ndata: {\"error\":" + why + "}\n\n");
+      stream->http->write("event: failure\ndata: " + error_to_json(failed->error) + "\n\n");
     }
     return stream->http->close();
   }
