@@ -93,6 +93,22 @@ class CommandLine(ClusterTest):
         job = self.cluster.submit('name = "odd $(name)"\ncpus = 0.01\ncommand = ["true"]\n')
         self.assertEqual(program("__complete", f"cluster job --dir {self.cluster.directory} odd").stdout, job + "\n")
 
+    def test_completion_of_names_in_a_project(self):
+        self.cluster("projects", "create", "shop", check=True)
+        self.cluster("secrets", "set", "shop~password", input="x", check=True)
+        line = f"cluster secrets remove --dir {self.cluster.directory} "
+        self.assertEqual(program("__complete", line + "sh").stdout, "shop~password\n")
+        self.assertEqual(program("__complete", line + "--project shop pa").stdout, "password\n")
+
+    def test_hints_for_verbs_and_checks(self):
+        for words, text, hint in (("jobs stop x", "", "`cluster kill`"), ("jobs logs x", "", "`cluster logs`"),
+                                  ("services scale x 2", "", "`cluster scale`"), ("services rm x", "", "the subcommands are list"),
+                                  ("deploy --dry-run -", "", "--check"), ("deploy --check -", 'shell = "true"', "cluster submit"),
+                                  ("deploy --check -", 'kind = "service"\nshell = "true"', "needs a `name`")):
+            done = program(*words.split(), input=text)
+            self.assertEqual(done.returncode, 2, words)
+            self.assertIn(hint, done.stderr)
+
     def test_completion_of_stages_and_classes(self):
         self.cluster.submit('name = "staged"\n[[stage]]\nname = "train"\ncpus = 0.01\nshell = "true"\n')
         job = f"--dir {self.cluster.directory} staged"

@@ -315,7 +315,7 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
 Error with_project_hint(const Client& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
   const auto found = client.with_project("").resolve_name(name).get();
-  if (found && *found != name) {
+  if (found && *found != name && *found != error.reason.value("name")) {
     error.context += fmt::format("; project {} has one: write {}", project_of_name(*found), *found);
   } else if (!found && found.error().code == Errc::invalid_argument) {
     error.context += "; " + found.error().context;

@@ -1,5 +1,6 @@
 // Parses the command line, explains what is wrong with it, and runs the command that it names.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -106,8 +107,18 @@ CommandInfo describe_command(const CLI::App& command) {
 std::string unknown_argument(const CLI::App& command, const std::string& word) {
   if (!word.starts_with("-")) {
     const auto commands = names_in(command);
+    // A command such as `services` has taken the verb for a name.
+    const auto& order = command.parse_order();
+    const auto name = std::ranges::find_if(order, &CLI::Option::get_positional);
+    const std::string verb = name == order.end() ? word : (*name)->results().front();
+    if (std::string advice = misplaced_verb(command.get_name(), verb); !advice.empty())
+      return advice;
     if (!commands.empty() && describe_command(command).arguments.empty())
       return unknown_command(word, commands) + node_of(command).about_extra_argument;
+    if (!commands.empty()) {  // The first argument was probably meant as a verb.
+      return fmt::format("'{}' is one argument too many; the subcommands are {}{}", word,
+                         fmt::join(commands, ", "), node_of(command).about_extra_argument);
+    }
     return "'" + word + "' is one argument too many" + node_of(command).about_extra_argument;
   }
   std::vector<std::string> known;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "text.hpp"
@@ -50,6 +51,7 @@ std::string option_for(std::string_view name) {
   static const std::map<std::string_view, std::string_view> others{{"--array", "--set array=1-3"},
                                                                    {"--chdir", "--directory"},
                                                                    {"--cpus-per-task", "--cpus"},
+                                                                   {"--dry-run", "--check"},
                                                                    {"--format", "--json"},
                                                                    {"--gpus", "--resources gpus:1"},
                                                                    {"--gres", "--resources gpus:1"},
@@ -75,8 +77,20 @@ std::string unknown_command(const std::string& word, const std::vector<std::stri
   if (std::ranges::count(known, meant) == 0) meant = verb_for(word);
   if (std::ranges::count(known, meant) == 0) meant = nearest(word, known);
   const bool is_kind = std::ranges::count(known, "list") + std::ranges::count(known, "show") == 2;
-  if (meant.empty() && is_kind) meant = "show " + word;
+  const bool is_verb = !command_for(word).empty() || !verb_for(word).empty();
+  if (meant.empty() && is_kind && !is_verb) meant = "show " + word;
   return "'" + word + "' is no command" + (meant.empty() ? "" : "; did you mean '" + meant + "'?");
+}
+
+std::string misplaced_verb(const std::string& kind, const std::string& word) {
+  static const std::set<std::string> actions{"attach", "cancel",  "deploy", "exec",     "kill",
+                                             "logs",   "outputs", "pause",  "promote",  "restart",
+                                             "result", "resume",  "retry",  "rollback", "run",
+                                             "scale",  "submit",  "top",    "why"};
+  if (kind != "jobs" && kind != "services" && kind != "tasks") return {};
+  const std::string meant = actions.contains(word) ? word : command_for(word);
+  if (!actions.contains(meant) || !verb_for(word).empty()) return {};
+  return "'" + word + "' is no command of " + kind + "; did you mean `cluster " + meant + "`?";
 }
 
 std::string unknown_option(const std::string& word, const std::vector<std::string>& known,

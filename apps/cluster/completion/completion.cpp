@@ -12,6 +12,7 @@
 #include "candidates.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/project_names.hpp"
 #include "contexts.hpp"
 #include "text.hpp"
 
@@ -92,7 +93,8 @@ std::set<std::string> names_in_cluster(const Client& client, Names kind, const s
 }
 
 // Other users choose these names, so a name that needs quotes must not reach the command line.
-bool is_plain_word(const std::string& name) {
+bool is_plain_word(std::string name) {
+  if (!name.starts_with(project_separator)) std::ranges::replace(name, project_separator, '_');
   return shell_word(name) == name && !name.starts_with('-') &&
          name.find_first_of(":=@") == std::string::npos;
 }
@@ -140,7 +142,13 @@ int print_completions(std::string_view line) {
   const auto client = CliClient::open(connection_of(found));
   if (!client) return 0;
   for (const Names kind : found.names) {
-    for (const std::string& name : names_in_cluster(**client, kind, found.given["job"])) {
+    const std::set<std::string> all = names_in_cluster(**client, kind, found.given["job"]);
+    const bool is_one_project = std::ranges::all_of(all, [&](const std::string& name) {
+      return project_of_name(name) == project_of_name(*all.begin());
+    });
+    for (std::string name : all) {
+      if (is_one_project && !name.starts_with(found.prefix))
+        name = std::string(unqualified_name(name));
       if (name.starts_with(found.prefix) && is_plain_word(name)) print_candidate(name);
     }
   }

@@ -21,6 +21,11 @@ int deploy_job_file(const DeployOptions& options) {
   const auto spec =
       read_job_file(options.input.files.front(), options.parameters, options.input.piped);
   if (!spec) return fail(spec.error());
+  if (spec->schedule.times.empty() && spec->kind != JobKind::service) {
+    return fail({Errc::invalid_argument,
+                 "only services are deployed; submit this batch with `cluster submit`"});
+  }
+  if (spec->name.empty()) return fail({Errc::invalid_argument, "the file needs a `name`"});
   if (options.check) {
     if (const auto checked = spec->check(); !checked) return fail(checked.error());
     std::printf("%s\n",
