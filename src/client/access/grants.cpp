@@ -77,9 +77,10 @@ const GrantRecord* find_grant(const std::vector<GrantRecord>& grants, const std:
   return grant == grants.end() ? nullptr : &*grant;
 }
 
-wire::AdminBody request_to_store(const GrantRecord& grant) {
+wire::AdminBody request_to_store(const Call& call, GrantRecord grant) {
   if (grant.rights.empty()) return wire::RemoveGrantRequest{grant.id};
-  return wire::SetGrantRequest{grant};
+  if (call.is_literal()) grant.id.clear();  // The stored receipts of HTTP have its hash without it.
+  return wire::SetGrantRequest{std::move(grant)};
 }
 
 // A grant that was removed has no row, so the note describes it.
@@ -125,7 +126,7 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
       options.expected_revision = stored != nullptr ? registry::revision_of(*stored) : 0;
     }
     const wire::ReceiptWish wish{.call = key.call, .note = note_of(*next), .wants_row = true};
-    const auto done = co_await commit(call, request_to_store(*next), options, wish);
+    const auto done = co_await commit(call, request_to_store(call, *next), options, wish);
     if (!done && done.error().code == Errc::conflict) continue;
     if (auto own = grant_in(done)) co_return *std::move(own);
     if (next->rights.empty()) co_return next;
