@@ -86,7 +86,7 @@ type PermissionOptions struct {
 }
 
 type AuditOptions struct {
-	// Only the latest records that match. Nil: 1000.
+	// The latest records that match; with `after`, the earliest. Nil: 1000.
 	Limit *int       `json:"limit"`
 	Since *time.Time `json:"since"`
 	// Only records after this position.

@@ -62,7 +62,7 @@ std::vector<std::string> audit_texts_of(const wire::StartVolumeOperation& start)
     case Kind::send_changes:
     case Kind::send_backup: return {};
     case Kind::restore_dump: return {with_arguments("(restore dump)", start.command)};
-    case Kind::copy: action = start.replaces ? "copy volume" : "snapshot volume"; break;
+    case Kind::copy: action = "copy volume"; break;
     case Kind::backup:
     case Kind::snapshot_backup:
     case Kind::capture:
@@ -75,7 +75,10 @@ std::vector<std::string> audit_texts_of(const wire::StartVolumeOperation& start)
   }
   std::vector<std::string> texts;
   for (const wire::VolumePart& part : start.parts) {
-    std::string& text = texts.emplace_back(with_arguments(action, {part.volume}));
+    const bool is_snapshot =
+        start.kind == Kind::copy && !start.replaces && part.target.starts_with(part.volume + ".");
+    std::string& text =
+        texts.emplace_back(with_arguments(is_snapshot ? "snapshot volume" : action, {part.volume}));
     if (!part.target.empty()) text = with_arguments(text, {"to", part.target});
   }
   return texts;

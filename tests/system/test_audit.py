@@ -21,8 +21,9 @@ class AuditTest(team_cluster.TeamTest):
             user("volumes", "snapshot", "data", "monday")
             user("volumes", "backup", "data", "data.tar.zst")
             user("volumes", "restore", "--force", "data", "data.tar.zst")
+            user("volumes", "copy", "data", "twin")
             user("volumes", "remove", "data")
-            for action in ("snapshot", "back up", "restore", "remove"):
+            for action in ("snapshot", "copy", "back up", "restore", "remove"):
                 self.assertEqual({row["who"] for row in self.entries(f"{action} volume {prefix}data ")}, {user.name})
 
     def test_each_command_has_one_entry_with_its_token(self):
@@ -38,6 +39,18 @@ class AuditTest(team_cluster.TeamTest):
         self.assertEqual([row["what"].partition(": ")[2] for row in rows],
                          [r"echo 'a b\x0a'"] * 2 + ["echo " + "x" * 295 + "..."])
         self.assertEqual({row["who"] for row in rows}, {f"alice (token {token.split('_')[1]})"})
+
+    def test_denials_of_one_user_do_not_hide_those_of_another(self):
+        for _ in range(30):
+            self.assertEqual(self.bob.http(API + "roles/r/weight", {"weight": 2})[0], 403)
+        self.alice.refused("roles", "r", "--weight", "2")
+
+        until(lambda: self.admin.json("audit", "--refused", "--who", "alice"), 10, "her denial is audited")
+        self.assertLess(len(self.admin.json("audit", "--refused", "--who", "bob")), 30)
+
+    def test_export_continues_with_the_earliest_entries(self):
+        rows = self.admin.json("audit")
+        self.assertEqual(self.admin.json("audit", "--after", rows[0]["position"], "--limit", 2), rows[1:3])
 
     def test_flood_evicts_its_own_entries_and_exports_report_the_gap(self):
         headers = {"Authorization": "Bearer " + self.bob("tokens", "make").stdout.strip(), "X-Cluster-Request": "1",

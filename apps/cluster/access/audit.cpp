@@ -61,7 +61,9 @@ void add_audit(CliCommand program) {
                                          [options] { return cmd_audit(*options); });
   const CliOption json = command.json(options->json);
   command.flag("--json-lines", options->json_lines, "One object on each line").excludes(json);
-  command.number("--limit", options->filter.limit, "At most this many entries, the latest ones")
+  command
+      .number("--limit", options->filter.limit,
+              "At most this many entries: the latest, or with --after the earliest")
       .shows_default();
   command.duration("--since", options->since,
                    "Only entries since this long ago, or since a time; 0s: all",

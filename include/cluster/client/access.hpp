@@ -95,7 +95,7 @@ struct PermissionCheck {
 };
 
 struct AuditOptions {
-  std::uint32_t limit = 1000;  // Only the latest records that match.
+  std::uint32_t limit = 1000;  // The latest records that match; with `after`, the earliest.
   std::optional<WallTime> since{};
   std::uint64_t after = 0;  // Only records after this position.
   std::string who{};        // Only records whose author has this text in the name.

@@ -19,7 +19,7 @@ inline constexpr Name task_token_stale{"task_token_stale"};
 // A job, task, service, schedule, agent, secret or other object does not exist, or is hidden from
 // the caller.
 inline constexpr Kind<2> no_such_object{"no_such_object", "no {kind} {name}"};
-// The job could never run within the limits of `role`, or its class or priority is too high.
+// Its class or priority is too high for `role`, or it does not bound a resource that has a limit.
 inline constexpr Name over_role_limit{"over_role_limit"};
 // The project `project` accepts no changes, because it moves to another cluster or has moved.
 inline constexpr Name project_migrating{"project_migrating"};

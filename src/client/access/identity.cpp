@@ -78,7 +78,7 @@ Op<NewToken> issue_token(Call call, TokenOptions settings, ChangeOptions options
 Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
   wire::GetAudit query{.limit = filter.limit};
   // Matching records may be anywhere in the trail.
-  if (filter.since || filter.only_refused || !filter.who.empty()) {
+  if (filter.after != 0 || filter.since || filter.only_refused || !filter.who.empty()) {
     query.limit = std::numeric_limits<std::uint32_t>::max();
   }
   auto audit = co_await call.ask<wire::AuditRows>(query);
@@ -93,6 +93,8 @@ Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
            row.who.find(filter.who) == std::string::npos ||
            (filter.since && row.at < *filter.since);
   });
+  // An export continues from its last entry, so it must skip none.
+  if (filter.after != 0 && rows.size() > filter.limit) rows.resize(filter.limit);
   if (rows.size() > filter.limit) rows.erase(rows.begin(), rows.end() - filter.limit);
   std::uint64_t previous = filter.after;
   for (AuditRecord& row : rows) {

@@ -1,6 +1,5 @@
 #include "master/operator/audit_writer.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "api/model/format.hpp"
@@ -11,22 +10,19 @@
 namespace cluster::operators {
 namespace {
 
-constexpr std::uint32_t refusals_at_once = 20;
+constexpr int refusals_at_once = 20;
 constexpr Duration time_of_refusal = std::chrono::seconds(10);
 
 }  // namespace
 
 void AuditWriter::refused(const Request& request, const std::string& why, const std::string& what) {
   const Time now = host_.now();
-  if (filled_at_ == Time::min()) {
-    filled_at_ = now;
-    left_ = refusals_at_once;
-  }
-  const auto more = (now - filled_at_) / time_of_refusal;
-  filled_at_ += more * time_of_refusal;
-  left_ = static_cast<std::uint32_t>(std::min<std::int64_t>(refusals_at_once, left_ + more));
-  if (left_ == 0) return;
-  --left_;
+  std::erase_if(busy_until_, [now](const auto& user) { return user.second <= now; });
+  // A user can start any number of tasks, so these count as one.
+  const std::string user = request.caller.workload ? "tasks of jobs" : request.caller.name;
+  Time& until = busy_until_.try_emplace(user, now).first->second;
+  if (until - now > (refusals_at_once - 1) * time_of_refusal) return;
+  until += time_of_refusal;
   write(request, reasons::without_advice(why), what);
 }
 

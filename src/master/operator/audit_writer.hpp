@@ -2,7 +2,7 @@
 // the members, and backups.
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <string>
 
 #include "cluster/log.hpp"
@@ -18,8 +18,8 @@ class AuditWriter {
   AuditWriter(runtime::Host& host, Log& log, const ClusterState& state)
       : host_(host), log_(log), state_(state) {}
 
-  // Records a refused request, unless there were many just now: whoever is refused must not be able
-  // to fill the log. `what` replaces the description of the request's body.
+  // Records a refused request, unless its user had many just now: whoever is refused must not be
+  // able to fill the log. `what` replaces the description of the request's body.
   void refused(const Request&, const std::string& why, const std::string& what = {});
   // Records something that was done, or why it failed.
   void done(const Request&, const std::string& failure);
@@ -30,9 +30,8 @@ class AuditWriter {
   runtime::Host& host_;
   Log& log_;
   const ClusterState& state_;
-  // Each refusal takes one. They come back with the time.
-  std::uint32_t left_ = 0;
-  Time filled_at_ = Time::min();
+  // Each refusal moves its user's time ahead, and is recorded unless that is far in the future.
+  std::map<std::string, Time> busy_until_;
 };
 
 }  // namespace cluster::operators

@@ -265,16 +265,15 @@ void Refusals::record(Timestamp at, const Caller& caller, std::string what, std:
   }
   if (minute_begins_ == Time::min() || minute_begins_ + std::chrono::minutes(1) <= at.now) {
     minute_begins_ = at.now;
-    in_minute_ = 0;
+    in_minute_.clear();
   }
   const std::string key = (is_refusal ? "" : command_mark) + who + "\n" + what;
   const auto known = recent_.find(key);
   const Duration pause = is_refusal ? same_row_interval : command_pause;
   const bool is_repeated = known != recent_.end() && known->second + pause > at.now;
   if (is_repeated && !is_refusal) known->second = at.now;
-  const bool is_too_much = in_minute_ >= rows_per_minute_max || recent_.size() >= recent_max;
-  if (is_repeated || (is_refusal && is_too_much)) return;
-  if (is_refusal) ++in_minute_;
+  if (is_repeated || (is_refusal && recent_.size() >= recent_max)) return;
+  if (is_refusal && ++in_minute_[caller.workload ? "" : caller.name] > rows_per_minute_max) return;
   recent_[key] = at.now;
   effects.propose(RecordRefusal{.row = {.at = at.wall,
                                         .who = who,

@@ -35,7 +35,7 @@ class Refusals {
   const Parts& parts_;
   std::map<std::string, Time> recent_;  // When each caller and request was recorded last.
   Time minute_begins_ = Time::min();
-  std::size_t in_minute_ = 0;
+  std::map<std::string, std::size_t> in_minute_;  // By user.
 };
 
 }  // namespace cluster::master

@@ -362,7 +362,7 @@ class SecretsCalls(SyncCaller):
     ) -> list[api.AuditEntry]:
         """Lists who changed what, and what was refused, from the oldest record to the newest.
 
-        `limit`: Only the latest records that match.
+        `limit`: The latest records that match; with `after`, the earliest.
         `after`: Only records after this position.
         `who`: Only records whose author has this text in the name.
         """

@@ -73,7 +73,7 @@ static void describe(Type& type, const PermissionOptions& plain) {
 
 static void describe(Type& type, const AuditOptions& plain) {
   set_record(type, "AuditOptions", "");
-  add(type, plain.limit, "limit", "Only the latest records that match.");
+  add(type, plain.limit, "limit", "The latest records that match; with `after`, the earliest.");
   add(type, plain.since, "since", "");
   add(type, plain.after, "after", "Only records after this position.");
   add(type, plain.who, "who", "Only records whose author has this text in the name.");
