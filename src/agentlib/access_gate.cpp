@@ -16,7 +16,7 @@ namespace {
 constexpr Duration verdict_lifetime = std::chrono::seconds(3);
 constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::size_t known_max = 1000;
-constexpr std::size_t unsent_reports_max = 1000;
+constexpr std::size_t unconfirmed_reports_max = 5000;
 constexpr std::size_t access_query_size_max = 16u << 10;
 constexpr const char* undecided_refusal =
     "this agent cannot ask the leading master for your permissions: ";
@@ -139,8 +139,9 @@ void AccessGate::report(wire::AccessQuery query) {
   if (query.caller.token.size() > access_query_size_max) query.caller.token.clear();
   query.id = ++last_id_;
   query.is_filter = true;  // Older masters take it for a question, and must record no refusal.
-  if (!master_.ask(query) && unsent_reports_.size() < unsent_reports_max)
-    unsent_reports_.push_back(std::move(query));
+  master_.ask(query);
+  if (unconfirmed_reports_.size() < unconfirmed_reports_max)
+    unconfirmed_reports_.emplace(last_id_, std::move(query));
 }
 
 // A question without an id only asks whether there are permissions.
@@ -148,7 +149,7 @@ void AccessGate::on_registration(bool is_registered) {
   is_told_ = false;
   if (is_registered) {
     master_.ask({});
-    for (wire::AccessQuery& query : std::exchange(unsent_reports_, {})) report(std::move(query));
+    for (auto& [id, query] : std::exchange(unconfirmed_reports_, {})) report(std::move(query));
   } else {
     give_up(time_never);
   }
@@ -161,6 +162,7 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
     is_told_ = true;
     removed_members_ = verdict.removed_members;
   }
+  unconfirmed_reports_.erase(verdict.id);
   const auto open = open_.extract(verdict.id);
   if (!open) return;
   const bool is_unverified =

@@ -49,8 +49,8 @@ class AccessGate {
   void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
   // True if the caller was refused only because no master has answered.
   static bool is_undecided(const std::string& refusal);
-  // Sends the `change` of an admitted request to the audit trail, without waiting. While there is
-  // no leader, a limited number of reports is kept for the next one.
+  // Sends the `change` of an admitted request to the audit trail, without waiting. It is repeated
+  // after each registration until a leader confirms it, unless too many are unconfirmed.
   void report(wire::AccessQuery);
 
   // The agent has registered with a master, or lost it.
@@ -86,7 +86,7 @@ class AccessGate {
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Open> open_;  // Questions without an answer.
   std::map<std::string, Known> known_;
-  std::vector<wire::AccessQuery> unsent_reports_;
+  std::map<std::uint64_t, wire::AccessQuery> unconfirmed_reports_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };

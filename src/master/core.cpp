@@ -112,9 +112,7 @@ void Core::on(Timestamp at, SessionId id, const wire::AgentMessage& message, Eff
   } else if (const auto* data = message.get_if<wire::AgentExecutorMessage>(); data && agent) {
     parts_.frameworks.on(agent, *data, effects);
   } else if (const auto* question = message.get_if<wire::AccessQuery>(); question && agent) {
-    const wire::AccessVerdict verdict = decide(at, parts_, agent, *question, effects);
-    parts_.agents.on_verdict(agent, verdict);
-    effects.send(id, wire::AgentMessage(verdict));
+    answer_access_query(at, parts_, id, agent, *question, effects);
   } else if (const auto* removal = message.get_if<wire::VolumeRemoval>(); removal && agent) {
     parts_.operations.on(at, agent, *removal, effects);
   } else if (const auto* report = message.get_if<wire::DiskReport>(); report && agent) {

@@ -1,6 +1,7 @@
 #include "master/parts/access.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/model/caller.hpp"
@@ -9,6 +10,7 @@
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
+#include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
@@ -144,44 +146,36 @@ bool copies_for_move(const ClusterState& state, const Caller& caller, const Agen
          may_be_agent(caller, move->to);
 }
 
-// Records a change that an agent reports, or else the use of the right `exec`. On a cluster without
-// grants, or after a delay, the caller's token may not be valid.
-void record_admitted(Timestamp at, const Parts& parts, const AgentId& agent, const Caller& shown,
-                     const wire::AccessQuery& question, Effects& effects) {
-  if (!shown.token.empty() && is_same_token(shown.token, parts.options.own_token)) return;
+Caller shown_caller(const Parts& parts, const AgentId& agent, const wire::AccessQuery& question) {
+  Caller shown = question.caller;
+  shown.is_trusted = false;  // An agent does not ask about masters.
+  const Delegations& delegations = *parts.options.delegations;
+  // The key names the agent, so that one agent cannot use its token at another.
+  const auto found = delegations.find(shown.token + '@' + agent.value());
+  return found == delegations.end() ? shown : found->second;
+}
+
+// Returns the caller with its name in the audit trail, or nothing for this master's own work. On a
+// cluster without grants, or after a delay, the caller's token may not be valid.
+std::optional<Caller> audited_caller(Timestamp at, const Parts& parts, const Caller& shown) {
+  if (!shown.token.empty() && is_same_token(shown.token, parts.options.own_token)) return {};
   const auto identified = identify(parts.state, parts.options, shown, at.wall);
   Caller who = identified ? *identified : shown;
   if (who.name.empty()) who.name = who.from;
   if (const auto token = registry::parse_token(shown.token); token && identified && !who.workload)
     who.name += " (token " + std::string(token->id) + ")";
-  if (question.change.empty())
-    return parts.refusals.record(at, who, text_of(question, agent), "", effects);
-  if (parts.state.format() < registry::format_of_refusals) return;
-  const std::string change = question.change.substr(0, reported_change_size_max);
-  const std::string what = question.task.empty() ? change + " on agent " + agent.value()
-                                                 : text_of(question, agent) + ": " + change;
-  effects.propose(
-      RecordRefusal{.row = {.at = at.wall, .who = who.name, .what = what, .from = who.from}});
+  return who;
 }
 
-}  // namespace
-
-// Without TLS nobody can show a certificate, and every claim is believed.
-std::string refusal_of_agent(const ClusterState& state, const SessionPeer& peer,
-                             const AgentId& agent) {
-  if (!peer.has_certificate || peer.caller.is_trusted ||
-      !registry::AccessControl(state).is_enforced()) {
-    return "";
-  }
-  std::string_view name = peer.caller.name;
-  if (!name.starts_with(agent_principal)) {
-    return "its certificate is not that of an agent; `cluster certs agent` makes one";
-  }
-  name.remove_prefix(agent_principal.size());
-  if (!may_be_agent(peer.caller, agent.value())) {
-    return "its certificate belongs to agent " + std::string(name) + ", not to " + agent.value();
-  }
-  return "";
+// Returns nothing if the reported change gets no row.
+std::optional<AuditRecord> row_of_report(Timestamp at, const Parts& parts, const AgentId& agent,
+                                         const wire::AccessQuery& report) {
+  const auto who = audited_caller(at, parts, shown_caller(parts, agent, report));
+  if (!who || parts.state.format() < registry::format_of_refusals) return {};
+  const std::string change = report.change.substr(0, reported_change_size_max);
+  const std::string what = report.task.empty() ? change + " on agent " + agent.value()
+                                               : text_of(report, agent) + ": " + change;
+  return AuditRecord{.at = at.wall, .who = who->name, .what = what, .from = who->from};
 }
 
 wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agent,
@@ -190,21 +184,12 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   wire::AccessVerdict verdict{.id = question.id, .is_enforced = access.is_enforced()};
   // Without an id, the agent only asks whether there are permissions.
   if (question.id == 0) return verdict;
-  Caller shown = question.caller;
-  shown.is_trusted = false;  // An agent does not ask about masters.
-  const Delegations& delegations = *parts.options.delegations;
-  // The key names the agent, so that one agent cannot use its token at another.
-  if (const auto found = delegations.find(shown.token + '@' + agent.value());
-      found != delegations.end()) {
-    shown = found->second;
-  }
-  if (!question.change.empty()) {
-    record_admitted(at, parts, agent, shown, question, effects);
-    return verdict;
-  }
+  const Caller shown = shown_caller(parts, agent, question);
   const auto record_command = [&](const Caller& who) {
     if (question.right != Right::exec || question.task.empty() || who.is_trusted) return;
-    if (!question.is_reported) record_admitted(at, parts, agent, shown, question, effects);
+    if (question.is_reported) return;
+    if (const auto author = audited_caller(at, parts, shown))
+      parts.refusals.record(at, *author, text_of(question, agent), "", effects);
   };
   verdict.is_verified = needs_verification(shown);
   if (!verdict.is_enforced && !verdict.is_verified) {
@@ -244,6 +229,45 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
     record_command(*caller);
   }
   return verdict;
+}
+
+}  // namespace
+
+// Without TLS nobody can show a certificate, and every claim is believed.
+std::string refusal_of_agent(const ClusterState& state, const SessionPeer& peer,
+                             const AgentId& agent) {
+  if (!peer.has_certificate || peer.caller.is_trusted ||
+      !registry::AccessControl(state).is_enforced()) {
+    return "";
+  }
+  std::string_view name = peer.caller.name;
+  if (!name.starts_with(agent_principal)) {
+    return "its certificate is not that of an agent; `cluster certs agent` makes one";
+  }
+  name.remove_prefix(agent_principal.size());
+  if (!may_be_agent(peer.caller, agent.value())) {
+    return "its certificate belongs to agent " + std::string(name) + ", not to " + agent.value();
+  }
+  return "";
+}
+
+void answer_access_query(Timestamp at, const Parts& parts, SessionId session, const AgentId& agent,
+                         const wire::AccessQuery& question, Effects& effects) {
+  const auto send = [&parts, session, agent](const wire::AccessVerdict& verdict, Effects& out) {
+    parts.agents.on_verdict(agent, verdict);
+    out.send(session, wire::AgentMessage(verdict));
+  };
+  if (question.change.empty()) return send(decide(at, parts, agent, question, effects), effects);
+  // The agent repeats an unconfirmed report to the next leader.
+  const auto confirm = [&parts, session, agent, send, id = question.id](
+                           Timestamp, const Result<void>& result, Effects& out) {
+    if (!result && result.error().outcome == Outcome::maybe) return;
+    if (parts.agents.session_of(agent) != session) return;
+    send({.id = id, .is_enforced = registry::AccessControl(parts.state).is_enforced()}, out);
+  };
+  auto row = row_of_report(at, parts, agent, question);
+  if (!row) return confirm(at, {}, effects);
+  effects.propose(RecordRefusal{.row = *std::move(row)}, confirm);
 }
 
 // An empty `why` means that somebody runs a command in a task, which was allowed. This is called

@@ -18,9 +18,10 @@ Result<Caller> identify(const ClusterState&, const MasterOptions&, Caller, WallT
 // Returns why the other end of the session may not be this agent; "" if it may.
 std::string refusal_of_agent(const ClusterState&, const SessionPeer&, const AgentId&);
 
-// Answers an agent that asks whether somebody may do something with one of its tasks.
-wire::AccessVerdict decide(Timestamp, const Parts&, const AgentId&, const wire::AccessQuery&,
-                           Effects&);
+// Answers an agent that asks whether somebody may do something with one of its tasks. A report of
+// a change is answered once it is in the audit trail.
+void answer_access_query(Timestamp, const Parts&, SessionId, const AgentId&,
+                         const wire::AccessQuery&, Effects&);
 
 // Counts refused requests and records them in the audit trail. The number of rows is limited, so
 // that nobody can push all others out.

@@ -115,13 +115,17 @@ TEST_CASE("without permissions, an agent only tells its master of commands in ta
   });
 }
 
-TEST_CASE("an agent keeps reports of changes for the next leader", "[agentlib][audit]") {
-  GateWorld::run([](GateWorld& world) {
-    world.has_master = false;
+TEST_CASE("an agent repeats a report of a change until a leader confirms it", "[agentlib][audit]") {
+  const bool has_silent_leader = GENERATE(false, true);
+  GateWorld::run([&](GateWorld& world) {
+    world.has_master = has_silent_leader;
     world.gate.report({.caller = bob, .change = "remove volume v"});
+    world.gate.on_registration(false);
+    world.questions.clear();
 
     world.has_master = true;
     world.gate.on_registration(true);
+    world.answer(true);
     world.gate.on_registration(true);
 
     REQUIRE(world.questions.size() == 3);

@@ -452,6 +452,18 @@ TEST_CASE("each change that an agent reports is audited without permissions too"
   CHECK(world.state.audit()[1].what == "remove volume v on agent a");
 }
 
+TEST_CASE("an agent's report is confirmed only when it is in the audit trail", "[master][audit]") {
+  World world;
+  world.apply(RaiseFormat{.format = 8});
+  const SessionId agent = world.agent("a");
+
+  world.agent_says(agent, wire::AccessQuery{.id = 5, .change = "remove volume v"});
+  CHECK(world.heard<wire::AccessVerdict>(agent).empty());
+  world.apply_all();
+
+  CHECK(world.heard<wire::AccessVerdict>(agent) == std::vector<wire::AccessVerdict>{{.id = 5}});
+}
+
 TEST_CASE("an agent that has asked is told when permissions begin and end", "[master][access]") {
   World world;
   world.apply(RaiseFormat{.format = 8});
