@@ -182,6 +182,16 @@ class StreamTest(unittest.TestCase):
             with self.subTest(name=name, path=path), contextlib.closing(poll):
                 self.assertIn(poll.getresponse().status, (200,) if name == "kept" else (401, 403))
 
+    def test_a_waiting_request_is_denied_after_its_grant_was_narrowed(self):
+        token = self.user("narrow")
+        self.cluster("rights", "grant", "narrow", "admin", "--role", "other", check=True)
+        revision = self.call("/cluster/v1/keys", token)["revision"]
+        with contextlib.closing(send(self.master, f"/cluster/v1/key-changes?after={revision}&wait=60", token)) as poll:
+            self.cluster("rights", "revoke", "narrow", "admin", check=True)
+            program("kv", "put", "--dir", self.cluster.directory, "key", "new", check=True)
+
+            self.assertEqual(poll.getresponse().status, 403)
+
     def test_a_narrower_grant_applies_to_an_open_stream_at_once(self):
         token, admin = self.user("narrow"), self.user("kept")
         self.cluster("rights", "grant", "narrow", "view", "--job", "visible", check=True)

@@ -78,16 +78,6 @@ std::vector<Endpoint> master_listeners(Service& service, const std::vector<Peer>
   return endpoints;
 }
 
-// Returns the rights that the caller has for anything at all.
-Rights held_rights(const ClusterState& state, const Caller& caller) {
-  const registry::CallerRights rights = registry::AccessControl(state).rights_of(caller);
-  Rights held;
-  for (std::size_t i = 0; i < right_count; ++i) {
-    if (rights.allows_some(static_cast<Right>(i))) held.add(static_cast<Right>(i));
-  }
-  return held;
-}
-
 // A query that waits for news must not get those from after its sender has lost access. The
 // request is admitted, and `sender` still has its token.
 Reply checked_after_wait(runtime::Host& host, const ServiceParts& parts,
@@ -95,12 +85,13 @@ Reply checked_after_wait(runtime::Host& host, const ServiceParts& parts,
                          const Request& request, Reply reply) {
   if (sender.token.empty() && (sender.is_trusted || is_agent(sender))) return reply;
   if (!wire::describe_request(request.body).is_waiting_query()) return reply;
-  const Rights before = held_rights(parts.registry.state(), request.caller);
+  const auto before = registry::AccessControl(parts.registry.state()).rights_of(request.caller);
   auto conclude = lifeline.guard([&parts, sender, request, before, reply](wire::AdminBody news) {
     const ClusterState& state = parts.registry.state();
     const auto caller = parts.master.identify(sender);
     // The news may be that the object is gone, and then no grant for its role would cover it.
-    if (caller && held_rights(state, *caller) == before) return reply(std::move(news));
+    if (caller && registry::AccessControl(state).rights_of(*caller).has_same_grants(before))
+      return reply(std::move(news));
     Request again = request;
     const auto admitted = admit(again, caller, state);
     reply(admitted ? std::move(news) : wire::Failure{admitted.error()});

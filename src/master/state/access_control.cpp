@@ -98,6 +98,11 @@ CallerRights CallerRights::within(std::string project) const {
   return rights;
 }
 
+bool CallerRights::has_same_grants(const CallerRights& other) const {
+  return has_everything_ == other.has_everything_ &&
+         std::ranges::equal(parts_, other.parts_, {}, &Part::grant, &Part::grant);
+}
+
 bool CallerRights::allows(Right right, const AccessObject& object) const {
   if (caller_.workload && !is_in_scope(*caller_.workload, right, object)) return false;
   if (!project_.empty() && (object.job.empty() || !is_in_project(project_, object.job)))

@@ -35,6 +35,8 @@ class CallerRights {
   const Caller& caller() const { return caller_; }
   // Returns the rights without those for objects outside this project. Empty: all of them.
   CallerRights within(std::string project) const;
+  // True if both come from the same grants, with the same scopes.
+  bool has_same_grants(const CallerRights&) const;
 
  private:
   friend class AccessControl;
