@@ -80,4 +80,10 @@ bool is_option_name(std::string_view name) {
   return names.contains(plain_option_name(name));
 }
 
+bool is_query_option_name(std::string_view name) {
+  static const std::set<std::string> harmless{"format",  "json",  "nocache",
+                                              "timeout", "token", "verbose"};
+  return is_option_name(name) && !harmless.contains(plain_option_name(name));
+}
+
 }  // namespace cluster::gateway

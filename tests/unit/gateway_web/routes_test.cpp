@@ -141,6 +141,31 @@ TEST_CASE("a change obeys or refuses the options of all calls", "[gateway][route
   }
 }
 
+TEST_CASE("a query refuses the options that it lacks, and warns of other names",
+          "[gateway][routes]") {
+  for (const WebRoute& route : web_routes()) {
+    if (route.method != "GET" || route.is_list || route.response == "redirect") continue;
+    CAPTURE(route.id);
+    std::string target = std::string(route.path) + "?";
+    for (const RouteParameter& one : route.parameters) {
+      if (one.is_required) target += std::string(one.name) + "=1&";
+    }
+    std::string warning;
+    const auto route_for = [&](const char* query) {
+      WebCall call{.path = route_words(route.path, '/')};
+      call.request = {.method = "GET", .target = target + query};
+      http::split_target(call.request);
+      return find_route(call, &warning);
+    };
+
+    const auto refused = route_for("witness=1");
+    REQUIRE_FALSE(refused);
+    CHECK_THAT(refused.error().context, Catch::Contains("has no parameter 'witness'"));
+    CHECK(route_for("_=1&json&nocache=2&t=3"));
+    CHECK(warning == "unknown parameters are ignored: _, json, nocache, t");
+  }
+}
+
 TEST_CASE("a warning names the ignored parameters", "[gateway][routes]") {
   const auto warning_for = [](const std::string& query) {
     WebCall call{.path = {"services", "web", "scale"}};

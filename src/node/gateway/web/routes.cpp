@@ -49,7 +49,8 @@ const WebRoute* record_route_of(const WebRoute& query) {
 
 Result<void> check_record_query(const WebRoute& route, const WebCall& call) {
   for (const auto& [name, value] : call.request.parameters) {
-    if (std::ranges::count(route.parameters, name, &RouteParameter::name) == 0)
+    if (!name.starts_with('_') &&
+        std::ranges::count(route.parameters, name, &RouteParameter::name) == 0)
       return Error{Errc::invalid_argument, "form=record cannot be combined with " + name};
   }
   return {};
@@ -73,10 +74,10 @@ std::vector<WebRoute> make_routes() {
 }
 
 Result<void> check_parameters(const WebRoute& route, const WebCall& call, std::string* warning) {
-  // Lists check theirs against their columns, and the UI's other queries ignore unknown ones.
-  if (call.is_get() && !route.uses_client()) return {};
-  http::KnownParameters known{.misplaced = {project_parameter.name}};
-  if (!call.is_get()) known.is_option = is_option_name;
+  // Lists check theirs against their columns, and a provider adds its own to a login.
+  if (route.is_list || route.response == "redirect") return {};
+  http::KnownParameters known{.misplaced = {project_parameter.name},
+                              .is_option = call.is_get() ? is_query_option_name : is_option_name};
   for (const RouteParameter& one : route.parameters) {
     (one.type == "boolean" ? known.flags : known.strings).push_back(one.name);
     if (const std::string name(one.name); one.is_required && call.parameter(name).empty()) {
