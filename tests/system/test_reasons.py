@@ -27,6 +27,26 @@ class ReasonsTest(team_cluster.TeamTest):
         self.assertEqual(self.error_of(self.admin, "jobs", "--token", "cluster_1_2")["reason"]["name"], "invalid_token")
         self.assertNotIn("{", self.admin.refused("services", "show", "web"))
 
+    def test_an_error_keeps_its_reason_when_a_step_adds_words(self):
+        maker = self.invite("maker", "permissions", "developer")
+        error = self.error_of(maker, "teams", "create", "crew", "--limit", "cpus:1")
+        self.assertIn("is incomplete", error["error"])
+        self.assertEqual((error["reason"]["name"], error["reason"]["values"]["right"]), ("missing_right", "agents"))
+
+    def test_each_way_to_exceed_a_limit_has_the_same_reason(self):
+        job = {"role": "tight", "cpus": 0, "mem": 16, "shell": "exec sleep 600"}
+        files = {"service": job | {"name": "grows", "kind": "service", "instances": 0},
+                 "schedule": job | {"name": "later", "schedule": "0 0 30 1 *"}}
+        for file in files.values():
+            self.assertEqual(self.admin.http(API + "services", file)[0], 200)
+        self.admin("quota", "set", "tight", "--limit", "cpus:1", "--priority-max", "1")
+
+        for path, body in (("jobs", job | {"name": "new", "priority": 2}), ("services/grows/scale", {"instances": 1}),
+                           ("schedules/later/run", {})):
+            with self.subTest(path):
+                reason = json.loads(self.admin.http(API + path, body)[1])["reason"]
+                self.assertEqual(reason, {"name": "over_role_limit", "values": {"role": "tight"}})
+
     def test_tasks_say_why_they_wait_or_could_not_start(self):
         self.admin("quota", "set", "small", "--limit", "cpus:0.1")
         cases = [({"cpus": 9000, "mem": 1}, "no_agent_fits", {"needs": "cpus:9000;mem:1"}),

@@ -52,6 +52,9 @@ TypedReason of_error(const Error& error) {
       if (has(text, "cannot ask the leading master")) return make(permission_unknown);
       if (text.ends_with("its key was replaced; read its file again"))
         return make(task_token_stale);
+      if (has(text, "this is no token of") || has(text, "the token is not known") ||
+          (has(text, "the token ") && text.ends_with(" has expired")))
+        return make(invalid_token);
       if (!has(text, "the right \"")) return {};
       return make(missing_right, {{"right", after(text, "the right \"", "\"")}});
     case Errc::unsupported:
@@ -66,6 +69,12 @@ TypedReason of_error(const Error& error) {
       if (text.ends_with("the task's files are not kept any more")) return make(outputs_removed);
       return has(text, "closed the session") ? make(session_closed) : TypedReason();
   }
+}
+
+Error denial_error(std::string denial) {
+  Error error{Errc::permission, std::move(denial)};
+  error.reason = of_error(error);
+  return error;
 }
 
 TypedReason of_waiting_task(Text why) {

@@ -11,6 +11,8 @@
 namespace cluster::reasons {
 
 TypedReason of_error(const Error&);  // Returns its own reason, if it has one.
+// Returns the error for a response that has a denial as a sentence.
+Error denial_error(std::string denial);
 TypedReason of_waiting_task(std::string_view why);
 // `word` and `message` are those of a `TaskStatus`.
 TypedReason of_status(std::string_view word, std::string_view message);

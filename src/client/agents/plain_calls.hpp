@@ -17,7 +17,8 @@ inline Op<void> apply_change(Call call, wire::AdminBody request, ChangeOptions o
 
 // Returns the error of a call whose change was applied, but whose result could not be read.
 inline Error unreadable_result(const Error& error) {
-  return {error.code, "cannot read the result of the change: " + error.context, Outcome::maybe};
+  return {error.code, "cannot read the result of the change: " + error.context, Outcome::maybe,
+          error.reason};
 }
 
 template <class Row>

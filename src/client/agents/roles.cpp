@@ -82,7 +82,7 @@ Op<void> reset_role(Call call, std::string name, ChangeOptions options) {
   if (done) co_return done;
   co_return Error{done.error().code,
                   "the quota is removed, but not the weight: " + done.error().context,
-                  Outcome::maybe};
+                  Outcome::maybe, done.error().reason};
 }
 
 Result<wire::AdminBody> weight_request(const RoleInfo& role) {

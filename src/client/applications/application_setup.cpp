@@ -124,7 +124,8 @@ Result<void> build_application_images(ApplicationRun& run) {
     show("building its image");
     if (job.build->name.empty()) job.build->name = job.spec.name;
     const auto built = build_image(run.call, *job.build, {.on_output = show});
-    if (!built) return Error{built.error().code, job.spec.name + ": " + built.error().context};
+    if (!built)
+      return reasons::reworded(built.error(), job.spec.name + ": " + built.error().context);
     for (StageSpec& stage : job.spec.stages)
       by_tag[std::exchange(stage.settings.image, built->image)] = built->image;
   }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/reasons/statement.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_order.hpp"
@@ -63,7 +64,7 @@ Result<void> ApplicationSpec::check() const {
   for (const ApplicationJob& job : jobs) {
     const auto checked = calls::check_application_job(job, project);
     if (!checked)
-      return Error{checked.error().code, job.spec.name + ": " + checked.error().context};
+      return reasons::reworded(checked.error(), job.spec.name + ": " + checked.error().context);
   }
   for (const auto& [name, value] : secrets) {
     if (auto checked = check_secret_name(name); !checked) return checked;

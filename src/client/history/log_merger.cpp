@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/history/history_agents.hpp"
 #include "cluster/text.hpp"
 
@@ -148,7 +149,7 @@ void LogMerger::on_response(const Request& request, const Result<wire::AdminBody
 
 void LogMerger::on_matches(const Agent& agent, Output& output, const wire::LogMatches& matches) {
   const wire::LoggedTask& task = output.cursor.source;
-  if (matches.is_refused) refusal_ = Error{Errc::permission, matches.problem};
+  if (matches.is_refused) refusal_ = reasons::denial_error(matches.problem);
   has_read_ = has_read_ || !matches.is_refused;
   const bool is_repeated =
       matches.is_refused && output.cursor.standard_error && options_.standard_output;

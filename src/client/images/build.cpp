@@ -43,7 +43,8 @@ Result<void> store_image(const Call& call, const std::string& layout, const Buil
       return call.ask_agent<wire::AdminBody>({peer.id, peer.endpoint}, request).get();
     });
     if (!sent) {
-      error = {sent.error().code, "agent " + peer.id.value() + ": " + sent.error().context};
+      error =
+          reasons::reworded(sent.error(), "agent " + peer.id.value() + ": " + sent.error().context);
       continue;
     }
     built.sent_bytes += *sent;

@@ -11,6 +11,7 @@
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
 #include "client/transfers/outputs.hpp"
@@ -26,7 +27,7 @@ Op<JobRecord> find_job_to_read(Call call, std::string name, std::string stage) {
   const wire::CheckAccess check{.right = Right::output, .object = {.job = job->spec.id.value()}};
   const auto access = co_await call.ask<wire::AccessAnswer>(check);
   if (!access) co_return access.error();
-  if (!access->refusal.empty()) co_return Error{Errc::permission, access->refusal};
+  if (!access->refusal.empty()) co_return reasons::denial_error(access->refusal);
   if (stage.empty()) co_return job;
   if (const auto found = find_stage(job->spec, stage); !found) co_return found.error();
   co_return job;

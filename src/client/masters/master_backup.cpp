@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/wire/file_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
 #include "replog/recovery/stream_file.hpp"
@@ -96,8 +97,8 @@ Result<void> write_master_backup(const Call& call, const std::string& path, Mast
         return (*file)->finish();
       }
       if (auto ended = call.ended()) return *ended;
-      last = Error{head.error().code,
-                   fmt::format("master {}: {}", to_string(master), head.error().context)};
+      last = reasons::reworded(
+          head.error(), fmt::format("master {}: {}", to_string(master), head.error().context));
       if (last.code == Errc::storage) return last;
       if (last.code != Errc::truncated && last.code != Errc::not_found) break;
     }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/image_pins.hpp"
+#include "base/reasons/statement.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -63,9 +64,9 @@ Result<bool> MigrationCoordinator::advance() {
   Result<void> known = read(target_);
   if (known) known = read(source_);
   if (!known && target_.state() == receiving && !is_return_) {
-    return Error{known.error().code,
-                 known.error().context + "; if the source is lost, `cluster migrate " +
-                     order_.project + " --take-over` in the target starts the project there"};
+    return reasons::reworded(
+        known.error(), known.error().context + "; if the source is lost, `cluster migrate " +
+                           order_.project + " --take-over` in the target starts the project there");
   }
   if (known) known = check_peer();
   if (!known) return known.error();

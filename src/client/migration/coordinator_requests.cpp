@@ -10,6 +10,7 @@
 #include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/wire/member_messages.hpp"
+#include "base/reasons/statement.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
@@ -24,7 +25,7 @@ std::string mebibytes_text(std::uint64_t bytes) {
 Result<void> MigrationCoordinator::read(Side& side, bool is_urgent) {
   const auto failure = [&](const Error& error) {
     side = {.site = side.site};
-    return Error{error.code, name_of(side) + ": " + error.context};
+    return reasons::reworded(error, name_of(side) + ": " + error.context);
   };
   if (side.cluster.empty()) {
     const auto status =
@@ -70,7 +71,8 @@ bool MigrationCoordinator::has_target_started() const {
 Result<wire::ProjectReport> MigrationCoordinator::describe(Side& side, bool with_secrets) {
   auto report = admin::expect<wire::ProjectReport>(
       side.site->ask(wire::DescribeProject{order_.project, with_secrets}, false));
-  if (!report) return Error{report.error().code, name_of(side) + ": " + report.error().context};
+  if (!report)
+    return reasons::reworded(report.error(), name_of(side) + ": " + report.error().context);
   if (report->migration.revision != side.revision)
     return Error{Errc::conflict, "the migration has changed meanwhile"};
   if (report->absent.empty()) return report;
@@ -128,8 +130,9 @@ Result<void> MigrationCoordinator::change_volume(Side& side, const std::string& 
   for (;;) {
     const auto response = side.site->ask_agent(agent, request);
     if (!response) {
-      return Error{response.error().code, fmt::format("volume {} on agent {}: {}", request.name,
-                                                      agent, response.error().context)};
+      return reasons::reworded(
+          response.error(),
+          fmt::format("volume {} on agent {}: {}", request.name, agent, response.error().context));
     }
     const auto* progress = response->get_if<wire::VolumeProgress>();
     if (progress == nullptr || progress->is_done) return {};

@@ -9,6 +9,7 @@
 #include "api/model/project.hpp"
 #include "api/pki/token.hpp"
 #include "api/wire/access_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/steps/on_thread.hpp"
 
 namespace cluster::calls {
@@ -35,7 +36,7 @@ std::string problem_of_team(const std::string& name, const TeamOptions& team) {
 Result<void> check_team_founder(const Client& client) {
   const auto check = client.check_permission("permissions").get();
   if (!check) return check.error();
-  if (!check->is_allowed) return Error{Errc::permission, check->reason};
+  if (!check->is_allowed) return reasons::denial_error(check->reason);
   if (check->is_enforced) return {};
   return Error{Errc::failed,
                "permissions are off, so nothing would limit a team; first run `cluster rights "
@@ -104,7 +105,7 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
   const auto incomplete = [&](const Error& error) {
     return Error{error.code,
                  error.context + "; team " + name + " is incomplete until you create it again",
-                 Outcome::maybe};
+                 Outcome::maybe, error.reason};
   };
   if (team.limit || team.guarantee) {
     const QuotaChange quota{.guarantee = team.guarantee, .limit = team.limit};

@@ -10,6 +10,7 @@
 #include "api/wire/access_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/masters/reports.hpp"
 #include "client/recovery/machine_finder.hpp"
 #include "client/steps/call_host.hpp"
@@ -56,7 +57,7 @@ class MachineReplacer {
     for (const Right right : {Right::agents, Right::view}) {
       const auto access = call_.ask<wire::AccessAnswer>(wire::CheckAccess{.right = right}).get();
       if (!access) return access.error();
-      if (!access->refusal.empty()) return Error{Errc::permission, access->refusal};
+      if (!access->refusal.empty()) return reasons::denial_error(access->refusal);
     }
     return {};
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "api/wire/resource_messages.hpp"
+#include "base/reasons/statement.hpp"
 
 namespace cluster::calls {
 
@@ -35,8 +36,9 @@ Op<AgentPoll> poll_agents(Call call, wire::AdminBody request, Duration timeout,
     const Error& error = response.error();
     poll.skipped.push_back({agent.id.value(), agent.hostname, error.message()});
     if (poll.skipped.size() < responses.size()) continue;
-    poll.failure = Error{error.code, fmt::format("the request failed at every agent; {} ({}): {}",
-                                                 agent.id.value(), agent.hostname, error.context)};
+    poll.failure =
+        reasons::reworded(error, fmt::format("the request failed at every agent; {} ({}): {}",
+                                             agent.id.value(), agent.hostname, error.context));
   }
   if (auto ended = call.ended()) co_return *std::move(ended);
   co_return poll;

@@ -119,7 +119,7 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& o
     context.report(result_of_recovery(*status));
   }
   if (done || restored.empty()) return done;
-  return Error{done.error().code, done.error().context, Outcome::maybe};
+  return Error{done.error().code, done.error().context, Outcome::maybe, done.error().reason};
 }
 
 Result<void> remove_points_call(const Call& call, const std::string& name, const std::string& id) {

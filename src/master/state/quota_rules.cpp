@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
+#include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/usual_resources.hpp"
 #include "master/state/projects.hpp"
@@ -98,6 +100,12 @@ std::string problem_of_quota(const ClusterState& state, std::string_view role,
     }
   }
   return {};
+}
+
+Error role_limit_error(const JobSpec& job, std::string problem) {
+  return reasons::over_role_limit.of(std::move(problem))
+      .with("role", role_of(job))
+      .as(Errc::permission);
 }
 
 std::string problem_of_quota(const ClusterState& state, const JobSpec& job) {

@@ -12,6 +12,8 @@ namespace cluster::registry {
 // These return an error message for such tasks, or "".
 std::string problem_of_quota(const ClusterState&, std::string_view role, const Resources&);
 std::string problem_of_quota(const ClusterState&, const JobSpec&);
+// Refuses a job because of such a problem, or one of its class or priority.
+Error role_limit_error(const JobSpec&, std::string problem);
 
 // Gives the tasks that request no cpus or no memory the default of their project, or else a part
 // of their role's limit. Their roles must be assigned. A second call changes nothing.

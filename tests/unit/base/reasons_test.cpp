@@ -21,6 +21,8 @@ TEST_CASE("the errors and waiting tasks of version 1.0 get reasons", "[base][rea
   CHECK(of_error(
             {Errc::permission, "this agent cannot ask the leading master for your permissions: x"})
             .name == "permission_unknown");
+  CHECK(of_error({Errc::permission, "the token 1f has expired"}).name == "invalid_token");
+  CHECK(denial_error("bob lacks the right \"run\"").reason.value("right") == "run");
   CHECK(of_error({Errc::unsupported, "the cluster's state can't hold this yet: it can"}).name ==
         "format_too_old");
   CHECK(of_error({Errc::invalid_argument, "the right \"x\" closed the session"}).empty());

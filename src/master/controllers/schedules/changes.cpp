@@ -161,7 +161,7 @@ Result<std::vector<JobSpec>> begin_run(const ClusterState& state, ScheduleRecord
   auto run = job_of_run(*std::move(job), record.name, record.settings.time_zone, time);
   if (!run) return std::move(run).error();
   if (std::string problem = registry::problem_of_quota(state, *run); !problem.empty()) {
-    return Error{Errc::permission, std::move(problem)};
+    return registry::role_limit_error(*run, std::move(problem));
   }
   if (state.find(run->id) == nullptr) {
     if (auto fits = registry::check_growth(state, registry::growth_by_job(*run)); !fits)

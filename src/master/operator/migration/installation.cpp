@@ -218,7 +218,7 @@ Result<StateEdits> edits_to_install(const ClusterState& state, const std::string
   for (const Workload& one : workloads->all) {
     std::string problem = problem_of_importance(one.job, state.roles());
     if (problem.empty()) problem = registry::problem_of_quota(state, one.job);
-    if (!problem.empty()) return Error{Errc::permission, one.job.name + ": " + problem};
+    if (!problem.empty()) return registry::role_limit_error(one.job, one.job.name + ": " + problem);
     if (!one.schedule) {
       edits.emplace_back(
           [one, origin](const ClusterState& now) { return install_service(now, one, origin); });

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "api/model/importance.hpp"
-#include "base/reasons/reasons.hpp"
 #include "master/saturating.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/revisions.hpp"
@@ -99,9 +98,7 @@ bool Call::is_allowed(const JobSpec& job) const {
   std::string problem = problem_of_importance(job, state.roles());
   if (problem.empty()) problem = registry::problem_of_quota(state, job);
   if (problem.empty()) return true;
-  fail(reasons::over_role_limit.of(std::move(problem))
-           .with("role", role_of(job))
-           .as(Errc::permission));
+  fail(registry::role_limit_error(job, std::move(problem)));
   return false;
 }
 

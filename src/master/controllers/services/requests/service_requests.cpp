@@ -69,31 +69,32 @@ DocumentChange::Make make_document(const Call& call, const Body& request, std::s
                                    MakeService make) {
   // Only running instances need a check of the capacity.
   const bool is_new = !call.state.documents().contains(document_of_service(name));
-  return
-      [&state = call.state,
-       features = is_new ? services::FeaturesByAgent() : call.core.all_features(),
-       is_forced = request.is_forced, wants_version = request.wants_version, name = std::move(name),
-       make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
-        const auto known = services::find_service(state, name);
-        if (!known && known.error().code != Errc::not_found) return known.error();
-        auto made = make(known ? &known->record : nullptr);
-        if (!made) return std::move(made).error();
-        const auto growth = registry::growth_by_service(state, name, made->record.instances);
-        if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
-        if (known) {
-          std::string problem = problem_of_growth(state, known->record, *made);
-          if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
-          if (!is_forced)
-            problem = services::problem_of_capacity(state, features, known->record, *made);
-          if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
-        }
-        ChangedDocument changed{.value =
-                                    made->is_same ? document->value : Bytes(to_json(made->record))};
-        if (wants_version)
-          changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
-        changed.jobs = std::move(made->jobs);
-        return changed;
-      };
+  return [&state = call.state,
+          features = is_new ? services::FeaturesByAgent() : call.core.all_features(),
+          is_forced = request.is_forced, wants_version = request.wants_version,
+          name = std::move(name),
+          make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
+    const auto known = services::find_service(state, name);
+    if (!known && known.error().code != Errc::not_found) return known.error();
+    auto made = make(known ? &known->record : nullptr);
+    if (!made) return std::move(made).error();
+    const auto growth = registry::growth_by_service(state, name, made->record.instances);
+    if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
+    if (known) {
+      std::string problem = problem_of_growth(state, known->record, *made);
+      if (!problem.empty())
+        return registry::role_limit_error(*services::target_job(state, *made), std::move(problem));
+      if (!is_forced)
+        problem = services::problem_of_capacity(state, features, known->record, *made);
+      if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
+    }
+    ChangedDocument changed{.value =
+                                made->is_same ? document->value : Bytes(to_json(made->record))};
+    if (wants_version)
+      changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
+    changed.jobs = std::move(made->jobs);
+    return changed;
+  };
 }
 
 // A service without volumes has no document of them.
