@@ -11,6 +11,7 @@ import threading
 import unittest
 
 from harness import PROGRAM, Cluster, program, until
+from test_stream_credentials import Stream
 from test_web import Browser, address_of
 
 
@@ -109,6 +110,21 @@ class MasterTrustTest(unittest.TestCase):
         member = self.connect("agent-1", 1)
         until(lambda: self.status(member) == 200, 20, "the agent serves a member")
         self.assertEqual(self.status(self.connect("agent-1", 3)), 403)
+
+    def test_the_streams_of_a_removed_master_end(self):
+        cluster = self.start("3")
+        cluster.kill("master-1")
+        self.own(cluster.start("master-1", "--http-tls"))
+        until(lambda: program("members", "transfer", "1", "--dir", cluster.directory).returncode == 0, 30, "it leads")
+        until(lambda: self.status(self.connect("master-1", 3), "/state") == 200, 20, "it serves a member")
+        operator, marathon = self.connect("master-1", 3), self.connect("master-1", 3)
+        operator.request("POST", "/api/v1", '{"type": "SUBSCRIBE"}', {"Content-Type": "application/json"})
+        marathon.request("GET", "/v2/events")
+        streams = [Stream(operator), Stream(marathon)]
+
+        program("members", "remove", "3", "--dir", cluster.directory, check=True)
+
+        until(lambda: not any(stream.is_alive() for stream in streams), 10, "the streams end")
 
     def test_agents_never_receive_the_masters_own_token(self):
         cluster = self.start("1")
