@@ -4,6 +4,7 @@ import http.client
 import json
 import pathlib
 import resource
+import select
 import tempfile
 import unittest
 
@@ -127,6 +128,16 @@ class BodyTest(unittest.TestCase):
             for name, text in (texts | TOML_TEXTS if path.endswith("/jobs") else texts).items():
                 with self.subTest(path=path, text=name):
                     self.refused(path, text, address)
+
+    def test_queries_do_not_wait_for_a_job_file(self):
+        slow = "".join(f"[[{i:x}]]\n[[{i:x}]]\n" for i in range(190_000))  # toml++ searches its tables linearly.
+        with contextlib.closing(http.client.HTTPConnection(self.address)) as connection:
+            connection.request("POST", "/cluster/v1/jobs", slow, {"X-Cluster-Request": "1"})
+
+            for _ in range(5):
+                self.assertEqual(self.cluster.json("jobs"), [])
+
+            self.assertEqual(select.select([connection.sock], [], [], 0)[0], [])
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
     def test_ecs(self):

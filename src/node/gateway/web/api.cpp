@@ -57,6 +57,10 @@ Error no_permissions_yet() {
           "this cluster has no permissions yet: begin with `cluster rights grant NAME admin`"};
 }
 
+runtime::Host& lasting_host(const MasterParts& parts) {
+  return parts.runtime_host != nullptr ? *parts.runtime_host : parts.host;
+}
+
 double processor_milliseconds() {
   timespec now{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
@@ -102,7 +106,8 @@ WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<Lea
       events_(parts),
       history_(parts),
       calls_(parts, settings_.sessions.is_secure),
-      metric_pages_(parts.host.make_queue(runtime::WorkKind::background)) {}
+      metric_pages_(parts.host.make_queue(runtime::WorkKind::background)),
+      job_files_(lasting_host(parts).make_queue(runtime::WorkKind::background)) {}
 
 void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   WebCall call{.path = parts_below_root(request), .reply = std::move(reply)};
@@ -325,17 +330,15 @@ void WebApi::change(const WebRoute& route, const WebCall& call) {
   const registry::CallerRights rights = access.rights_of(call.caller);
   // Nobody without any right makes the master read a job file.
   if (!rights.allows_some(Right::view) && !rights.allows_some(Right::run)) {
-    return call.refuse(Errc::permission, access.refusal_without_object(call.caller, Right::run));
+    return call.refuse(access.denial_without_object(call.caller, Right::run).as(Errc::permission));
   }
-  // Parsing a large job file would stall the node thread.
   const auto shared = std::make_shared<const WebCall>(call);
   auto then = lifeline_.guard(
       [this, shared](Result<WebChange> parsed) { perform(*shared, std::move(parsed)); });
-  parts_.operators.read([shared, then, read_job = settings_.read_job,
-                         &host = parts_.host](const operators::View* view) mutable {
-    if (view == nullptr) return shared->refuse(Errc::no_leader, "this master has stopped leading");
-    host.post(
-        [then, parsed = read_change(*shared, read_job)]() mutable { then(std::move(parsed)); });
+  job_files_->post([shared, then, read_job = settings_.read_job, &host = lasting_host(parts_)] {
+    host.post([next = then, parsed = read_change(*shared, read_job)]() mutable {
+      next(std::move(parsed));
+    });
   });
 }
 

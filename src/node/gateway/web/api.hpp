@@ -67,6 +67,8 @@ class WebApi {
   MetricsHistory history_;
   ClientCalls calls_;
   const std::shared_ptr<runtime::WorkQueue> metric_pages_;  // Formats them off the node thread.
+  // A large job file can take many seconds to parse, for which no query must wait.
+  const std::shared_ptr<runtime::WorkQueue> job_files_;
   runtime::Lifeline lifeline_;
 };
 
