@@ -121,7 +121,7 @@ class JobReader : public TomlReader {
       keys.insert(keys.end(), common_keys().begin(), common_keys().end());
       allow(root, keys, "a job with [[stage]] has them in its stages");
       root_ = &root;
-      for (const auto& entry : *stages) job.stages.push_back(stage(*entry.as_table()));
+      read_stages(*stages, job);
     } else {
       auto keys = stage_keys();
       keys.insert(keys.end(), job_keys().begin(), job_keys().end());
@@ -157,12 +157,27 @@ class JobReader : public TomlReader {
   }
 
  private:
+  // Each stage gets a copy of the parameters and the common keys, which could fill the memory.
+  void read_stages(const toml::array& stages, JobSpec& job) {
+    std::size_t size = 0;
+    for (const toml::node& entry : stages) {
+      const StageSpec& added = job.stages.emplace_back(stage(*entry.as_table()));
+      size += rules::size_of(added.command) + rules::size_of(added.settings);
+      if (size > rules::job_size_max) {
+        refuse(entry, rules::problem_of_size("the job's spec up to this stage", size,
+                                             rules::job_size_max));
+      }
+      if (error()) return;
+    }
+  }
+
   void check_name(const toml::table& root, const std::string& name) {
     const toml::node* node = root.get("name");
     if (node == nullptr) {
       warnings_.push_back(
           error_at({1, 1}, "a service without a name can be submitted, but not deployed").context);
-    } else if (auto problem = rules::problem_of_id("the service's name", name); !problem.empty()) {
+    } else if (auto problem = rules::problem_of_scoped_id("the service's name", name);
+               !problem.empty()) {
       refuse(*node, problem);
     }
   }
@@ -389,7 +404,7 @@ class JobReader : public TomlReader {
       }
     } else if (auto* list = node.as_array()) {
       for (toml::node& value : *list) replace_in(value, parameters, is_template);
-    } else if (auto* text = node.as_string()) {
+    } else if (auto* text = node.as_string(); text != nullptr && !error()) {
       if (auto replaced = parameters.replace_in(text->get()); !replaced) {
         refuse(node, replaced.error().context);
       }

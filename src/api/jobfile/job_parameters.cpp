@@ -36,6 +36,17 @@ std::string variable_of_parameter(const std::string& name) {
   return variable;
 }
 
+std::set<std::string> names_between(std::string_view text, std::string_view open,
+                                    std::string_view close) {
+  std::set<std::string> names;
+  for (std::size_t at = text.find(open); at != text.npos; at = text.find(open, at + 1)) {
+    const std::string_view rest = text.substr(at + open.size());
+    const std::string_view name(rest.begin(), std::ranges::find_if_not(rest, is_in_parameter_name));
+    if (rest.substr(name.size()).starts_with(close)) names.emplace(name);
+  }
+  return names;
+}
+
 // "did you mean date?", or the names of all parameters.
 std::string advice_about_parameter(const std::string& name, const std::vector<std::string>& known) {
   const std::string meant = nearest(name, known);
@@ -122,6 +133,7 @@ Result<JobParameters> JobParameters::read(const std::string& declared,
     if (!parameters.variables_.emplace(variable, *read->value).second) {
       return wrong_parameter(place + ": another parameter has the variable " + variable + ", too");
     }
+    parameters.names_.emplace(variable, name);
     parameters.values_.emplace(name, *std::move(read->value));
   }
   return parameters;
@@ -130,15 +142,22 @@ Result<JobParameters> JobParameters::read(const std::string& declared,
 std::string JobParameters::warning_for_shell(const std::string& line) const {
   std::string dense = line;
   std::erase(dense, ' ');
-  for (const auto& [name, value] : values_) {
-    const std::string variable = variable_of_parameter(name);
-    const bool is_inserted = dense.find("{{" + name + "}}") != dense.npos ||
-                             line.find("$(" + variable + ")") != line.npos;
-    if (!is_inserted || value.find_first_of("$`;|&<>\n") == value.npos) continue;
+  const auto is_code = [](const std::string& value) {
+    return value.find_first_of("$`;|&<>\n") != value.npos;
+  };
+  const auto warning = [](const std::string& name) {
     return fmt::format(
         "warning: the shell runs the value of the parameter {} as code; write \"${}\" to pass it "
         "as data",
-        name, variable);
+        name, variable_of_parameter(name));
+  };
+  for (const std::string& name : names_between(dense, "{{", "}}")) {
+    const auto found = values_.find(name);
+    if (found != values_.end() && is_code(found->second)) return warning(name);
+  }
+  for (const std::string& variable : names_between(line, "$(", ")")) {
+    const auto found = variables_.find(variable);
+    if (found != variables_.end() && is_code(found->second)) return warning(names_.at(variable));
   }
   return {};
 }

@@ -33,6 +33,7 @@ class JobParameters {
  private:
   ParameterValues values_;
   std::map<std::string, std::string> variables_;
+  std::map<std::string, std::string> names_;  // By their variables.
   std::set<std::string> used_;
   std::size_t inserted_ = 0;  // Bytes.
 };
