@@ -19,11 +19,16 @@ JSON_TEXTS = {
     "deep objects": '{"a":' * DEPTH + "1" + ',"b":1}' * DEPTH,
     "many objects": '{"a":[' + "{}," * 300_000 + "{}]}",
     "many keys": "{" + ",".join(f'"{i:x}":1' for i in range(200_000)) + "}"}
+STAGES = "".join(f'[[stage]]\nname = "s{i}"\nshell = "true"\n' for i in range(9000))
 TOML_TEXTS = {
     "deep key": "a" + ".a" * DEPTH + " = 1",
     "deep header": "[a" + ".a" * DEPTH + "]",
     "deep list": "a = " + "[" * DEPTH,
-    "many tables": "".join(f"{i:x}.a=1\n{i:x}.b=1\n" for i in range(20_000))}
+    "many tables": "".join(f"{i:x}.a=1\n{i:x}.b=1\n" for i in range(20_000)),
+    "a parameter in each stage": f'[parameters]\na = "{"x" * 500_000}"\n' + STAGES,
+    "a common key in each stage": f'uploads = [{",".join(repr(f"{i:0200}") for i in range(60))}]\n' + STAGES,
+    "many parameters": 'shell = "' + "".join(f"{{{{p{i}}}}}" for i in range(100_000)) + '"\n[parameters]\n'
+                       + "".join(f'p{i} = ""\n' for i in range(100_000))}
 YAML_TEXTS = {
     "deep flow": "a: " + "[" * DEPTH,
     "deep block": "a:\n" + "- " * DEPTH + "1",
@@ -138,6 +143,12 @@ class BodyTest(unittest.TestCase):
                 self.assertEqual(self.cluster.json("jobs"), [])
 
             self.assertEqual(select.select([connection.sock], [], [], 0)[0], [])
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
+    def test_long_definitions_of_marathon_and_chronos(self):
+        app = {"id": "/a", "cmd": "true", "portDefinitions": [{"port": 0}] * 50_000}
+        self.assertIn("not valid", self.refused("/v2/apps", json.dumps(app)))
+        self.assertIn("at most 1 MiB", self.refused("/scheduler/iso8601", json.dumps({"name": "a" * (1 << 20)})))
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
     def test_ecs(self):

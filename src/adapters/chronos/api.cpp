@@ -13,6 +13,8 @@
 namespace cluster::chronos {
 namespace {
 
+constexpr std::size_t chronos_body_size_max = 1u << 20;
+
 using gateway::HttpReply;
 using gateway::HttpRequest;
 using gateway::HttpResponse;
@@ -85,6 +87,9 @@ void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
                                           .caller = *std::move(caller),
                                           .reply = std::move(reply)});
   call->request = std::move(request);
+  // It is parsed on the node thread, and no larger definition could be stored.
+  if (call->request.body.size() > chronos_body_size_max)
+    return call->reply->respond(refusal(400, "A job's definition has at most 1 MiB"));
   const bool is_change = !marathon::is_reading(call->request);
   const Right right = is_change ? Right::run : Right::view;
   const std::string schedule =

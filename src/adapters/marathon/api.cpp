@@ -99,15 +99,26 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
     if (!refuse_without(Right::run, {})) change_subscription(call);
     return;
   }
+  const ChangeOptions options{.version = next_version(),
+                              .force = is_set(call->request, "force"),
+                              .dry_run = is_set(call->request, "dryRun")};
   Right right = Right::run;
-  AccessObject object;
-  const Planner planner = planner_for(*call, right, object);
-  if (!planner) {
+  if (!planner_for(*call, Json(), options, right)) {
     return call->reply->respond(
         refusal(404, "There is no " + call->request.method + " " + call->request.path));
   }
+  const bool is_one_app = kind != "groups" && !call->path.is_group && call->path.id != "/";
+  const AccessObject object =
+      is_one_app ? registry::object_of_service(state, service_of(call->path.id)) : AccessObject();
   if (refuse_without(right, object)) return;
-  change(call, planner);
+  // Parsing a large body would stall the node thread.
+  change(call, [call, options](const Reading& reading) -> Plan {
+    const auto body =
+        call->request.body.empty() ? Result<Json>(Json()) : parse_json(call->request.body);
+    if (!body) return refusal(400, "Invalid JSON: " + body.error().context);
+    Right checked = Right::run;
+    return planner_for(*call, *body, options, checked)(reading);
+  });
 }
 
 void MarathonApi::redirect(const Call& call) const {
@@ -151,28 +162,15 @@ std::string MarathonApi::next_version() {
   return operators::iso_text(last_version_);
 }
 
-MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
-                                              AccessObject& object) {
+MarathonApi::Planner MarathonApi::planner_for(const Call& call, const Json& body,
+                                              const ChangeOptions& options, Right& right) {
   const RequestPath& path = call.path;
   const HttpRequest& request = call.request;
-  auto body = request.body.empty() ? Result<Json>(Json()) : parse_json(request.body);
-  const bool is_group = path.kind == "groups" || path.is_group;
-  if (!is_group && path.id != "/") {
-    object = registry::object_of_service(parts_.registry.state(), service_of(path.id));
-  }
-  if (!body) {
-    return [why = body.error().context](const Reading&) -> Plan {
-      return refusal(400, "Invalid JSON: " + why);
-    };
-  }
-  const ChangeOptions options{.version = next_version(),
-                              .force = is_set(request, "force"),
-                              .dry_run = is_set(request, "dryRun")};
   const KillOptions kill{.scale = is_set(request, "scale"),
                          .wipe = is_set(request, "wipe"),
                          .deployment = options.version};
-  if (path.kind == "apps") return app_planner(call, *body, options, right);
-  if (path.kind == "groups") return group_planner(call, *body, options);
+  if (path.kind == "apps") return app_planner(call, body, options, right);
+  if (path.kind == "groups") return group_planner(call, body, options);
   if (path.kind == "pods" && path.part.empty()) {
     const bool is_new = request.method == "POST" && path.id == "/";
     if (request.method == "DELETE" && path.id != "/") {
@@ -189,29 +187,29 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
       };
     }
     if (is_new || (request.method == "PUT" && path.id != "/")) {
-      return [id = is_new ? "" : path.id, pod = *body, options](const Reading& reading) {
+      return [id = is_new ? "" : path.id, pod = body, options](const Reading& reading) {
         return plan_pod(reading, id, pod, options);
       };
     }
   }
   if (path.kind == "pods" && path.part == "instances" && request.method == "DELETE") {
     right = Right::kill;
-    return [path, kill, ids = *body,
-            has_body = !request.body.empty()](const Reading& reading) -> Plan {
-      const App* pod = reading.find(path.id);
-      if (pod == nullptr || !path.name.empty() || !has_body)
-        return plan_task_removal(reading, path.id, path.name, "", kill);
-      if (!ids.is_array()) return refusal(400, "Send a list of the instances' ids");
-      std::vector<std::string> tasks;
-      for (const wire::TaskRow* row : pod->tasks) {
-        for (const std::string& id : {row->key.task.value(), app_task_id(row->key.task)}) {
-          if (std::find(ids.begin(), ids.end(), Json(id)) != ids.end()) tasks.push_back(id);
-        }
-      }
-      if (tasks.size() != ids.size())
-        return refusal(404, "Not all of these are instances of pod '" + path.id + "'");
-      return plan_kill(reading, tasks, kill);
-    };
+    return
+        [path, kill, ids = body, has_body = !request.body.empty()](const Reading& reading) -> Plan {
+          const App* pod = reading.find(path.id);
+          if (pod == nullptr || !path.name.empty() || !has_body)
+            return plan_task_removal(reading, path.id, path.name, "", kill);
+          if (!ids.is_array()) return refusal(400, "Send a list of the instances' ids");
+          std::vector<std::string> tasks;
+          for (const wire::TaskRow* row : pod->tasks) {
+            for (const std::string& id : {row->key.task.value(), app_task_id(row->key.task)}) {
+              if (std::find(ids.begin(), ids.end(), Json(id)) != ids.end()) tasks.push_back(id);
+            }
+          }
+          if (tasks.size() != ids.size())
+            return refusal(404, "Not all of these are instances of pod '" + path.id + "'");
+          return plan_kill(reading, tasks, kill);
+        };
   }
   if (path.kind == "deployments" && request.method == "DELETE") {
     return [id = path.name, options](const Reading& reading) {
@@ -220,7 +218,7 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
   }
   if (path.kind == "tasks" && path.part == "delete" && request.method == "POST") {
     right = Right::kill;
-    return [body = *body, kill](const Reading& reading) -> Plan {
+    return [body, kill](const Reading& reading) -> Plan {
       Findings findings;
       ObjectReader in(body, "", findings);
       const std::vector<std::string> tasks = in.texts("ids");
@@ -240,7 +238,7 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
 }
 
 MarathonApi::Planner MarathonApi::app_planner(const Call& call, const Json& body,
-                                              const ChangeOptions& options, Right& right) const {
+                                              const ChangeOptions& options, Right& right) {
   const RequestPath& path = call.path;
   const std::string& method = call.request.method;
   const bool keeps_others = method == "PATCH" || http::flag_of(call.request, "partialUpdate", true);
@@ -284,7 +282,7 @@ MarathonApi::Planner MarathonApi::app_planner(const Call& call, const Json& body
 }
 
 MarathonApi::Planner MarathonApi::group_planner(const Call& call, const Json& body,
-                                                const ChangeOptions& options) const {
+                                                const ChangeOptions& options) {
   const RequestPath& path = call.path;
   const std::string& method = call.request.method;
   if (method == "POST") {

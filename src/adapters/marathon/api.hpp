@@ -54,11 +54,11 @@ class MarathonApi final : public LeaderApi {
   };
   using Planner = std::function<Plan(const Reading&)>;
 
-  // Returns null if this API has no such request. `right` is what the request needs, for `object`
-  // if that has a name.
-  Planner planner_for(const Call&, Right& right, AccessObject& object);
-  Planner app_planner(const Call&, const Json& body, const ChangeOptions&, Right& right) const;
-  Planner group_planner(const Call&, const Json& body, const ChangeOptions&) const;
+  // Returns null if this API has no such request. `right` is what the request needs. Neither
+  // depends on the body.
+  static Planner planner_for(const Call&, const Json& body, const ChangeOptions&, Right& right);
+  static Planner app_planner(const Call&, const Json& body, const ChangeOptions&, Right& right);
+  static Planner group_planner(const Call&, const Json& body, const ChangeOptions&);
 
   void redirect(const Call&) const;
   void respond_info(const Call&) const;

@@ -32,9 +32,11 @@ void for_each_service_port(Json& definition, F f) {
 
 bool is_free_port(const Json& port) { return port.is_null() || port == 0; }
 
-std::uint32_t next_free_port(std::set<std::uint32_t>& taken) {
-  std::uint32_t next = service_port_first;
-  while (taken.contains(next) && next < service_port_last) ++next;
+// All ports before `next` are taken.
+std::uint32_t next_free_port(std::set<std::uint32_t>& taken, std::uint32_t next) {
+  for (auto at = taken.lower_bound(next);
+       at != taken.end() && *at == next && next < service_port_last; ++at)
+    ++next;
   taken.insert(next);
   return next;
 }
@@ -59,11 +61,13 @@ void assign_service_ports(const App* current, std::set<std::uint32_t>& taken, Js
     if (port.is_number_unsigned()) chosen.insert(port.get<std::uint32_t>());
   });
   std::size_t index = 0;
+  std::uint32_t latest = service_port_first;
   for_each_service_port(definition, [&](Json& port) {
     const std::size_t at = index++;
     if (!is_free_port(port)) return;
     const bool has_own = at < own.size() && own[at] != 0 && chosen.insert(own[at]).second;
-    port = has_own ? own[at] : next_free_port(taken);
+    if (!has_own) latest = next_free_port(taken, latest);
+    port = has_own ? own[at] : latest;
   });
 }
 
