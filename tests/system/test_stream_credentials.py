@@ -237,6 +237,14 @@ class StreamTest(unittest.TestCase):
         until(lambda: b"visible" in events.data, 20, "a later event arrives")
         self.assertNotIn(b"hook-owner", events.data)
 
+    def test_callbacks_end_with_the_grant_of_their_user(self):
+        admin, former = self.user("owner"), self.user("former")
+        self.call(f"/v2/eventSubscriptions?callbackUrl=http://{self.master}/hook", former, method="POST")
+
+        self.cluster("rights", "remove", "former", check=True)
+
+        self.assertEqual(self.call("/v2/eventSubscriptions", admin)["callbackUrls"], [])
+
     def test_callbacks_end_with_their_token_also_after_a_restart(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
         server.events = []

@@ -18,6 +18,8 @@ constexpr Duration rest_max = std::chrono::minutes(1);
 std::vector<Callback> active_callbacks(const ClusterState& state, WallTime now) {
   std::vector<Callback> all = documents::marathon_callbacks.find(state).or_empty();
   std::erase_if(all, [&](const Callback& one) {
+    const Caller subscriber{.name = one.principal, .groups = one.groups};
+    if (!registry::AccessControl(state).rights_of(subscriber).allows_some(Right::run)) return true;
     if (one.token.empty())
       return state.documents().contains(registry::revoked_user_document(one.principal));
     const TokenRecord* token = state.tokens().get(one.token);

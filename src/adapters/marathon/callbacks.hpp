@@ -19,7 +19,8 @@
 
 namespace cluster::marathon {
 
-// Returns the stored callbacks without those whose token or user is revoked or has expired.
+// Returns the stored callbacks without those whose token or user is revoked or has expired, or
+// whose user may not subscribe any more.
 std::vector<Callback> active_callbacks(const ClusterState&, WallTime now);
 
 // Node thread only.

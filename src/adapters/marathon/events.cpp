@@ -83,8 +83,10 @@ std::string json_of(const AppEvent& event, WallTime now) {
 }
 
 bool may_see(const registry::CallerRights& rights, const std::vector<AccessObject>& services) {
-  return std::ranges::all_of(
-      services, [&](const AccessObject& service) { return rights.allows(Right::view, service); });
+  return rights.allows_some(Right::view) &&
+         std::ranges::all_of(services, [&](const AccessObject& service) {
+           return rights.allows(Right::view, service);
+         });
 }
 
 // Adds the deployments that were followed by another one since the last look.
