@@ -248,6 +248,16 @@ class DockerTest(ClusterTest):
         self.assertEqual((state["Status"], state["ExitCode"]), ("exited", 137))
         self.send("DELETE", path, status=204)
 
+    def test_changes_that_touch_only_records_are_audited(self):
+        self.send("POST", "/volumes/create", {"Name": "noted"}, 201)
+        self.send("DELETE", "/volumes/noted", status=204)
+
+        def entries():
+            return [row["what"].split(" (")[0] for row in self.cluster.json("audit") if "noted" in row["what"]]
+        until(lambda: len(entries()) >= 2, 10, "both are audited")
+        self.assertEqual(entries(), ["docker API in project default: " + request
+                                     for request in ("POST /volumes/create", "DELETE /volumes/noted")])
+
     def test_with_permissions_teams_have_their_own_names(self):
         self.cluster("rights", "grant", "local", "admin", check=True)
         tokens = {}

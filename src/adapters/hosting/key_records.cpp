@@ -86,7 +86,9 @@ Result<std::uint64_t> KeyRecords::write(std::vector<RecordWrite> writes) {
   Transaction change{.when = {Compare::missing(receipt)},
                      .then = {PutKey{.key = receipt}},
                      .otherwise = {ReadKeys{.range = KeyRange::key(receipt)}}};
+  std::vector<std::string> written;
   for (RecordWrite& one : writes) {
+    written.push_back(one.key);
     const std::string key = stored_key(one.key);
     if (one.expected)
       change.when.push_back(Compare::to_modified(key, Compare::Is::equal, Revision(*one.expected)));
@@ -101,11 +103,18 @@ Result<std::uint64_t> KeyRecords::write(std::vector<RecordWrite> writes) {
   }
   const auto answer = transact(change);
   if (!answer) return answer.error();
-  if (const auto confirmed = confirm_ ? confirm_() : Result<void>(); !confirmed)
-    return Error{confirmed.error().code, confirmed.error().context, Outcome::maybe};
-  if (answer->succeeded) return answer->revision.value();
-  const auto& receipts = std::get<RangeResult>(answer->results.front()).keys;
-  if (!receipts.empty()) return receipts.front().created.value();
+  std::optional<Revision> revision;
+  if (answer->succeeded) {
+    revision = answer->revision;
+  } else if (const auto& receipts = std::get<RangeResult>(answer->results.front()).keys;
+             !receipts.empty()) {
+    revision = receipts.front().created;
+  }
+  if (!revision) written.clear();
+  if (const auto confirmed = confirm_ ? confirm_(written) : Result<void>(); !confirmed)
+    return Error{confirmed.error().code, confirmed.error().context, Outcome::maybe,
+                 confirmed.error().reason};
+  if (revision) return revision->value();
   return Error{Errc::conflict, "another request has changed the same object; try again"};
 }
 

@@ -18,11 +18,12 @@ namespace cluster::hosting {
 class KeyRecords final : public Records {
  public:
   using Require = std::function<Result<void>(Right)>;
-  using Confirm = std::function<Result<void>()>;
+  using Confirm = std::function<Result<void>(const std::vector<std::string>& keys)>;
 
   // `keys` has all permissions, so each method calls `require` first. `stop` ends only `changes`:
   // a handler may still record what it has done after its client has left.
-  // A committed write is acknowledged only if `confirm` succeeds afterwards.
+  // A committed write is acknowledged only if `confirm` succeeds afterwards. That gets the keys of
+  // the writes that took effect.
   KeyRecords(calls::Call keys, std::string space, Require require, std::stop_token stop,
              Confirm confirm = {});
 

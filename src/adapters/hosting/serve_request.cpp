@@ -1,5 +1,9 @@
 // Serves one request of an optional API on its own thread.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <atomic>
 #include <exception>
 #include <map>
 #include <utility>
@@ -14,6 +18,7 @@
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
 #include "master/state/project_gate.hpp"
 #include "node/gateway/agent_address.hpp"
 #include "node/gateway/authentication.hpp"
@@ -137,6 +142,9 @@ class ServedRequest final : public Exchange {
     if (caller) caller = parts.master.identify(sender_);  // This rejects removed masters.
     if (!caller) return audited(parts, sender_, caller.error());
     is_authenticated_ = !caller->name.empty();
+    author_ = gateway::audit_name(*caller);
+    if (const auto token = registry::parse_token(sender_.token); token && is_authenticated_)
+      author_ += " (token " + std::string(token->id) + ")";
     if (!identity.is_unscoped) {
       auto project = select_project(state, *caller, identity.project);
       if (!project) return audited(parts, *caller, project.error());
@@ -187,6 +195,23 @@ class ServedRequest final : public Exchange {
         [&](const MasterParts& parts) { return check_unfenced(parts, project); });
   }
 
+  // Some changes, such as a new network, touch only records. A request gets one entry for them.
+  void audit_write(const std::string& project, const std::vector<std::string>& keys) const {
+    if (keys.empty() || request_.method == "GET" || is_write_audited_.exchange(true)) return;
+    // Requests of AWS name their action in this header, and have no path.
+    const std::string_view action = request_.header("x-amz-target");
+    std::string what =
+        fmt::format("{} API in project {}: {} {} ({})", enabled_.name, project, request_.method,
+                    action.empty() ? request_.path : action, fmt::join(keys, ", "));
+    std::ranges::replace_if(
+        what, [](char c) { return c < ' ' || c > '~'; }, '?');
+    static_cast<void>(master_.with_master([&](const MasterParts& parts) {
+      parts.operators.record_change({.body = {}, .who = author_, .cancel = {}, .caller = sender_},
+                                    what);
+      return Result<void>();
+    }));
+  }
+
   Error audited(const MasterParts& parts, const Caller& caller, Error error) const {
     if (error.code == Errc::permission) {
       parts.operators.record_refusal(
@@ -200,7 +225,10 @@ class ServedRequest final : public Exchange {
     return std::make_shared<KeyRecords>(
         master_.keys(), records_namespace(enabled_.name, project),
         [this, project](Right right) { return require_for(project, right); }, stop_.get_token(),
-        [this, name = project.name] { return confirm_write(name); });
+        [this, name = project.name](const std::vector<std::string>& keys) {
+          audit_write(name, keys);
+          return confirm_write(name);
+        });
   }
 
   void begin(http::HttpResponse head, bool is_raw) {
@@ -218,7 +246,9 @@ class ServedRequest final : public Exchange {
   http::HttpRequest request_;
   std::stop_source stop_;
   const std::shared_ptr<Transfer> transfer_;
-  Caller sender_;  // It still has its token.
+  Caller sender_;       // It still has its token.
+  std::string author_;  // Its name in the audit trail.
+  mutable std::atomic<bool> is_write_audited_ = false;
   ProjectRecord project_;
   using UsedRights = std::map<Right, ProjectRecord>;  // Node thread only.
   const std::shared_ptr<UsedRights> used_rights_ = std::make_shared<UsedRights>();

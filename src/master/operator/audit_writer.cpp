@@ -26,8 +26,9 @@ void AuditWriter::refused(const Request& request, const std::string& why, const 
   write(request, reasons::without_advice(why), what);
 }
 
-void AuditWriter::done(const Request& request, const std::string& failure) {
-  write(request, failure);
+void AuditWriter::done(const Request& request, const std::string& failure,
+                       const std::string& what) {
+  write(request, failure, what);
 }
 
 // If the entry is lost, the row is missing; nobody waits for it.

@@ -22,7 +22,7 @@ class AuditWriter {
   // able to fill the log. `what` replaces the description of the request's body.
   void refused(const Request&, const std::string& why, const std::string& what = {});
   // Records something that was done, or why it failed.
-  void done(const Request&, const std::string& failure);
+  void done(const Request&, const std::string& failure, const std::string& what = {});
 
  private:
   void write(const Request&, std::string refused, const std::string& what = {});

@@ -106,6 +106,11 @@ class Service {
     audit_.refused(request, why, what);
   }
 
+  // Audits a change that a gateway has made by itself.
+  void record_change(const Request& request, const std::string& what) {
+    audit_.done(request, "", what);
+  }
+
   // Tells the other masters where this one serves HTTP.
   void set_http(std::string endpoint) { http_ = std::move(endpoint); }
   void set_https(bool is_https) { is_https_ = is_https; }
