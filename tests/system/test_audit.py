@@ -51,6 +51,19 @@ class AuditTest(team_cluster.TeamTest):
     def test_export_continues_with_the_earliest_entries(self):
         rows = self.admin.json("audit")
         self.assertEqual(self.admin.json("audit", "--after", rows[0]["position"], "--limit", 2), rows[1:3])
+        self.assertEqual(self.admin.json("audit", "--after", 0, "--limit", 2), rows[:2])
+
+    def test_filters_of_the_route_mean_what_the_options_mean(self):
+        self.alice("secrets", "set", "one", input="x")
+        self.assertEqual(self.alice.http(API + "secrets/shop~two", {"value": "eA=="})[0], 200)
+        self.bob.refused("secrets", "set", "shop~three", input="x")
+        until(lambda: self.admin.json("audit", "--refused"), 10, "the denial is audited")
+
+        for query, options in ("refused=true", ["--refused"]), ("who=alice", ["--who", "alice"]):
+            rows = json.loads(self.admin.http(API + "audit?limit=20000&" + query)[1])["rows"]
+            self.assertEqual({row["position"] for row in rows},
+                             {row["position"] for row in self.admin.json("audit", "--limit", 20000, *options)})
+        self.assertEqual(self.admin.http(API + "audit?refused")[0], 400)
 
     def test_flood_evicts_its_own_entries_and_exports_report_the_gap(self):
         headers = {"Authorization": "Bearer " + self.bob("tokens", "make").stdout.strip(), "X-Cluster-Request": "1",

@@ -20,12 +20,15 @@ struct AuditCommand {
   bool json_lines = false;
   AuditOptions filter;
   Duration since{};  // 0: no limit.
+  std::vector<std::string> given;
 };
 
 int cmd_audit(const AuditCommand& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   AuditOptions filter = options.filter;
+  // For the library, 0 means the latest entries. No entry has position 1, which begins the log.
+  if (filter.after == 0 && std::ranges::count(options.given, "--after") > 0) filter.after = 1;
   if (options.since > Duration{})
     filter.since = wall_now() - std::chrono::ceil<WallTime::duration>(options.since);
   const auto audit = (*client)->audit(filter).get();
@@ -73,6 +76,7 @@ void add_audit(CliCommand program) {
   command.option("--who", options->filter.who,
                  "Only entries whose author has this text in the name");
   command.flag("--refused", options->filter.only_refused, "Only denied requests");
+  command.note_given(options->given);
   add_client(command, options->client);
   command.footer(
       "Examples:\n"

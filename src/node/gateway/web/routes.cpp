@@ -73,11 +73,29 @@ std::vector<WebRoute> make_routes() {
   return routes;
 }
 
+// Lists check the names against their columns. An option without a value means "true" elsewhere,
+// but as a filter it would select the rows that lack the field.
+Result<void> check_filters(const WebRoute& route, const WebCall& call) {
+  const std::string_view target = call.request.target;
+  for (const std::string& word :
+       route_words(target.substr(std::min(target.find('?'), target.size() - 1) + 1), '&')) {
+    if (word.find('=') != word.npos || !is_option_name(word) ||
+        std::ranges::count(route.parameters, word, &RouteParameter::name) > 0)
+      continue;
+    return Error{Errc::invalid_argument,
+                 "the filter " + word + " needs a value: write " + word + "=VALUE"};
+  }
+  return {};
+}
+
 Result<void> check_parameters(const WebRoute& route, const WebCall& call, std::string* warning) {
-  // Lists check theirs against their columns, and a provider adds its own to a login.
-  if (route.is_list || route.response == "redirect") return {};
+  if (route.is_list) return check_filters(route, call);
+  if (route.response == "redirect") return {};  // A provider adds its own to a login.
   http::KnownParameters known{.misplaced = {project_parameter.name},
                               .is_option = call.is_get() ? is_query_option_name : is_option_name};
+  // These routes yield records anyway.
+  if (route.uses_client() && call.parameter("form") == "record")
+    known.strings.push_back(form_parameter.name);
   for (const RouteParameter& one : route.parameters) {
     (one.type == "boolean" ? known.flags : known.strings).push_back(one.name);
     if (const std::string name(one.name); one.is_required && call.parameter(name).empty()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "node/gateway/web/lists/selection.hpp"
 #include "node/gateway/web/lists/task_list.hpp"
 #include "node/gateway/web/response_tables.hpp"
+#include "runtime/http/parameters.hpp"
 
 namespace cluster::gateway {
 
@@ -162,6 +164,35 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
   });
 }
 
+// As in `cluster audit`, `refused` may be a flag, and a user's name also matches their credentials.
+Result<std::string> audit_page(Parameters parameters, const operators::View& view,
+                               const registry::CallerRights& rights) {
+  const wire::GetAudit all{.limit = static_cast<std::uint32_t>(view.state.audit.size())};
+  auto audit = operators::answer(all, view, rights).get<wire::AuditRows>();
+  if (const auto given = parameters.find("refused");
+      given != parameters.end() && !given->second.empty()) {
+    if (const auto is_refused = http::parse_flag(given->second)) {
+      std::erase_if(audit.rows,
+                    [&](const AuditRecord& row) { return row.refused.empty() == *is_refused; });
+      parameters.erase(given);
+    }
+  }
+  if (const auto given = parameters.find("who"); given != parameters.end()) {
+    const std::string names = "," + given->second + ",";
+    std::set<std::string> credentials;
+    for (const AuditRecord& row : audit.rows) {
+      std::string user = row.who.substr(0, row.who.find(" ("));
+      for (const std::string_view prefix : {"cluster:client:", "user "}) {
+        if (user.starts_with(prefix)) user.erase(0, prefix.size());
+      }
+      if (user != row.who && names.find("," + user + ",") != names.npos)
+        credentials.insert(row.who);
+    }
+    for (const std::string& who : credentials) given->second += "," + who;
+  }
+  return page_of(operators::list_of(audit), parameters, view);
+}
+
 }  // namespace
 
 // `Schemas::of_page` names the schema, and gives `rows` its type.
@@ -217,8 +248,7 @@ Result<std::string> list_page(std::string_view name, const Parameters& parameter
     return Error{Errc::permission,
                  "the audit trail needs the right \"view\" for the whole cluster"};
   }
-  const wire::GetAudit all{.limit = static_cast<std::uint32_t>(view.state.audit.size())};
-  return answer_page(all, wire::AuditRows{});
+  return audit_page(parameters, view, rights);
 }
 
 Result<std::string> services_page(const wire::ServiceRows& services, const Parameters& parameters,
