@@ -347,6 +347,11 @@ Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelop
     const auto format = co_await read_format(call, wanted);
     if (!format) co_return format.error();
     if (*format >= wanted) {
+      // A literal call runs in the leader, which a copy of a large job would delay.
+      if (call.is_literal()) {
+        Op<wire::AdminBody> only = call.send(std::move(envelope));
+        co_return co_await only;
+      }
       Op<wire::AdminBody> sent = call.send(envelope);
       auto response = co_await sent;
       if (response || response.error().reason != reasons::format_too_old) co_return response;

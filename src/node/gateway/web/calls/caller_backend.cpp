@@ -40,8 +40,9 @@ std::vector<Endpoint> CallerBackend::masters() const { return {parts_.master.own
 
 Op<wire::AdminBody> CallerBackend::send(admin::Envelope envelope) {
   // Masters rely on the decoder to reject invalid ids and amounts.
-  const auto decoded = wire::decode_admin_message(
-      wire::encode(wire::AdminMessage{.id = 1, .body = envelope.body}).view());
+  wire::AdminMessage message{.id = 1, .body = std::move(envelope.body)};
+  const auto decoded = wire::decode_admin_message(wire::encode(message).view());
+  envelope.body = std::move(message.body);
   if (!decoded) return fail({Errc::invalid_argument, decoded.error().context});
   if (options_.is_plain && wire::describe_request(envelope.body).has_secret) {
     return fail({Errc::invalid_argument,
