@@ -57,6 +57,7 @@ class RecoveryTest(TwoClusters):
         self.refused("no complete copy", "us", "migrate", "shop", "--take-over")
         ok(*migrate, "--until", "sync")
         self.refused("is migrating", "eu", "volumes", "restore", "--force", "shop~db", backup)
+        self.refused("project_migrating", "eu", "volumes", "restore", "--json", "--force", "shop~db", backup)
         self.refused("is migrating", "eu", "volumes", "copy", "--force", "shop~db.0.data.old", "shop~db.0.data")
         self.refused("run this in the target", "eu", "migrate", "shop", "--take-over")
         self.assertRegex(doctor("eu"), "migration of project shop to .* it is down")

@@ -47,6 +47,13 @@ class ReasonsTest(team_cluster.TeamTest):
                 reason = json.loads(self.admin.http(API + path, body)[1])["reason"]
                 self.assertEqual(reason, {"name": "over_role_limit", "values": {"role": "tight"}})
 
+    def test_each_command_that_needs_a_free_volume_has_the_same_reason(self):
+        self.alice("submit", "-", input=json.dumps({"name": "user", "shell": "exec sleep 600", "volumes": [
+            {"kind": "persistent", "source": "busy", "target": "data"}]}))
+        until(lambda: any(row["tasks"] for row in self.alice.json("volumes")), 30, "a task uses it")
+        for words in ("remove", "busy"), ("backup", "busy", "busy.tar.zst"):
+            self.assertEqual(self.error_of(self.alice, "volumes", *words)["reason"]["name"], "volume_in_use")
+
     def test_tasks_say_why_they_wait_or_could_not_start(self):
         self.admin("quota", "set", "small", "--limit", "cpus:0.1")
         cases = [({"cpus": 9000, "mem": 1}, "no_agent_fits", {"needs": "cpus:9000;mem:1"}),

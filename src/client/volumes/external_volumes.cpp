@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/reasons.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -63,8 +64,11 @@ Result<std::vector<VolumeRef>> remove_external_volume(const Call& call, const Kn
     if (row == nullptr || !is_same_external(*row, *meant)) continue;
     holders.push_back(answer.agent);
     if (row->tasks == 0) continue;
-    return Error{Errc::permission, fmt::format("a task on {} uses the volume {}; end it first",
-                                               answer.agent.hostname, name)};
+    return reasons::volume_in_use
+        .of(fmt::format("a task on {} uses the volume {}; end it first", answer.agent.hostname,
+                        name))
+        .with("volume", name)
+        .as(Errc::permission);
   }
   if (const VolumeUser* user = find_user(known.users, name)) {
     // The masters refuse this while the instance needs the volume. It is the instance's, unless

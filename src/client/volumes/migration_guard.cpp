@@ -1,6 +1,7 @@
 #include "client/volumes/migration_guard.hpp"
 
 #include "api/wire/migration_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {
@@ -22,11 +23,12 @@ Result<void> unless_migrating(const VolumeContext& context, const std::string& n
     const auto gate = read_project_gate(call, project);
     if (!gate) return gate.error();
     if (*gate == ProjectGate::open) return {};
-    return Error{
-        Errc::failed,
-        "project " + project +
+    return reasons::project_migrating
+        .of("project " + project +
             " is migrating or has migrated, so this data would stay "
-            "behind; finish or abort the migration, and repeat this where the project runs"};
+            "behind; finish or abort the migration, and repeat this where the project runs")
+        .with("project", project)
+        .as(Errc::failed);
   };
   context.agents.guard_commit(check);
   Result<void> done = check();
@@ -38,11 +40,12 @@ Result<void> unless_migrating(const VolumeContext& context, const std::string& n
         "check with `cluster migrations` that the project has not migrated meanwhile: " +
         gate.error().context);
   } else if (*gate == ProjectGate::fenced) {
-    return Error{Errc::failed,
-                 "a migration has stopped project " + project +
-                     " meanwhile, and may have "
-                     "copied the earlier data; repeat this where the project runs afterwards",
-                 Outcome::maybe};
+    return reasons::project_migrating
+        .of("a migration has stopped project " + project +
+            " meanwhile, and may have "
+            "copied the earlier data; repeat this where the project runs afterwards")
+        .with("project", project)
+        .as(Errc::failed, Outcome::maybe);
   }
   return {};
 }

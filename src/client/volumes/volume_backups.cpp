@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "client/volume_backups/backups.hpp"
@@ -76,11 +77,13 @@ Result<BackupParts> find_backup_parts(const VolumeContext& context, const std::s
     if (auto local = check_local(place); !local) return std::move(local).error();
     const std::uint32_t tasks = place.row.tasks;
     if (tasks > 0 && !request.stops_tasks && !request.snapshot) {
-      return Error{Errc::permission,
-                   fmt::format("{} the volume {}; --force ends {} for as long as this takes{}",
-                               tasks == 1 ? "a running task uses"
-                                          : fmt::format("{} running tasks use", tasks),
-                               place.row.name, tasks == 1 ? "it" : "them", other_way)};
+      return reasons::volume_in_use
+          .of(fmt::format(
+              "{} the volume {}; --force ends {} for as long as this takes{}",
+              tasks == 1 ? "a running task uses" : fmt::format("{} running tasks use", tasks),
+              place.row.name, tasks == 1 ? "it" : "them", other_way))
+          .with("volume", place.row.name)
+          .as(Errc::permission);
     }
     parts.push_back(part_of(place));
   }
