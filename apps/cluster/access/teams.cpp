@@ -67,6 +67,8 @@ int cmd_create_team(const TeamCommand& options) {
 void add_teams(CliCommand program) {
   const auto options = std::make_shared<TeamCommand>();
   const CliCommand teams = program.add("teams", "Set up a team: project, quota and invitations");
+  teams.explain_extra_argument(
+      "; `cluster projects`, `cluster quota` and `cluster rights` list and remove a team's parts");
   const CliCommand create = teams.add("create", "Create a team, add members, or change its quota",
                                       [options] { return cmd_create_team(*options); });
   TeamOptions& team = options->team;
