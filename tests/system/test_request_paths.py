@@ -7,10 +7,11 @@ import json
 import re
 import shlex
 import ssl
+import subprocess
 import urllib.parse
 
 import team_cluster
-from harness import SLOWNESS, until
+from harness import PROGRAM, SLOWNESS, until
 from test_stream_credentials import Stream
 
 API = "/cluster/v1"
@@ -204,7 +205,36 @@ class RequestPathsTest(team_cluster.TeamTest):
         for name in "jobs", "schedules", "roles", "reservations":
             self.assertEqual([list(row) for row in self.get(f"/{name}?form=record")],
                              [list(row) for row in self.get(f"/calls/{name}", {})])
+        self.assertEqual(self.get(f"/jobs/{job}/wait?form=record"), ended)
         self.assertEqual(self.admin.http(API + "/jobs?form=record&state=failed")[0], 400)
+
+    def test_a_name_with_its_project_is_deployed_both_ways(self):
+        service = SLEEP | {"name": "shop~full", "kind": "service", "instances": 0}
+        self.alice("deploy", "-", input=json.dumps(service))
+        self.assertEqual(self.get("/services?project=shop", service, self.alice)["name"], "shop~full")
+
+    def test_a_denial_advises_no_grant_that_would_not_help(self):
+        denial = self.alice.refused("run", "--role", "team-b", "--", "true")
+        self.assertIn("belongs to role team-a; leave out `role`", denial)
+        self.assertNotIn("rights grant", denial)
+
+    def test_commands_that_follow_end_with_their_certificate(self):
+        user = self.invite("leaver", "admin")
+        self.get("/services", SLEEP | {"name": "loud", "kind": "service"})
+        self.admin("kv", "put", "followed", "x")
+        followers = [self.enterContext(subprocess.Popen([PROGRAM, *words.split()], env=user.environment, text=True,
+                                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+                     for words in ("events -f", "logs -f loud", "instances --follow loud", "kv watch --from 1 followed")]
+        for follower in followers:
+            self.addCleanup(follower.kill)
+            follower.stdout.readline()
+
+        self.admin("identities", "revoke", "leaver")
+
+        for follower in followers:
+            with self.subTest(follower.args[1]):
+                self.assertIn("revoked", follower.communicate(timeout=60 * SLOWNESS)[1].splitlines()[-1])
+                self.assertEqual(follower.returncode, 1)
 
     def test_each_stream_ends_with_its_token(self):
         self.assertEqual(set(STREAMS), {name for name, route in self.routes.items()

@@ -195,6 +195,7 @@ class Client::Impl final : public runtime::SessionHandler {
     std::string last_problem;
     Errc last_failure = Errc::no_leader;
     int pauses = 0;
+    bool is_distrusted = false;   // Its last attempt has failed because of a certificate.
     bool is_sent = false;         // To `session`, which has not answered.
     bool may_be_applied = false;  // It was sent, and its answer was lost.
 
@@ -307,7 +308,8 @@ class Client::Impl final : public runtime::SessionHandler {
   }
 
   void respond(std::uint64_t id, Request& request, wire::AdminBody body) {
-    request.is_sent = false;
+    request.is_sent = request.is_distrusted = false;
+    has_been_answered_ = true;
     if (auto* redirect = body.get_if<wire::AdminRedirect>()) {
       request.last_problem = to_string(request.at) + " does not lead";
       if (request.only) return retry(request, retry_pause);
@@ -348,6 +350,7 @@ class Client::Impl final : public runtime::SessionHandler {
     for (auto& [id, request] : requests_) {
       if (request.session != session) continue;
       std::string place = to_string(request.at);
+      request.is_distrusted = why.code == Errc::permission;
       request.last_problem = why.context.find(place) != std::string::npos
                                  ? why.context
                                  : place + ": " + problem_of(why);
@@ -425,7 +428,9 @@ class Client::Impl final : public runtime::SessionHandler {
     }
     std::string problem = request.last_problem.empty() ? to_string(request.at) + " does not answer"
                                                        : request.last_problem;
-    const Errc code = request.last_failure == Errc::overloaded ? Errc::overloaded : Errc::no_leader;
+    Errc code = request.last_failure == Errc::overloaded ? Errc::overloaded : Errc::no_leader;
+    // A certificate that has worked is revoked or has expired, so streams must not try again.
+    if (request.is_distrusted && has_been_answered_) code = Errc::permission;
     finish(id,
            Error{code, "no leading master answered (tried " + tried + "; last: " + problem + ")",
                  request.outcome()});
@@ -449,6 +454,7 @@ class Client::Impl final : public runtime::SessionHandler {
                                [this](SessionId session) { return has_requests(session); }};
   std::map<AgentTarget, Link> links_;  // Only links to agents have an id.
   std::map<std::uint64_t, Request> requests_;
+  bool has_been_answered_ = false;
   bool awaits_masters_ = false;
   std::uint64_t last_id_ = 0;
   Time wake_at_ = time_never;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
-#include "base/reasons/statement.hpp"
+#include "base/reasons/sentences.hpp"
 #include "master/operator/host_admission.hpp"
 #include "master/operator/project_admission.hpp"
 #include "master/operator/project_references.hpp"
@@ -60,7 +60,12 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   const RequestNeeds all = needs_of(request, state);
   for (const registry::AccessNeed& need : all.needs) {
     const reasons::Statement refusal = access.denial(request.caller, need.right, need.object);
-    if (!refusal.empty()) return (need.cause + refusal).as(Errc::permission);
+    if (refusal.empty()) continue;
+    Error denial = (need.cause + refusal).as(Errc::permission);
+    // No grant would help then.
+    if (const std::string problem = problem_of_given_role(request, state); !problem.empty())
+      denial.context = reasons::without_advice(denial.context) + "; " + problem;
+    return denial;
   }
   if (!all.some || access.rights_of(request.caller).allows_some(*all.some)) return {};
   return access.denial_without_object(request.caller, *all.some).as(Errc::permission);

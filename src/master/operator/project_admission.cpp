@@ -46,6 +46,13 @@ bool defeats_confinement(const TaskSettings& settings) {
           (settings.user == "root" || !settings.add_capabilities.empty()));
 }
 
+std::string problem_of_role(const StageSpec& stage, const std::string& project,
+                            const std::string& role) {
+  if (rules::is_role_within(role_of(stage), role)) return {};
+  return "the role is " + role_of(stage) + ", but project " + project + " belongs to role " + role +
+         "; leave out `role`";
+}
+
 // `key` is the id of the job, or the name of its service or schedule.
 Result<void> check_job(const ClusterState& state, const JobSpec& job, const std::string& key) {
   const std::string project(project_of_name(key));
@@ -60,11 +67,8 @@ Result<void> check_job(const ClusterState& state, const JobSpec& job, const std:
           Errc::invalid_argument,
           host_privileges_text(host_privileges_of(stage.settings)) + "leave out `confined`"};
     }
-    if (!rules::is_role_within(role_of(stage), role)) {
-      return Error{Errc::invalid_argument, "the role is " + role_of(stage) + ", but project " +
-                                               project + " belongs to role " + role +
-                                               "; leave out `role`"};
-    }
+    if (std::string problem = problem_of_role(stage, project, role); !problem.empty())
+      return Error{Errc::invalid_argument, std::move(problem)};
   }
   return check_active(state, project);
 }
@@ -81,6 +85,22 @@ void complete_job(JobSpec& job, const Request& request, const ClusterState& stat
   registry::record_submitter(job, request.caller);
   registry::assign_default_resources(job, state);
   apply_confinement(job, request, state);
+}
+
+std::string problem_of_given_role(const Request& request, const ClusterState& state) {
+  std::string problem;
+  for_each_started_job(request.body, state, [&](const StartedJob& started) {
+    const std::string project(project_of_name(started.name));
+    const std::string role = role_of_project(state, project);
+    const AccessObject own{.role = role, .job = started.name, .is_job = true};
+    if (started.origin != StartedJob::Origin::given || role.empty() ||
+        !registry::AccessControl(state).allows(request.caller, Right::view, own))
+      return;
+    for (const StageSpec& stage : started.job.stages) {
+      if (problem.empty()) problem = problem_of_role(stage, project, role);
+    }
+  });
+  return problem;
 }
 
 void add_project_needs(RequestNeeds& all, const ClusterState& state) {

@@ -11,6 +11,9 @@ namespace cluster::operators {
 // Returns an empty text for the default project and for unknown ones.
 std::string role_of_project(const ClusterState&, std::string_view name);
 
+// Returns why a job of the request cannot have its role, if the caller may see its project; or "".
+std::string problem_of_given_role(const Request&, const ClusterState&);
+
 // Running something in a project, and using its secrets, needs the right for the project's role.
 void add_project_needs(RequestNeeds&, const ClusterState&);
 
