@@ -148,6 +148,13 @@ class BodyTest(unittest.TestCase):
     def test_long_definitions_of_marathon_and_chronos(self):
         app = {"id": "/a", "cmd": "true", "portDefinitions": [{"port": 0}] * 50_000}
         self.assertIn("not valid", self.refused("/v2/apps", json.dumps(app)))
+        apps = [{"id": f"a{i}", "cmd": "true", "instances": 0} for i in range(5000)]
+        self.assertIn("over 256", self.refused("/v2/groups", json.dumps({"id": "x" * 100_000, "apps": apps})))
+        group = {"id": "g", "dependencies": [f"/{i:040}" for i in range(1000)], "apps": apps}
+        self.assertIn("over 64 MiB", self.refused("/v2/groups", json.dumps(group)))
+        app = {"id": "/a", "cmd": "true", "secrets": {"s": {"source": "x" * 500_000}},
+               "env": {f"E{i}": {"secret": "s"} for i in range(5000)}}
+        self.assertIn("too long", self.refused("/v2/apps", json.dumps(app)))
         self.assertIn("at most 1 MiB", self.refused("/scheduler/iso8601", json.dumps({"name": "a" * (1 << 20)})))
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")

@@ -126,6 +126,11 @@ const ServiceVersion* source_of_images(const Target& target, const App& current,
   return nullptr;
 }
 
+// Each app gets a copy of its groups' dependencies, so a small request can make large ones.
+constexpr std::size_t planned_bytes_max = 64u << 20;
+constexpr std::size_t planned_app_bytes = 4u << 10;
+constexpr std::size_t planned_name_bytes = 64;
+
 // Collects the requests of one change.
 class Planner {
  public:
@@ -145,6 +150,11 @@ class Planner {
   }
 
   void add(const Target& target) {
+    if (planned_bytes_ > planned_bytes_max) {
+      return refuse(refusal(
+          422,
+          "The apps of this change and their dependencies take over 64 MiB; change fewer at once"));
+    }
     const App* current = reading_.find(target.id);
     if (!target.definition) {
       if (current == nullptr) return refuse(unknown_app(target.id));
@@ -230,29 +240,38 @@ class Planner {
     steps_.push_back({.id = id, .action = action, .request = std::move(request)});
   }
 
+  // Calls `take` with each group that the app is in, and with its dependencies.
+  template <class F>
+  void for_each_group(const std::string& id, F take) const {
+    for (std::string group = id;; group = group_of(group)) {
+      if (const auto found = groups_.find(group); found != groups_.end())
+        take(group, found->second);
+      if (group == "/") return;
+    }
+  }
+
   // The dependencies of the groups that the app is in; null: there are none.
   Json groups_around(const std::string& id) const {
     Json around;
-    for (const auto& [group, dependencies] : groups_) {
-      if (!dependencies.empty() && is_within(id, group)) around[group] = dependencies;
-    }
+    for_each_group(id, [&](const std::string& group, const std::set<std::string>& dependencies) {
+      if (!dependencies.empty()) around[group] = dependencies;
+    });
     return around;
   }
 
   // An app depends on all apps of the groups on which its own groups depend.
   void add_group_dependencies(const std::string& id, std::vector<std::string>& depends_on) const {
-    for (const auto& [group, dependencies] : groups_) {
-      if (!is_within(id, group)) continue;
+    std::set<std::string> all(depends_on.begin(), depends_on.end());
+    for_each_group(id, [&](const std::string&, const std::set<std::string>& dependencies) {
       for (const std::string& dependency : dependencies) {
         if (is_within(id, dependency)) continue;
-        for (const std::string& other : ids_) {
-          if (is_within(other, dependency)) depends_on.push_back(service_of(other));
-        }
+        if (ids_.contains(dependency)) all.insert(service_of(dependency));
+        for (auto other = ids_.lower_bound(dependency + "/");
+             other != ids_.end() && is_within(*other, dependency); ++other)
+          all.insert(service_of(*other));
       }
-    }
-    std::ranges::sort(depends_on);
-    const auto repeated = std::ranges::unique(depends_on);
-    depends_on.erase(repeated.begin(), repeated.end());
+    });
+    depends_on.assign(all.begin(), all.end());
   }
 
   void report(const std::string& id, Findings findings) {
@@ -321,6 +340,9 @@ class Planner {
     resolve_groups(service.job.name, services_, service.settings.depends_on);
     add_group_dependencies(target.id, service.settings.depends_on);
     std::vector<std::string> after = service.settings.depends_on;
+    planned_bytes_ += planned_app_bytes;
+    for (const auto& [name, note] : notes) planned_bytes_ += note.size();
+    for (const std::string& name : after) planned_bytes_ += planned_name_bytes + name.size();
     check(target.id, service);
     const ServiceVersion* kept =
         current == nullptr ? nullptr : source_of_images(target, *current, service.job);
@@ -394,6 +416,7 @@ class Planner {
   std::set<std::string> services_;
   std::set<std::uint32_t> service_ports_;
   bool is_single_ = true;
+  std::size_t planned_bytes_ = 0;
   std::vector<Step> steps_;
   std::vector<wire::AdminBody> kills_;
   Findings findings_;

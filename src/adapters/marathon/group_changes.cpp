@@ -23,16 +23,17 @@ class GroupUpdate {
   void read(const Json& group, const std::string& parent, const std::string& place) {
     ObjectReader in(group, place, findings_);
     const std::string id = absolute_id(in.text("id", parent), parent);
+    if (id != "/") {
+      // Everything below the group would get a copy of a wrong id, however long it is.
+      if (std::string problem = problem_of_id(id); !problem.empty())
+        return findings_.push_back({place + "/id", std::move(problem)});
+      read_.insert(id);
+    }
     if (in.take("dependencies") != nullptr) {
       dependencies_[id].clear();
       for (const std::string& other : in.texts("dependencies")) {
         dependencies_[id].insert(absolute_id(other, id));
       }
-    }
-    if (id != "/") {
-      const std::string problem = problem_of_id(id);
-      if (!problem.empty()) findings_.push_back({place + "/id", problem});
-      read_.insert(id);
     }
     if (in.take("apps") != nullptr) replace(in, "apps", id, false);
     if (in.take("pods") != nullptr) replace(in, "pods", id, true);

@@ -49,6 +49,9 @@ std::string absolute_id(std::string_view id, std::string_view group) {
 }
 
 std::string problem_of_id(std::string_view id) {
+  constexpr std::size_t size_max = 256;  // The first slash, and the longest name of a service.
+  if (id.size() > size_max)
+    return "'" + std::string(id.substr(0, 100)) + "...' has over 256 characters";
   const bool is_right = id.size() > 1 && id.front() == '/' &&
                         std::ranges::all_of(split(id.substr(1), '/'), is_segment);
   if (is_right) return {};

@@ -209,6 +209,8 @@ void read_environment(ObjectReader& in, std::string_view field,
     const auto secret = to.secrets.find(reference.text("secret"));
     if (secret == to.secrets.end()) {
       reference.refuse("secret", "names no entry of secrets");
+    } else if (constexpr std::size_t size_max = 1024; secret->second.size() > size_max) {
+      reference.refuse("secret", "has a source that is too long");  // Each variable would copy it.
     } else {
       to.stage.settings.secrets.push_back({.name = secret->second, .variable = name});
     }
