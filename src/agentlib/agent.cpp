@@ -5,6 +5,7 @@
 
 #include "agentlib/agent_instance.hpp"
 #include "agentlib/agent_parts.hpp"
+#include "agentlib/audit_texts.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/process/task_directory.hpp"
 
@@ -169,6 +170,14 @@ const AgentCore& AgentParts::core(const Agent& agent) { return agent.impl_->driv
 void AgentParts::check(Agent& agent, const Caller& caller, Right right, const TaskKey& task,
                        std::function<void(std::string refusal)> on_verdict) {
   agent.impl_->gate->check(caller, right, task, std::move(on_verdict));
+}
+void AgentParts::report(Agent& agent, const Caller& caller, const TaskKey& task,
+                        const std::vector<std::string>& words) {
+  agent.impl_->gate->report({.right = Right::exec,
+                             .caller = caller,
+                             .framework = task.framework,
+                             .task = task.task,
+                             .change = audit_text(words)});
 }
 void AgentParts::ask(Agent& agent, const wire::AdminBody& body,
                      std::function<void(wire::AdminBody)> on_answer) {

@@ -37,6 +37,9 @@ struct AgentParts {
   // never comes if the agent is destroyed first.
   static void check(Agent&, const Caller&, Right, const TaskKey& task,
                     std::function<void(std::string refusal)> on_verdict);
+  // Audits that the caller was admitted to do this, with the right `exec`. `task` may be empty.
+  static void report(Agent&, const Caller&, const TaskKey& task,
+                     const std::vector<std::string>& words);
   // Handles a request for an agent like one that a master has sent.
   static void ask(Agent&, const wire::AdminBody&, std::function<void(wire::AdminBody)> on_answer);
 };

@@ -86,6 +86,8 @@ std::vector<std::string> audit_texts_of(const wire::StartVolumeOperation& start)
 
 }  // namespace
 
+std::string audit_text(const std::vector<std::string>& words) { return with_arguments("", words); }
+
 std::vector<std::string> audit_texts(const Caller& caller, const wire::AdminBody& request) {
   const bool is_for_agents =
       request.visit([]<class Body>(const Body&) { return In<Body, wire::AgentRequests>; });

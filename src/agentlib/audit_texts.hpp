@@ -13,4 +13,7 @@ namespace cluster::agentlib {
 // and the routine work of masters and agents have none. New kinds of changes get their own name.
 std::vector<std::string> audit_texts(const Caller&, const wire::AdminBody& request);
 
+// Returns such a text for a command, or for other words.
+std::string audit_text(const std::vector<std::string>& words);
+
 }  // namespace cluster::agentlib

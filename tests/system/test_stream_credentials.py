@@ -161,6 +161,9 @@ class StreamTest(unittest.TestCase):
         write(type="CONTAINER_ID", container_id=shell)
         self.assertFalse(is_refused())
         until(lambda: b"aGkK" in output.data, 10, "the input arrives")
+        for who, what in ("kept", ": cat"), ("removed", "attach input to container shell"):
+            until(lambda who=who, what=what: any(what in row["what"] for row in self.cluster.json("audit", "--who", who)),
+                  10, f"{what} is audited")
         self.remove_token(token)
         until(is_refused, 8, "the agent ends the input")
         self.assertTrue(output.is_alive())

@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "adapters/operator_api/agent/agent_endpoints.hpp"
+#include "adapters/operator_api/agent/agent_index.hpp"
 #include "adapters/operator_api/agent/container_input.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_facts.hpp"
+#include "agentlib/agent_parts.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -89,6 +92,21 @@ void fill_from(const AgentView& view, const AgentCall& call, AgentResponse& resp
   }
 }
 
+// Reports the calls that run or signal a command to the audit trail.
+void audit_call(Agent& agent, const Caller& sender, const AgentCall& call) {
+  if (call.type() == AgentCall::LAUNCH_NESTED_CONTAINER_SESSION) {
+    const auto& launch = call.launch_nested_container_session();
+    std::vector<std::string> words{launch.command().value()};
+    words.insert(words.end(), launch.command().arguments().begin(),
+                 launch.command().arguments().end());
+    agentlib::AgentParts::report(agent, sender,
+                                 task_of_container(launch.container_id().parent().value()), words);
+  } else if (call.type() == AgentCall::KILL_CONTAINER) {
+    agentlib::AgentParts::report(
+        agent, sender, {}, {"signal", "container", call.kill_container().container_id().value()});
+  }
+}
+
 }  // namespace
 
 void AgentEndpoints::handle_api(const HttpRequest& request, const Reply& reply) {
@@ -103,18 +121,25 @@ void AgentEndpoints::handle_api(const HttpRequest& request, const Reply& reply) 
                          call->type() == AgentCall::ATTACH_CONTAINER_OUTPUT;
   const std::optional<AnswerFormat> format = answer_format(request, is_stream);
   if (!format) return reply->respond(not_acceptable());
-  host_.post(
-      lifeline_.guard([this, call, format = *format, reply] { answer(*call, format, reply); }));
+  host_.post(lifeline_.guard([this, call, format = *format, reply, sender = caller_of(request)] {
+    audit_call(agent_, sender, *call);
+    answer(*call, format, reply);
+  }));
 }
 
 void AgentEndpoints::handle_input(const HttpRequest& request, const Reply& reply) {
   mesos::Format format{};
   if (auto refused = read_record_format(request, format))
     return reply->respond(*std::move(refused));
-  auto write = lifeline_.guard([this](const std::string& container, std::vector<AgentCall> calls,
-                                      ContainerInput::OnWritten on_written) {
-    sessions_.write_input(container, std::move(calls), std::move(on_written));
-  });
+  auto write = lifeline_.guard(
+      [this, sender = caller_of(request), is_audited = std::make_shared<bool>(false)](
+          const std::string& container, std::vector<AgentCall> calls,
+          ContainerInput::OnWritten on_written) {
+        if (!std::exchange(*is_audited, true))
+          agentlib::AgentParts::report(agent_, sender, {},
+                                       {"attach", "input", "to", "container", container});
+        sessions_.write_input(container, std::move(calls), std::move(on_written));
+      });
   std::make_shared<ContainerInput>(
       request.incoming, format, reply,
       [&host = host_, write](const std::string& container, std::vector<AgentCall> calls,
