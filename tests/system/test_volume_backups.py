@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import tarfile
 import time
 import unittest
 from pathlib import Path
@@ -168,6 +169,16 @@ class BackupTest(ClusterTest):
         self.assertEqual({file.read_bytes() for file in files}, {saved})
         until(lambda: len(set(self.running()) - set(self.tasks)) == 2, 30, "both instances run again")
         self.assertEqual({row["generation"] for row in self.cluster.json("volumes") if row["service"] == "paired"}, {2})
+
+    def test_a_huge_header_does_not_fill_the_memory(self):
+        self.deploy("headed")
+        archive = self.folder / "huge.tar.zst"
+        for kind in tarfile.XHDTYPE, tarfile.GNUTYPE_LONGNAME:
+            header = tarfile.TarInfo("header")
+            header.type, header.size = kind, 2 << 30
+            archive.write_bytes(subprocess.check_output(["zstd"], input=header.tobuf(tarfile.GNU_FORMAT) + bytes(10240)))
+            self.refused("memory exhausted", "restore", "--force", "headed.0.data", archive)
+        self.check_undisturbed()
 
     def test_an_instance_starts_after_a_restore_to_a_new_disk(self):
         self.deploy("renewed")

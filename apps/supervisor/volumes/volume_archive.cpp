@@ -11,14 +11,17 @@
 
 namespace {
 
+// tar reads a header of any size into memory. It also remembers directories and links there.
+constexpr rlim_t unpacking_memory_max = 1u << 30;
+
 // Returns true if tar has succeeded. It prints what is wrong.
-bool run_tar(const std::vector<std::string>& options) {
+bool run_tar(const std::vector<std::string>& options, rlim_t memory_max = RLIM_INFINITY) {
   // Attributes of other kinds give programs rights, or belong to the machine.
   std::vector<std::string> words = {"tar",     "--zstd",   "--numeric-owner",
                                     "--acls",  "--xattrs", "--xattrs-include=user.*",
                                     "--file=-"};
   words.insert(words.end(), options.begin(), options.end());
-  return run_program(std::move(words)) == 0;
+  return run_program(std::move(words), memory_max) == 0;
 }
 
 }  // namespace
@@ -35,7 +38,8 @@ int unpack_archive(const std::string& fresh) {
   // tar accepts zeros, and anything shorter than one block, as an archive without members.
   const std::string index = fresh.substr(0, fresh.rfind('/')) + "/members,";
   if (!run_tar({"--extract", "--preserve-permissions", "-vv", "--quoting-style=c",
-                "--index-file=" + index, "--directory=" + fresh})) {
+                "--index-file=" + index, "--directory=" + fresh},
+               unpacking_memory_max)) {
     return 1;
   }
   if (!set_listed_owners(fresh, index)) return copy_failed("set the owners of the files");

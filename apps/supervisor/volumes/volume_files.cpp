@@ -57,10 +57,15 @@ int become_program(std::vector<std::string> arguments) {
   return copy_failed("run " + arguments[0] + ", which must be installed on the agent's machine");
 }
 
-int run_program(std::vector<std::string> arguments) {
+int run_program(std::vector<std::string> arguments, rlim_t memory_max) {
   const pid_t pid = ::fork();
   if (pid < 0) return copy_failed("fork");
-  if (pid == 0) ::_exit(become_program(std::move(arguments)));
+  if (pid == 0) {
+    const rlimit limit{memory_max, memory_max};
+    // This fails if the limit is lower already.
+    if (memory_max != RLIM_INFINITY) ::setrlimit(RLIMIT_DATA, &limit);
+    ::_exit(become_program(std::move(arguments)));
+  }
   int status = -1;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }

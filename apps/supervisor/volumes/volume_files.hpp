@@ -1,6 +1,8 @@
 // All copies of persistent volumes share these file operations. Problems are written to stderr.
 #pragma once
 
+#include <sys/resource.h>
+
 #include <string>
 #include <vector>
 
@@ -10,7 +12,7 @@ int copy_failed(const std::string& what);
 // Replaces this process by a program of the machine. Returns an exit code if there is none.
 int become_program(std::vector<std::string> arguments);
 // Runs it to its end, and returns its exit code.
-int run_program(std::vector<std::string> arguments);
+int run_program(std::vector<std::string> arguments, rlim_t memory_max = RLIM_INFINITY);
 
 // Removes devices, and the setuid and setgid bits of programs: they must not come from outside.
 bool make_harmless(const std::string& directory);
