@@ -77,10 +77,9 @@ const GrantRecord* find_grant(const std::vector<GrantRecord>& grants, const std:
   return grant == grants.end() ? nullptr : &*grant;
 }
 
-wire::AdminBody request_to_store(const Call& call, GrantRecord grant) {
+wire::AdminBody request_to_store(const GrantRecord& grant) {
   if (grant.rights.empty()) return wire::RemoveGrantRequest{grant.id};
-  if (call.is_literal()) grant.id.clear();  // The stored receipts of HTTP have its hash without it.
-  return wire::SetGrantRequest{std::move(grant)};
+  return wire::SetGrantRequest{grant};
 }
 
 // A grant that was removed has no row, so the note describes it.
@@ -92,6 +91,14 @@ std::optional<Result<GrantRecord>> grant_in(const Result<wire::Receipt>& receipt
 // The masters store only whole grants. The expected revision keeps an edit from undoing a
 // concurrent one, which could restore a revoked right.
 Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, ChangeOptions options) {
+  if (call.is_literal() && edit == GrantEdit::replace) {
+    // The leader checks the permission before the grant. Stored receipts have its hash without id.
+    wire::SetGrantRequest request{change};
+    request.grant.id.clear();
+    const auto done = co_await call.change<void>(request, options);
+    if (!done) co_return done.error();
+    co_return change;
+  }
   std::string problem = problem_of_grant_edit(edit, change);
   if (options.expected_revision) problem = "a change of a grant takes no expected revision";
   if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
@@ -126,7 +133,7 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
       options.expected_revision = stored != nullptr ? registry::revision_of(*stored) : 0;
     }
     const wire::ReceiptWish wish{.call = key.call, .note = note_of(*next), .wants_row = true};
-    const auto done = co_await commit(call, request_to_store(call, *next), options, wish);
+    const auto done = co_await commit(call, request_to_store(*next), options, wish);
     if (!done && done.error().code == Errc::conflict) continue;
     if (auto own = grant_in(done)) co_return *std::move(own);
     if (next->rights.empty()) co_return next;
