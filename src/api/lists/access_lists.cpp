@@ -35,7 +35,7 @@ const FieldTable<AuditEntry>& audit_row_table() {
        {"refused", or_null(&Row::refused),
         HeadingIfAny("REFUSED", [](const Row& row) { return !row.refused.empty(); })},
        {"last_evicted", &Row::last_evicted,
-        OnlyIf([](const Row& row) { return row.last_evicted != 0; })}});
+        OnlyIf([](const Row& row) { return row.last_evicted != 0; }), SchemaType{"integer|null"}}});
   return table;
 }
 

@@ -129,7 +129,8 @@ const FieldTable<wire::TaskRow>& task_row_table() {
        {"why", why_of_task, "WHY"},
        {"healthy", [](const Row& row) { return row.status.healthy; }},
        {"ready", [](const Row& row) { return row.status.ready; }},
-       {"detail", wire::typed_reason_of, typed_reason_table(), omit_empty}});
+       {"detail", wire::typed_reason_of, typed_reason_table(), omit_empty,
+        SchemaType{"TypedReason|null"}}});
   return table;
 }
 
