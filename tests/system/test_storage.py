@@ -118,6 +118,9 @@ class ExternalVolumesTest(AgentsTest):
 
     def start_machine(self, node: str, *options: str) -> str:
         self.start_plugin(node, *options)
+        return self.start_ready_agent(node)
+
+    def start_ready_agent(self, node: str) -> str:
         agent = self.start_csi_agent(node)
         until(lambda: any((row["agent"], row["feature"]) == (agent, "volumes.csi.disks.example.org")
                           for row in self.cluster.json("agents", "--features")), 30, "the plug-in is known")
@@ -225,7 +228,7 @@ class ExternalVolumesTest(AgentsTest):
         self.start_machine("a")
         self.deploy(service_text(volume_text()), "--wait")
         self.kill("a")
-        self.start_csi_agent("a")
+        self.start_ready_agent("a")
         self.break_call("NodeUnstageVolume", "INTERNAL")
         self.cluster("restart", "db", check=True)
         until(lambda: self.calls("a").count("NodeUnstageVolume INTERNAL") > 2, 60, "the agent tries again")
