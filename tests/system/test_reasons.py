@@ -68,7 +68,7 @@ class ReasonsTest(team_cluster.TeamTest):
                 job = json.loads(text)["id"]
 
                 def details(rows, job=job, name=name):
-                    return [row["detail"] for row in rows if row["job"] == job and row.get("detail", {}).get("name") == name]
+                    return [row["detail"] for row in rows if row["job"] == job and (row["detail"] or {}).get("name") == name]
 
                 detail = until(lambda: details(self.admin.json("tasks")), 30, name)[0]
                 self.assertLessEqual(values.items(), detail["values"].items())

@@ -187,7 +187,7 @@ class Operations(unittest.TestCase):
         self.page.click("tbody th a")
         self.page.click_text("Drain")
         self.page.see("You may not drain this")
-        refused = [row["who"].split(" (token ")[0] for row in self.cluster.json("audit") if row["refused"]]
+        refused = [row["who"] for row in self.cluster.json("audit") if row["refused"]]
         self.assertIn("victor", refused)
 
 

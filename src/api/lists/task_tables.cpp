@@ -129,8 +129,12 @@ const FieldTable<wire::TaskRow>& task_row_table() {
        {"why", why_of_task, "WHY"},
        {"healthy", [](const Row& row) { return row.status.healthy; }},
        {"ready", [](const Row& row) { return row.status.ready; }},
-       {"detail", wire::typed_reason_of, typed_reason_table(), omit_empty,
-        SchemaType{"TypedReason|null"}}});
+       {"detail",
+        [](const Row& row) {
+          TypedReason reason = wire::typed_reason_of(row);
+          return reason.empty() ? std::nullopt : std::optional(std::move(reason));
+        },
+        typed_reason_table()}});
   return table;
 }
 

@@ -13,6 +13,7 @@
 #include "master/operator/access.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
 #include "node/gateway/admission.hpp"
 
 namespace cluster::gateway {
@@ -74,15 +75,24 @@ Op<wire::AdminBody> CallerBackend::send(admin::Envelope envelope) {
 }
 
 Op<wire::AdminBody> CallerBackend::send_here(admin::Envelope envelope) {
+  operators::Request request{.body = std::move(envelope.body),
+                             .who = audit_name(sender_),
+                             .cancel = envelope.cancel,
+                             .caller = sender_,
+                             .is_plain = options_.is_plain,
+                             .is_dry_run = options_.is_dry_run,
+                             .guard = envelope.guard.value_or(wire::ChangeGuard())};
+  // These routes store their author's plain name, such as in a version's `by`.
+  if (options_.is_change) {
+    auto caller = parts_.master.identify(sender_);
+    if (!caller) return fail(std::move(caller).error());
+    request.who = audit_name(*caller);
+    request.caller = *std::move(caller);
+    if (const auto token = registry::parse_token(sender_.token)) request.token = token->id;
+  }
   const auto promise = std::make_shared<Promise<wire::AdminBody>>(parts_.host.delivery());
   Op<wire::AdminBody> op = promise->op();
-  parts_.operators.handle({.body = std::move(envelope.body),
-                           .who = audit_name(sender_),
-                           .cancel = envelope.cancel,
-                           .caller = sender_,
-                           .is_plain = options_.is_plain,
-                           .is_dry_run = options_.is_dry_run,
-                           .guard = envelope.guard.value_or(wire::ChangeGuard())},
+  parts_.operators.handle(std::move(request),
                           [promise, on_deposed = on_deposed_](wire::AdminBody response) {
                             if (const auto* failure = response.get_if<wire::Failure>())
                               return promise->complete(failure->error);
