@@ -1,6 +1,6 @@
 // Tests permissions with a real master, TLS and certificates: every request of operators' tools, by
 // every kind of principal.
-#include <algorithm>
+#include <map>
 
 #include "tests/unit/node/guarded_master.hpp"
 #include "tests/unit/operator/request_table.hpp"
@@ -54,10 +54,14 @@ TEST_CASE("a master admits each request over the network only from those who may
   // Refusals are recorded, though not all of them.
   const auto audit = master.ask("admin", wire::GetAudit{});
   REQUIRE(audit);
-  const auto& rows = audit->get<wire::AuditRows>().rows;
-  const auto refusals = std::count_if(rows.begin(), rows.end(), [](const AuditRecord& row) {
-    return row.refused.find("the right \"") != std::string::npos && row.from == "127.0.0.1";
-  });
-  CHECK(refusals > 0);
-  CHECK(refusals < 60);
+  std::map<std::string, int> refusals;
+  for (const AuditRecord& row : audit->get<wire::AuditRows>().rows) {
+    if (row.refused.find("the right \"") != std::string::npos && row.from == "127.0.0.1")
+      ++refusals[row.who];
+  }
+  CHECK(refusals.size() > 3);  // No user uses up the share of the others.
+  for (const auto& [who, count] : refusals) {
+    CAPTURE(who);
+    CHECK(count < 30);
+  }
 }
