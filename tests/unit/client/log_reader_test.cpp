@@ -152,8 +152,8 @@ TEST_CASE("output is split where its time changes", "[logs]") {
 
 TEST_CASE("a reason for waiting is reported once, whatever its countdown says", "[logs]") {
   LogDialogue logs(true);
-  for (const char* why :
-       {"just submitted", "runs again in 3.5 s", "runs again in 1 s", "no room in zone a"}) {
+  for (const char* why : {"just submitted", "starts again in 3.5 s after exit code 1",
+                          "starts again in 1 s after exit code 1", "no room in zone a"}) {
     logs.reader.on_tasks({.rows = {{.why = why}}}, logs.now += 2s);
   }
   CHECK(logs.events() == "waiting waiting ");

@@ -75,7 +75,7 @@ TEST_CASE("no route lets a caller name a file of the master", "[gateway][routes]
     CAPTURE(route.id);
     for (const RouteInput& input : inputs_of(route)) CHECK_FALSE(local.contains(input.name));
   }
-  CHECK(arguments_for("GET", "doctor?directories=data") == "{}");
+  CHECK_THAT(arguments_for("GET", "doctor?directories=data"), Catch::Contains("no parameter"));
   CHECK(arguments_for("GET", "doctor", R"({"directories": ["data"]})") == "{}");
 }
 
