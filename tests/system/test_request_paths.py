@@ -206,6 +206,7 @@ class RequestPathsTest(team_cluster.TeamTest):
             self.assertEqual([list(row) for row in self.get(f"/{name}?form=record")],
                              [list(row) for row in self.get(f"/calls/{name}", {})])
         self.assertEqual(self.get(f"/jobs/{job}/wait?form=record"), ended)
+        self.assertNotIn("form", [one["name"] for one in self.routes["job"]["parameters"]])  # It has another schema.
         self.assertEqual(self.admin.http(API + "/jobs?form=record&state=failed")[0], 400)
 
     def test_a_name_with_its_project_is_deployed_both_ways(self):

@@ -28,9 +28,10 @@ constexpr std::string_view subject_order[] = {"Services",     "Jobs",
 // Other routes yield the objects of these queries as records of `Client`.
 constexpr std::string_view queries_with_two_forms[] = {"agents",    "agent", "jobs",        "job",
                                                        "schedules", "roles", "reservations"};
-constexpr RouteParameter form_parameter{
-    "form", "=record",
-    "Yields the records of `Client`, as other routes do. Lists then have no pages or filters."};
+// It is no parameter in OpenAPI, where an operation has one schema for its response.
+constexpr std::string_view form_note =
+    "With `?form=record`, the response is that of `Client`, as on other routes, and takes no "
+    "filters.";
 
 // Returns the route that calls the method of a query, or null.
 const WebRoute* record_route_of(const WebRoute& query) {
@@ -49,7 +50,7 @@ const WebRoute* record_route_of(const WebRoute& query) {
 
 Result<void> check_record_query(const WebRoute& route, const WebCall& call) {
   for (const auto& [name, value] : call.request.parameters) {
-    if (!name.starts_with('_') &&
+    if (name != "form" && !name.starts_with('_') &&
         std::ranges::count(route.parameters, name, &RouteParameter::name) == 0)
       return Error{Errc::invalid_argument, "form=record cannot be combined with " + name};
   }
@@ -65,7 +66,7 @@ std::vector<WebRoute> make_routes() {
   add_request_routes(table);
   std::vector<WebRoute> routes = std::move(table).routes();
   for (const std::string_view id : queries_with_two_forms)
-    std::ranges::find(routes, id, &WebRoute::id)->parameters.push_back(form_parameter);
+    std::ranges::find(routes, id, &WebRoute::id)->description = form_note;
   std::ranges::stable_sort(routes, {}, [](const WebRoute& route) {
     return std::tuple(std::ranges::find(subject_order, route.subject), route.subject,
                       route.method != "GET");
@@ -94,8 +95,7 @@ Result<void> check_parameters(const WebRoute& route, const WebCall& call, std::s
   http::KnownParameters known{.misplaced = {project_parameter.name},
                               .is_option = call.is_get() ? is_query_option_name : is_option_name};
   // These routes yield records anyway.
-  if (route.uses_client() && call.parameter("form") == "record")
-    known.strings.push_back(form_parameter.name);
+  if (route.uses_client() && call.parameter("form") == "record") known.strings.emplace_back("form");
   for (const RouteParameter& one : route.parameters) {
     (one.type == "boolean" ? known.flags : known.strings).push_back(one.name);
     if (const std::string name(one.name); one.is_required && call.parameter(name).empty()) {
