@@ -28,7 +28,7 @@ Result<wire::DeployRequest> parse_posted_job(std::string_view text,
                                              const std::map<std::string, std::string>& parameters);
 
 struct WebChange {
-  std::string_view method{};     // Of `Client`.
+  std::string_view method{};     // It names a method of `Client`.
   std::string arguments = "{}";  // As for `call_json`, without the job and `options`.
   std::optional<JobSpec> job{};  // As JSON, a large one would stall the node thread.
   ChangeOptions options{};
