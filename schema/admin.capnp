@@ -93,6 +93,8 @@ struct MasterStatus {
   apis @18 :List(ApiListener);
   knowsAwaitReader @19 :Bool;
   hasReceipts @20 :Bool;
+  missingFeatures @21 :List(Text);
+  neededFeatures @22 :List(Text);
 }
 
 struct ApiListener {
@@ -449,6 +451,7 @@ struct NodeStatus {               # cluster::NodeStatus
   votersUp @14 :UInt32;
   others @15 :List(NodeMember);
   agent @16 :NodeAgent;           # Absent: the node has no agent.
+  neededFeatures @17 :List(Text);
 }
 
 struct ChangeAgent {

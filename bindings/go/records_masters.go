@@ -42,6 +42,10 @@ type MasterInfo struct {
 	MissingKeys []string `json:"missing_keys"`
 	// None: unknown, or it uses no TLS.
 	Certificate *CertificateExpiry `json:"certificate"`
+	// Its program was built without these.
+	MissingFeatures []string `json:"missing_features"`
+	// Stored objects use these of the missing ones.
+	NeededFeatures []string `json:"needed_features"`
 }
 
 type MasterListOptions struct {

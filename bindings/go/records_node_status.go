@@ -55,4 +55,7 @@ type NodeInfo struct {
 	VotersUp uint64               `json:"voters_up"`
 	Others   []NodeStatusOther    `json:"others"`
 	Agent    *NodeStatusAgentPart `json:"agent"`
+	// Objects of the cluster use these features (cluster/node_feature.hpp), which this member lacks.
+	// While it leads, nothing manages those objects.
+	NeededFeatures []string `json:"needed_features"`
 }

@@ -73,9 +73,12 @@ struct NodeStatus {
   std::size_t voters_up = 0;  // Number of voters that are up, as this node sees it.
   std::vector<Other> others;
   std::optional<AgentPart> agent;
+  // Objects of the cluster use these features (cluster/node_feature.hpp), which this member lacks.
+  // While it leads, nothing manages those objects.
+  std::vector<std::string> needed_features{};
 
   CLUSTER_FIELDS(state, reason, advice, cluster, self, endpoint, leadership, leads_tasks, log,
-                 voters, voters_up, others, agent)
+                 voters, voters_up, others, agent, needed_features)
   friend bool operator==(const NodeStatus&, const NodeStatus&) = default;
 };
 

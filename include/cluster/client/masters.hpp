@@ -43,8 +43,11 @@ struct MasterInfo {
   std::string http{};                       // Where it serves HTTP. Empty: nowhere.
   std::vector<std::string> missing_keys{};  // Stored secrets need these keys, and it lacks them.
   std::optional<CertificateExpiry> certificate{};  // None: unknown, or it uses no TLS.
+  std::vector<std::string> missing_features{};     // Its program was built without these.
+  std::vector<std::string> needed_features{};      // Stored objects use these of the missing ones.
   CLUSTER_FIELDS(endpoint, is_up, problem, id, cluster, is_leader, leader, term, log_end, applied,
-                 digest, members, version, pid, http, missing_keys, certificate)
+                 digest, members, version, pid, http, missing_keys, certificate, missing_features,
+                 needed_features)
   friend bool operator==(const MasterInfo&, const MasterInfo&) = default;
 };
 

@@ -144,9 +144,11 @@ struct MasterStatus {
   // The requests of receipt_messages.hpp work. Unlike `format`, this does not pass the socket of an
   // older node, which could not forward them.
   bool has_receipts = false;
+  std::vector<std::string> missing_features{};  // See api/model/feature_set.hpp.
+  std::vector<std::string> needed_features{};   // Stored objects use these of the missing ones.
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
                  jobs, members, version, process, http, missing_keys, format, is_https, apis,
-                 knows_await_reader, has_receipts)
+                 knows_await_reader, has_receipts, missing_features, needed_features)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {

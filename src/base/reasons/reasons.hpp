@@ -30,6 +30,9 @@ inline constexpr Kind<2> port_taken{"port_taken",
 inline constexpr Name port_reserved{"port_reserved"};
 // The request needs all masters to run a newer version.
 inline constexpr Name format_too_old{"format_too_old"};
+// The program of a master or agent was built without an optional feature.
+inline constexpr Kind<2> library_missing{"library_missing",
+                                         "the feature \"{feature}\" (library {library})"};
 // The other side has closed the connection.
 inline constexpr Kind<1> session_closed{"session_closed", "{peer} closed the session"};
 // An entry of the log, or a change of keys, exceeds the limit.

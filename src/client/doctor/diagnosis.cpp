@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "api/model/feature_set.hpp"
 #include "client/doctor/agent_findings.hpp"
 #include "client/doctor/certificate_findings.hpp"
 #include "client/doctor/network_findings.hpp"
@@ -177,6 +178,16 @@ void look_at_running_member(const SeenMember& member, NodeId leader,
                         .what = fmt::format("{} is {} the leader.", name, lag),
                         .todo = {"Watch `cluster masters`. If the gap does not shrink, check its "
                                  "disk and its network."}});
+  }
+  if (member.id == leader && !member.needed_features.empty()) {
+    findings.push_back(
+        {.severity = FindingSeverity::broken,
+         .what = fmt::format("{} leads without features that the cluster uses: {}. Their objects "
+                             "are kept, but nothing manages them.",
+                             name, fmt::join(member.needed_features, ", ")),
+         .todo = {"Start a master that has these features. It takes over by itself.",
+                  "Or link " + feature_libraries(member.needed_features) +
+                      " into this master's program, and name the features in Node::open_with."}});
   }
   if (member.missing_keys.empty()) return;
   findings.push_back(

@@ -45,6 +45,7 @@ struct SeenMember {
   std::uint64_t behind = 0;  // The entries that it lacks, although it had time to get them.
   std::vector<std::string> missing_keys{};  // Stored secrets need these keys.
   std::uint64_t log_end = 0;
+  std::vector<std::string> needed_features{};
 };
 
 struct SeenAgentProblem {

@@ -112,6 +112,7 @@ Op<void> examine_masters(Call call, Evidence* seen) {
     one.problem = report->info.problem;
     one.version = report->info.version;
     one.missing_keys = report->info.missing_keys;
+    one.needed_features = report->info.needed_features;
     if (!one.is_up || !seen->leader) continue;
     auto compared = co_await compare_with_leader(call, source->info, *report, &one);
     if (!compared) co_return compared;

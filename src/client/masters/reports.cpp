@@ -135,7 +135,9 @@ MasterInfo master_info(const Endpoint& endpoint, const wire::MasterStatus& statu
                   .version = status.version,
                   .pid = status.process,
                   .http = status.http,
-                  .missing_keys = status.missing_keys};
+                  .missing_keys = status.missing_keys,
+                  .missing_features = status.missing_features,
+                  .needed_features = status.needed_features};
   for (const wire::MasterRow& member : status.members) {
     if (member.id == status.self) info.certificate = member.certificate;
     info.members.push_back(

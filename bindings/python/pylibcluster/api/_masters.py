@@ -47,6 +47,10 @@ class MasterInfo:
     missing_keys: list[str] = field(default_factory=list)
     #: None: unknown, or it uses no TLS.
     certificate: CertificateExpiry | None = None
+    #: Its program was built without these.
+    missing_features: list[str] = field(default_factory=list)
+    #: Stored objects use these of the missing ones.
+    needed_features: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -78,3 +78,6 @@ class NodeStatus:
     voters_up: int = 0
     others: list[NodeStatusOther] = field(default_factory=list)
     agent: NodeStatusAgentPart | None = None
+    #: Objects of the cluster use these features (cluster/node_feature.hpp), which this member
+    #: lacks. While it leads, nothing manages those objects.
+    needed_features: list[str] = field(default_factory=list)

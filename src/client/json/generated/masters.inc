@@ -30,6 +30,9 @@ static void describe(Type& type, const MasterInfo& plain) {
   add(type, plain.missing_keys, "missing_keys",
       "Stored secrets need these keys, and it lacks them.");
   add(type, plain.certificate, "certificate", "None: unknown, or it uses no TLS.");
+  add(type, plain.missing_features, "missing_features", "Its program was built without these.");
+  add(type, plain.needed_features, "needed_features",
+      "Stored objects use these of the missing ones.");
 }
 
 static void describe(Type& type, const MasterListOptions& plain) {

@@ -59,4 +59,7 @@ static void describe(Type& type, const NodeStatus& plain) {
   add(type, plain.voters_up, "voters_up", "Number of voters that are up, as this node sees it.");
   add(type, plain.others, "others", "");
   add(type, plain.agent, "agent", "");
+  add(type, plain.needed_features, "needed_features",
+      "Objects of the cluster use these features (cluster/node_feature.hpp), which this "
+      "member lacks. While it leads, nothing manages those objects.");
 }

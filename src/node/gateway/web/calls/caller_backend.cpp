@@ -142,6 +142,7 @@ Op<wire::AdminBody> CallerBackend::send_to_member(admin::Envelope envelope) {
         if (status != nullptr && !sees_all) {
           status->agents = status->frameworks = status->tasks = status->jobs = 0;
           status->missing_keys.clear();
+          status->needed_features.clear();
         }
         done.complete(std::move(response));
       });
