@@ -93,6 +93,7 @@ nav:
   - Reference:
       - Command line: reference/cli.md
       - Job files: reference/jobfile.md
+      - Client calls: reference/client-calls.md
       - HTTP API: reference/http-api.md
       - HTTP reference: reference/http-reference.md
       - Typed reasons: reference/reasons.md

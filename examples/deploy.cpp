@@ -25,23 +25,26 @@ int main(int argc, char** argv) try {
   auto runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
   auto node = cluster::Node::open(runtime, options).value();
   const auto client = node.client();
+  const auto services = client.service_api();
 
   auto web = cluster::JobSpec::parse(web_file).value();
   for (const std::string version : {"1", "2"}) {
     web.stages[0].command.environment["VERSION"] = version;
-    auto deployment = client.deploy(web, {.idempotency_key = "web-" + version}).get().value();
+    auto deployment = services.deploy(web, {.idempotency_key = "web-" + version}).get().value();
     std::cout << (node.status().leadership.is_self ? "leader" : "follower")
               << ": deploying version " << deployment.version << std::endl;
-    client.wait(deployment).get().value();
+    services.wait(deployment).get().value();
   }
-  auto scaled = client.scale("web", 5, {.idempotency_key = "scale"}).get().value();
-  std::cout << client.wait(scaled).get().value().service.ready << " instances ready" << std::endl;
+  auto scaled = services.scale("web", 5, {.idempotency_key = "scale"}).get().value();
+  const auto progress = services.wait(scaled).get().value();
+  std::cout << progress.service.ready << " instances ready" << std::endl;
 
   cluster::JobSpec report{.name = "report", .schedule = {.times = "0 2 * * *"}};
   report.stages.push_back({.command = {.shell = "echo report of $CLUSTER_JOB"}});
-  client.set_schedule(report, {.idempotency_key = "schedule"}).get().value();
-  auto run = client.run_schedule("report", {.idempotency_key = "first run"}).get().value();
-  auto logs = client.logs(run.id, {.follow = true});
+  const auto schedules = client.schedule_api();
+  schedules.set(report, {.idempotency_key = "schedule"}).get().value();
+  auto run = schedules.run("report", {.idempotency_key = "first run"}).get().value();
+  auto logs = client.task_api().logs(run.id, {.follow = true});
   while (auto event = logs.next().get().value()) std::cout << event->data.view();
 
   std::cout << "done" << std::endl;

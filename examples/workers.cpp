@@ -13,9 +13,9 @@ int main() try {
     resources = "cpus:0.1;mem:32"
     shell = "echo $((CLUSTER_INPUT * CLUSTER_INPUT))"
   )job");
-  const auto job = client.submit(spec.value()).get().value();
-  client.wait(job).get().value();
-  auto logs = client.logs(job.id);
+  const auto job = client.job_api().submit(spec.value()).get().value();
+  client.job_api().wait(job).get().value();
+  auto logs = client.task_api().logs(job.id);
   while (auto event = logs.next().get().value()) std::cout << event->data.view();
 } catch (const cluster::Exception& error) {
   return std::cerr << error.what() << "\n", 1;

@@ -5,9 +5,9 @@ import "context"
 // Client manages a cluster: it deploys services, runs jobs, reads their logs, and does whatever else
 // the command line does. It comes from ConnectHTTP, Runtime.Connect or Node.Client.
 //
-//	deployment, err := client.Scale(ctx, "web", 5, cluster.ChangeOptions{IdempotencyKey: "sale"})
+//	deployment, err := client.ServiceAPI().Scale(ctx, "web", 5, cluster.ChangeOptions{IdempotencyKey: "sale"})
 //	...
-//	_, err = client.WaitDeployment(ctx, deployment)
+//	_, err = client.ServiceAPI().Wait(ctx, deployment)
 //
 // Calls find the leader and continue after a failover. A change takes effect at most once. Any
 // goroutine may call.

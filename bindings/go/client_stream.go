@@ -5,7 +5,7 @@ import "context"
 // Stream is a sequence of values that are fetched on demand. It is closed at its end, after an
 // error, and when the context of the call that returned it ends. One goroutine at a time may read.
 //
-//	logs, err := client.Logs(ctx, "web", cluster.LogsOptions{Follow: true})
+//	logs, err := client.TaskAPI().Logs(ctx, "web", cluster.LogsOptions{Follow: true})
 //	...
 //	defer logs.Close()
 //	for logs.Next() {

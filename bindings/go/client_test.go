@@ -65,16 +65,16 @@ func TestClientRunsAJobAndReadsItsBinaryOutput(t *testing.T) {
 	t.Parallel()
 	ctx, node := patient(t), openAgent(t, newRuntime(t))
 	client := node.Client()
-	job, err := client.Submit(ctx, shellJob(`printf '\0\377'; exit 3`))
+	job, err := client.JobAPI().Submit(ctx, shellJob(`printf '\0\377'; exit 3`))
 	check(t, err)
-	logs, err := client.Logs(ctx, job.ID, LogsOptions{Follow: true, StandardError: Ptr(false)})
+	logs, err := client.TaskAPI().Logs(ctx, job.ID, LogsOptions{Follow: true, StandardError: Ptr(false)})
 	check(t, err)
 	var output []byte
 	for logs.Next() {
 		output = append(output, logs.Value().Data...)
 	}
 	check(t, logs.Err())
-	ended, err := client.WaitJob(ctx, job)
+	ended, err := client.JobAPI().Wait(ctx, job)
 	check(t, err)
 	if !bytes.Equal(output, []byte{0, 255}) || ended.State != JobStateFailed || *ended.ExitCode != 3 ||
 		time.Since(ended.EndedAt).Abs() > time.Hour || !ended.RetriedAt.IsZero() {

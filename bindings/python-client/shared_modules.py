@@ -7,8 +7,8 @@ import re
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGE = "pylibcluster_client"
-SHARED = ("api/*", "_calls/*", "_http/*", "_sync_calls/*", "_caller", "_errors", "_loop_thread", "_options", "_records",
-          "_sync_caller", "_tables")
+SHARED = ("api/*", "_calls/*", "_http/*", "_sync_calls/*", "_caller", "_errors", "_groups", "_loop_thread", "_options",
+          "_records", "_sync_caller", "_tables")
 
 
 def add_shared_modules(folder: str) -> None:

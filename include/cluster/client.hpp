@@ -2,15 +2,19 @@
 // else the command line does. docs/library/client.md is its guide.
 //
 //   auto client = node.client();  // Or `Client::connect`, in a program that is no member.
-//   auto deployment = client.deploy(JobSpec::parse(text).value()).get().value();
-//   client.wait(deployment).get().value();
-//   client.scale("web", 5).get().value();
+//   auto services = client.service_api();
+//   auto deployment = services.deploy(JobSpec::parse(text).value()).get().value();
+//   services.wait(deployment).get().value();
+//   services.scale("web", 5).get().value();
+//
+// cluster/client/groups.hpp lists the groups of calls, such as `job_api()` and `agent_api()`. This
+// file declares the same calls by their flat names: `job_api().stop(id)` is `stop_job(id)`.
 //
 // Calls find the leader and continue after a failover. A change takes effect at most once.
 //
 // Threads: every method may be called from any thread, and returns at once. Continuations run where
-// the runtime delivers. Copies share their connections. When the last copy and its streams are
-// destroyed, open calls fail with `closed`.
+// the runtime delivers. Copies share their connections. When the last copy and its groups and
+// streams are destroyed, open calls fail with `closed`.
 #pragma once
 
 #include <cstdint>
@@ -23,9 +27,11 @@
 #include "cluster/client/apis.hpp"
 #include "cluster/client/applications.hpp"
 #include "cluster/client/backup_schedule.hpp"
+#include "cluster/client/defaults.hpp"
 #include "cluster/client/event_history.hpp"
 #include "cluster/client/exec.hpp"
 #include "cluster/client/files.hpp"
+#include "cluster/client/groups.hpp"
 #include "cluster/client/identities.hpp"
 #include "cluster/client/images.hpp"
 #include "cluster/client/jobs.hpp"
@@ -60,13 +66,7 @@
 
 namespace cluster {
 
-// Makes default arguments. g++ 12 would destroy a plain `{}` twice in a `co_await` expression.
-template <class Options>
-Options defaults_of() {
-  return {};
-}
-
-class Client {
+class Client : public cluster_groups::ClientGroups<Client> {
  public:
   // Returns without waiting for the network. The runtime's `security` applies. Without `masters`
   // and `socket`, a task that has an identity uses its masters, token and project, and its CA

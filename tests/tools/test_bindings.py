@@ -7,6 +7,8 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+GROUPS = "tools/bindings.d/groups.txt"
+COMPILER = shutil.which("clang++-19") or shutil.which("c++")
 METHOD = "  // Paints a wall.\n  Op<void> paint(std::string from, PaintOptions options = defaults_of<PaintOptions>()) const;\n"
 
 
@@ -16,14 +18,16 @@ def generate(root, *arguments):
 
 
 class Bindings(unittest.TestCase):
-    def tree_with(self, members):
+    def tree_with(self, members, group="wall: Walls.\n  color=paint\n"):
         """Returns a copy of the headers, with one more method whose options have these members."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "include", root / "include")
         shutil.copy(ROOT / "CMakeLists.txt", root)
+        (root / GROUPS).parent.mkdir(parents=True)
+        (root / GROUPS).write_text((ROOT / GROUPS).read_text() + group)
         header = root / "include/cluster/client.hpp"
         header.write_text(header.read_text().replace(" private:", "  // Walls.\n\n" + METHOD + " private:").replace(
-            "class Client {", f"struct PaintOptions {{\n  {members}\n}};\n\nclass Client {{"))
+            "class Client :", f"struct PaintOptions {{\n  {members}\n}};\n\nclass Client :"))
         return root
 
     def test_no_file_is_stale_and_the_table_has_every_method(self):
@@ -40,9 +44,14 @@ class Bindings(unittest.TestCase):
                              ("python/pylibcluster/_sync_calls/walls.py", r"  def paint\("),
                              ("../src/client/json/generated/http_methods.inc", r'"paint", \.refusal'),
                              ("go/client_walls.go", r"// Paint paints a wall.*options \.\.\.PaintOptions\) error"),
+                             ("go/group_wall_api.go", r"// Color paints a wall.*\.Paint\(ctx, from, options\.\.\.\)"),
+                             ("python/pylibcluster/_calls/wall_api.py", r"a wall\.\s+color = Alias\(WallsCalls.paint"),
+                             ("../include/cluster/client/groups/wall_api.hpp", r"a wall\.\s+Op<void> color\("),
+                             ("../docs/reference/client-calls.md", r"`color` \| `paint`"),
                              ("go/records_client.go", r"see \{x\}\. Nil: 120 s\.\s+Drying \*time.Duration")):
             self.assertRegex((root / "bindings" / name).read_text(), "(?s)" + wanted)
         shutil.copy(ROOT / "include/cluster/client.hpp", root / "include/cluster")
+        shutil.copy(ROOT / GROUPS, root / GROUPS)
         done = generate(root, "--check")
         self.assertEqual(1, done.returncode)
         self.assertRegex(done.stderr, r"(?s)client_walls.go.*all.inc")
@@ -58,7 +67,10 @@ class Bindings(unittest.TestCase):
     def test_each_method_is_offered_over_http_or_listed_in_the_manual(self):
         table = (ROOT / "src/client/json/generated/http_methods.inc").read_text()
         manual = (ROOT / "docs/library/http-clients.md").read_text()
-        missing = [name for name in re.findall(r'"(\w+)", \.refusal', table) if f"`{name}`" not in manual]
+        grouped = {flat: f"{section.split()[0]}.{name}"
+                   for section in (ROOT / "docs/reference/client-calls.md").read_text().split("\n## ")
+                   for name, flat in re.findall(r"\| `(\w+)` \| `(\w+)`", section)}
+        missing = [name for name in re.findall(r'"(\w+)", \.refusal', table) if f"`{grouped[name]}`" not in manual]
         self.assertEqual([], missing, "see tools/bindings.d/http_methods.py")
 
     def test_what_a_binding_cannot_express_is_refused(self):
@@ -66,6 +78,50 @@ class Bindings(unittest.TestCase):
                                  ("std::string from{};", "two arguments named `from`"),
                                  ("std::uint32_t coats = usual();", "PaintOptions::coats: its default")):
             self.assertIn(problem, generate(self.tree_with(members)).stderr)
+
+    def test_each_method_needs_one_group_and_its_own_name(self):
+        for group, problem in (("", "no group has `paint`"),
+                               ("  paint submit", "`submit` is already in job_api"),
+                               ("  deploy=paint", "`deploy_application` and `paint` are both application_api.deploy"),
+                               ("  pant", "Client has no method `pant`"),
+                               ("  delete=paint", "`delete` is a keyword"),
+                               ("job: Walls.", "already has a group or a method `job_api`"),
+                               ("enable: Walls.", "already has a group or a method `enable_api`"),
+                               ("paint", "write `GROUP: Comment.`")):
+            done = generate(self.tree_with("", group))
+            self.assertEqual(1, done.returncode)
+            self.assertIn(problem, done.stderr)
+
+
+class CppGroups(unittest.TestCase):
+    GENERATED = "".join(path.read_text() for path in ROOT.glob("include/cluster/client/groups/*"))
+
+    def compile(self, code, *flags):
+        if not COMPILER:
+            self.skipTest("no C++ compiler is installed")
+        subprocess.run([COMPILER, "-std=c++20", "-I", ROOT / "include", *flags, "-xc++", "-"], text=True,
+                       input="#include <cluster/client.hpp>\n" + code, timeout=300, check=True)
+
+    def test_each_flat_method_is_called_by_one_method_with_the_same_arguments(self):
+        head = r"(?m)^  ((?:Op|Stream)<.*?>)\s(\w+)\(([^;{]*)\) const"
+        flat = re.findall(head, (ROOT / "include/cluster/client.hpp").read_text())
+        grouped = re.findall(head + r" \{\s+return client_\.(\w+)\(([^;]*)\);", self.GENERATED)
+        self.assertCountEqual([(result, name, parameters.split()) for result, name, parameters in flat],
+                              [(result, called, parameters.split()) for result, _, parameters, called, _ in grouped])
+        for _, _, parameters, _, passed in grouped:
+            self.assertEqual(re.findall(r"(\w+)(?: =|,|$)", parameters), re.findall(r"(\w+)\)?(?:,|$)", passed))
+
+    def test_all_methods_compile_and_programs_keep_their_type_names(self):
+        self.compile("using namespace cluster;\n" + "".join(
+            f"template class cluster_groups::{name}<Client>;\nstruct {name} {{}};\n{name} own_{name};\n"
+            for name in ["ClientGroups", *re.findall(r"(?m)^class (\w+)", self.GENERATED)])
+            + "Op<std::vector<JobInfo>> (Client::*flat)() const = &Client::jobs;\n", "-fsyntax-only")
+
+    def test_a_program_refers_only_to_the_calls_that_it_makes(self):
+        made = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "made.o")
+        self.compile("auto use(const cluster::Client& client) { return client.job_api().list(); }", "-c", "-o", made)
+        symbols = subprocess.check_output(["nm", "-uC", made], text=True)
+        self.assertEqual(["jobs"], re.findall(r"cluster::Client::(\w+)", symbols))
 
 
 if __name__ == "__main__":

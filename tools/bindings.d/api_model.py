@@ -18,6 +18,7 @@ CONTAINERS = {"std::vector<": "list", "std::optional<": "optional", "std::map<st
 SECONDS = {"milliseconds": 0.001, "seconds": 1, "minutes": 60, "hours": 3600}
 # Each binding has its own form of these methods.
 HANDWRITTEN = ("connect", "with", "with_token", "with_project")
+GROUPS_HEADER = "cluster/client/groups.hpp"  # It is output, so it may be stale or missing.
 
 Default = bool | int | float | str | None  # None: zero or empty. Durations are seconds, and enums are words.
 
@@ -68,6 +69,7 @@ class Method:
     result: Type | None
     is_stream: bool
     route_verb: str = ""  # "GET" or "POST", if the descriptor of a request gives it a route.
+    cpp_parameters: list[str] = field(default_factory=list)  # As they are declared.
 
     def parameter_types(self) -> list[Type]:
         return [parameter.type for parameter in self.required] + self.options
@@ -120,6 +122,11 @@ class Api:
                 subjects[one.subject].append(one)
         return {subject: types for subject, types in subjects.items() if types}
 
+    def headers_of(self, one: Type) -> set[str]:
+        """Returns our headers that declare the names in this type."""
+        subjects = {self._declared[name][0] for name in re.findall(r"\w+", one.cpp) if name in self._declared}
+        return {header for header in self._headers if pathlib.Path(header).stem in subjects}
+
     def error_codes(self) -> list[tuple[str, str]]:
         """Returns the word in JSON and the name in messages of each error code, by number."""
         names = {word: name for path in self._root.glob("src/base/result.cpp")
@@ -135,7 +142,7 @@ class Api:
     def _read_header(self, header: str) -> None:
         text = (self._root / "include" / header).read_text()
         for included in re.findall(r'^#include "(.*)"', text, re.M):
-            if included not in self._headers:
+            if included not in self._headers and included != GROUPS_HEADER:
                 self._read_header(included)
         self._headers[header] = text
         self._declare(text, pathlib.Path(header).stem, "")
@@ -213,6 +220,7 @@ class Api:
             parameter = re.fullmatch(r"(\w+Options) \w+ = defaults_of<\1>\(\)|([^=]+) (\w+)", text)
             if not parameter:
                 raise Unsupported(f"{place}: write `TYPE name` or `...Options name = defaults_of<...>()`, not `{text}`")
+            method.cpp_parameters.append(text)
             if parameter[1]:
                 method.options.append(self._type(parameter[1], place))
             else:

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import http_methods
 from api_model import Api, Member, Method, Type, reachable
+from groups import Group, comment_of
 from output_text import file_text, listed, wrapped
 
 FOLDER = "bindings/python/pylibcluster"
@@ -17,7 +18,7 @@ FACTORIES = {"list": "list", "map": "dict", "resources": "dict"}
 BASES = {"JobSpec": "(JobFile)"}  # These add handwritten methods.
 IMPORTS = {"collections.abc": ["Mapping", "Sequence"], "dataclasses": ["dataclass", "field"], "datetime": ["datetime"],
            "typing": ["Any", "overload"], "pylibcluster": ["api"], "pylibcluster._caller": ["Caller", "Stream"],
-           "pylibcluster._sync_caller": ["SyncCaller", "SyncStream"],
+           "pylibcluster._sync_caller": ["SyncCaller", "SyncStream"], "pylibcluster._groups": ["Accessor", "Alias", "Group"],
            "pylibcluster._job_files": ["JobFile"], "pylibcluster._options": ["show_fields"],
            "pylibcluster._records": ["OpenEnum", "Resources", "Seconds", "as_bytes"]}
 INDENT = "    "
@@ -143,7 +144,17 @@ def module(summary: str, lines: list[str], imports: dict[str, list[str]], export
     return file_text("#", head + lines)
 
 
-def call_modules(api: Api, style: Style) -> dict[str, str]:
+def group_class(api: Api, group: Group, groups: list[Group], style: Style) -> list[str]:
+    subjects = {method.name: subject for subject, methods in api.methods_by_subject().items() for method in methods}
+    lines = ["", "", f"class {style.prefix}{group.class_name}(Group):", *docstring(group.comment, INDENT, []), "",
+             "    __slots__ = ()", ""]
+    for name, method in group.methods.items():
+        lines += [*wrapped(comment_of(method, groups, dot="."), "    #: "),
+                  f"    {name} = Alias({subjects[method.name].title()}Calls.{method.name})"]
+    return lines
+
+
+def call_modules(api: Api, groups: list[Group], style: Style) -> dict[str, str]:
     made, classes = {}, {}
     for subject, methods in api.methods_by_subject().items():
         name = subject.title() + "Calls"
@@ -151,10 +162,17 @@ def call_modules(api: Api, style: Style) -> dict[str, str]:
         made[f"{style.package}/{subject}"] = module(methods[0].section + ".", [
             "", "", f"class {name}({style.prefix}Caller):",
             *(line for method in methods for line in function(method, style))], {})
+    accessors, imports = [""], dict(classes)
+    for group in groups:
+        name = style.prefix + group.class_name
+        imports[f"pylibcluster.{style.package}.{group.name}"] = [name]
+        made[f"{style.package}/{group.name}"] = module(f"The calls of `client.{group.name}`.",
+                                                       group_class(api, group, groups, style), classes)
+        accessors += [*wrapped(group.comment, "    #: "), f"    {group.name} = Accessor({name})"]
     made[f"{style.package}/__init__"] = module("Joins the methods of all subjects.", [
         "", "", *listed(f"class {style.class_name}(", [name for [name] in classes.values()], "):", INDENT),
-        *docstring(style.comment, INDENT, []),
-        *wait_function([method for method in api.methods if method.cpp_name == "wait"], style)], classes)
+        *docstring(style.comment, INDENT, []), *accessors,
+        *wait_function([method for method in api.methods if method.cpp_name == "wait"], style)], imports)
     return made
 
 
@@ -168,7 +186,7 @@ def tables(api: Api) -> str:
         *table("RESUMED", list(http_methods.RESUMED.items()))], {})
 
 
-def files(api: Api) -> dict[str, str]:
+def files(api: Api, groups: list[Group]) -> dict[str, str]:
     # Options are keyword arguments, so they need no classes.
     types = api.types_by_subject(reachable(
         [member.type for method in api.methods for member in method.required + method.optional()] +
@@ -184,6 +202,6 @@ def files(api: Api) -> dict[str, str]:
         "", "__all__ = [", *wrapped(", ".join(map(json.dumps, names)), INDENT), "]", "",
         "show_fields({name: globals()[name] for name in __all__})"], records, names)
     for style in STYLES:
-        made |= call_modules(api, style)
+        made |= call_modules(api, groups, style)
     made["_tables"] = tables(api)
     return {f"{FOLDER}/{name}.py": text for name, text in made.items()}

@@ -117,12 +117,14 @@ def python_stub(node: ast.stmt, lines: list[str]) -> str:
 
 
 def python_sections(module: str, name: str, shown: set[ast.stmt]) -> Iterator[str]:
-    """Yields a definition and its base classes, which have most methods of the clients."""
+    """Yields a definition with its groups and base classes, which have most methods of the clients."""
     for origin, node in python_definitions(module, name):
         if node not in shown:
             shown.add(node)
             yield f"### {name}"
             yield block("python", python_stub(node, python_source(origin).splitlines()))
+            for group in re.findall(r"= Accessor\((\w+)\)", ast.unparse(node)):
+                yield from python_sections(origin, group, shown)
             for base in getattr(node, "bases", []):
                 yield from python_sections(origin, ast.unparse(base).partition("[")[0], shown)
 

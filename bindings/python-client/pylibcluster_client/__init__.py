@@ -1,7 +1,7 @@
 """Manages a libcluster cluster over HTTP, in pure Python.
 
     with pylibcluster_client.SyncHttpClient(context="production") as client:
-        client.wait(client.scale("web", 5))
+        client.service_api.wait(client.service_api.scale("web", 5))
 
 `HttpClient` is the same for asyncio, and `api` has the records.
 """

@@ -16,14 +16,14 @@ async def main(own: str, copies: str) -> None:
         client, web = node.client(), cluster.JobSpec.parse(WEB)
         for version in "1", "2":
             web.stages[0].command.environment["VERSION"] = version
-            deployment = await client.deploy(web, idempotency_key=f"web-{version}")
+            deployment = await client.service_api.deploy(web, idempotency_key=f"web-{version}")
             print("leader:" if (await node.status()).is_leader else "follower:", "deploying version", deployment.version)
-            await client.wait(deployment)
-        scaled = await client.wait(await client.scale("web", 5, idempotency_key="scale"))
+            await client.service_api.wait(deployment)
+        scaled = await client.service_api.wait(await client.service_api.scale("web", 5, idempotency_key="scale"))
         print(scaled.service.ready, "instances ready")
-        await client.set_schedule(cluster.JobSpec.parse(REPORT), idempotency_key="schedule")
-        run = await client.run_schedule("report", idempotency_key="first run")
-        async for event in client.logs(run.id, follow=True):
+        await client.schedule_api.set(cluster.JobSpec.parse(REPORT), idempotency_key="schedule")
+        run = await client.schedule_api.run("report", idempotency_key="first run")
+        async for event in client.task_api.logs(run.id, follow=True):
             print(event.data.decode(), end="")
         await asyncio.to_thread(input, "done\n")
         await node.stop_agent(kill_tasks=True)  # Without this, the tasks would continue.

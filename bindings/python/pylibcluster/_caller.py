@@ -42,7 +42,7 @@ class Transport(Protocol):
 
 
 class Stream(AsyncIterator[_Value]):
-    """Values that arrive over time: `async for event in client.logs("web", follow=True)`.
+    """Values that arrive over time: `async for event in client.task_api.logs("web", follow=True)`.
 
     The work begins with the first read. It ends with `aclose`, with an `async with` block, or when
     the stream is dropped. A read that is cancelled or times out loses no value.

@@ -13,9 +13,9 @@ from pylibcluster._runtime import Part, Runtime, opening
 class Client(Calls, Part):
     """Comes from `node.client()`, or from `Client.connect` in a program that is no member.
 
-        deployment = await client.deploy(cluster.JobSpec.parse(text))
-        await client.wait(deployment)
-        await client.scale("web", 5)
+        deployment = await client.service_api.deploy(cluster.JobSpec.parse(text))
+        await client.service_api.wait(deployment)
+        await client.service_api.scale("web", 5)
 
     Calls find the leader and continue after a failover. A change takes effect at most once.
     `timeout` limits a whole call, or each read of a stream, in seconds. Cancelling a task cancels

@@ -12,7 +12,7 @@ _Value = TypeVar("_Value")
 
 
 class SyncStream(Iterator[_Value]):
-    """Values that arrive over time: `for event in client.logs("web", follow=True)`.
+    """Values that arrive over time: `for event in client.task_api.logs("web", follow=True)`.
 
     The work begins with the first read. It ends with `close`, with a `with` block, or when the
     stream is dropped. Reading can continue after Ctrl-C or a timeout.

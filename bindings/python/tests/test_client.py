@@ -35,16 +35,16 @@ def test_binary_data_survives_secrets_logs_and_exec(run, tmp_path):
 
     async def use(client):
         await client.set_secret("binary", BINARY)
-        secret = await client.set_secret("text", "abcd", expected_revision=0)
+        secret = await client.secret_api.set("text", "abcd", expected_revision=0)
         with pytest.raises(cluster.Conflict):
             await client.set_secret("text", "other", expected_revision=secret.revision + 1)
         with pytest.raises(cluster.NotFound) as caught:
             await client.remove_secret("absent")
         assert (caught.value.reason, caught.value.reason_values) == ("no_such_object", {"kind": "secret", "name": "absent"})
-        job = await client.submit(batch("cat binary text; exec sleep 100", settings=api.TaskSettings(
+        job = await client.job_api.submit(batch("cat binary text; exec sleep 100", settings=api.TaskSettings(
             secrets=[api.SecretUse(name=name, file="/" + name) for name in ("binary", "text")])))
         output = b""
-        async with client.logs(job.id, follow=True, timeout=PATIENCE) as logs:
+        async with client.task_api.logs(job.id, follow=True, timeout=PATIENCE) as logs:
             while len(output) < 260:
                 output += (await anext(logs)).data
         assert output == BINARY + b"abcd"

@@ -16,7 +16,31 @@ Op<Deployment> deploy_and_scale(Client client, JobSpec spec) {
   co_return co_await client.scale("web", 5);
 }
 
+Op<Deployment> deploy_and_scale_by_group(Client client, JobSpec spec) {
+  const auto deployed = co_await client.with_project("default").service_api().deploy(spec);
+  if (!deployed) co_return deployed;
+  co_return co_await client.service_api().scale("web", 5);
+}
+
 }  // namespace
+
+TEST_CASE("a coroutine can await the calls of temporary groups", "[client]") {
+  EmbeddedCluster cluster(1, 0);
+  CHECK(value_of(deploy_and_scale_by_group(cluster.connect(), idle_service())).instances == 5U);
+}
+
+TEST_CASE("a group outlives its client, and keeps its project", "[client]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client client = cluster.connect();
+  value_of(client.project_api().create("shop"));
+  const Client::ServiceApi services = cluster.connect().with_project("shop").service_api();
+
+  value_of(services.deploy(idle_service()));
+
+  CHECK(value_of(services.get("web")).name == "shop~web");
+  CHECK(error_of(client.service_api().get("web")).code == Errc::not_found);
+  CHECK(error_of(services.scale("web", 2, {.expected_revision = 0})).code == Errc::conflict);
+}
 
 TEST_CASE("a coroutine can await calls with default options", "[client]") {
   EmbeddedCluster cluster(1, 0);

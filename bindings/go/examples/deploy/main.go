@@ -28,22 +28,22 @@ func main() {
 	web := must(cluster.ParseJobSpec(webFile))
 	for _, version := range []string{"1", "2"} {
 		web.Stages[0].Command.Environment["VERSION"] = version
-		deployment := must(client.Deploy(ctx, web, once("web-"+version)))
+		deployment := must(client.ServiceAPI().Deploy(ctx, web, once("web-"+version)))
 		role := "follower"
 		if must(node.Status(ctx)).IsLeader {
 			role = "leader"
 		}
 		fmt.Printf("%s: deploying version %d\n", role, deployment.Version)
-		must(client.WaitDeployment(ctx, deployment))
+		must(client.ServiceAPI().Wait(ctx, deployment))
 	}
-	scaled := must(client.Scale(ctx, "web", 5, once("scale")))
-	fmt.Println(must(client.WaitDeployment(ctx, scaled)).Service.Ready, "instances ready")
+	scaled := must(client.ServiceAPI().Scale(ctx, "web", 5, once("scale")))
+	fmt.Println(must(client.ServiceAPI().Wait(ctx, scaled)).Service.Ready, "instances ready")
 
 	report := cluster.JobSpec{Name: "report", Schedule: cluster.ScheduleSettings{Times: "0 2 * * *"},
 		Stages: []cluster.StageSpec{{Command: cluster.Command{Shell: "echo report of $CLUSTER_JOB"}}}}
-	must(client.SetSchedule(ctx, report, once("schedule")))
-	run := must(client.RunSchedule(ctx, "report", once("first run")))
-	logs := must(client.Logs(ctx, run.ID, cluster.LogsOptions{Follow: true}))
+	must(client.ScheduleAPI().Set(ctx, report, once("schedule")))
+	run := must(client.ScheduleAPI().Run(ctx, "report", once("first run")))
+	logs := must(client.TaskAPI().Logs(ctx, run.ID, cluster.LogsOptions{Follow: true}))
 	for logs.Next() {
 		os.Stdout.Write(logs.Value().Data)
 	}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, overload
 from pylibcluster import api
+from pylibcluster._groups import Accessor
 from pylibcluster._records import Seconds
 from pylibcluster._calls.projects import ProjectsCalls
 from pylibcluster._calls.jobs import JobsCalls
@@ -15,6 +16,27 @@ from pylibcluster._calls.node import NodeCalls
 from pylibcluster._calls.secrets import SecretsCalls
 from pylibcluster._calls.cluster import ClusterCalls
 from pylibcluster._calls.masters import MastersCalls
+from pylibcluster._calls.job_api import JobApi
+from pylibcluster._calls.task_api import TaskApi
+from pylibcluster._calls.exec_api import ExecApi
+from pylibcluster._calls.agent_api import AgentApi
+from pylibcluster._calls.framework_api import FrameworkApi
+from pylibcluster._calls.role_api import RoleApi
+from pylibcluster._calls.access_api import AccessApi
+from pylibcluster._calls.secret_api import SecretApi
+from pylibcluster._calls.master_api import MasterApi
+from pylibcluster._calls.monitoring_api import MonitoringApi
+from pylibcluster._calls.service_api import ServiceApi
+from pylibcluster._calls.schedule_api import ScheduleApi
+from pylibcluster._calls.image_api import ImageApi
+from pylibcluster._calls.backup_api import BackupApi
+from pylibcluster._calls.volume_api import VolumeApi
+from pylibcluster._calls.network_api import NetworkApi
+from pylibcluster._calls.authority_api import AuthorityApi
+from pylibcluster._calls.pool_api import PoolApi
+from pylibcluster._calls.project_api import ProjectApi
+from pylibcluster._calls.migration_api import MigrationApi
+from pylibcluster._calls.application_api import ApplicationApi
 
 
 class Calls(
@@ -30,6 +52,49 @@ class Calls(
     MastersCalls,
 ):
     """The methods that `Client` and `HttpClient` inherit."""
+
+    #: Jobs, with their results and outputs.
+    job_api = Accessor(JobApi)
+    #: Tasks, with their logs and files.
+    task_api = Accessor(TaskApi)
+    #: Commands and interactive sessions in running tasks.
+    exec_api = Accessor(ExecApi)
+    #: Agents and their maintenance.
+    agent_api = Accessor(AgentApi)
+    #: The schedulers that are registered with the masters.
+    framework_api = Accessor(FrameworkApi)
+    #: Roles, with their weights, quotas and reservations.
+    role_api = Accessor(RoleApi)
+    #: Grants, access tokens and the audit log.
+    access_api = Accessor(AccessApi)
+    #: Secrets for tasks.
+    secret_api = Accessor(SecretApi)
+    #: The masters, their membership and their optional APIs.
+    master_api = Accessor(MasterApi)
+    #: Status, metrics, usage and events.
+    monitoring_api = Accessor(MonitoringApi)
+    #: Services and their deployments.
+    service_api = Accessor(ServiceApi)
+    #: Batches that run at set times.
+    schedule_api = Accessor(ScheduleApi)
+    #: Images that the agents store.
+    image_api = Accessor(ImageApi)
+    #: Backups of the masters.
+    backup_api = Accessor(BackupApi)
+    #: Persistent volumes and their backups.
+    volume_api = Accessor(VolumeApi)
+    #: The routes of ingresses.
+    network_api = Accessor(NetworkApi)
+    #: The cluster's own CA. These calls fail with `not_found` if it has none.
+    authority_api = Accessor(AuthorityApi)
+    #: Node pools, which add and remove machines.
+    pool_api = Accessor(PoolApi)
+    #: Projects and teams.
+    project_api = Accessor(ProjectApi)
+    #: Migrations of projects between clusters.
+    migration_api = Accessor(MigrationApi)
+    #: Applications of several jobs.
+    application_api = Accessor(ApplicationApi)
 
     @overload
     async def wait(

@@ -20,7 +20,7 @@ class HttpClient(Calls):
     """Manages a cluster over the HTTP API of its masters, with asyncio.
 
         async with HttpClient(context="production") as client:
-            await client.wait(await client.scale("web", 5))
+            await client.service_api.wait(await client.service_api.scale("web", 5))
 
     Calls find the leader and continue after a failover. A change takes effect at most once.
     Methods that use local files or interactive sessions raise `Unsupported`.
@@ -82,7 +82,7 @@ class SyncHttpClient(SyncClient):
     """`HttpClient` for programs without an event loop, with the same options and methods.
 
         with SyncHttpClient(context="production") as client:
-            client.wait(client.scale("web", 5))
+            client.service_api.wait(client.service_api.scale("web", 5))
     """
 
     _client: HttpClient

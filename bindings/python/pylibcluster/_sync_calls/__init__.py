@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, overload
 from pylibcluster import api
+from pylibcluster._groups import Accessor
 from pylibcluster._records import Seconds
 from pylibcluster._sync_calls.projects import ProjectsCalls
 from pylibcluster._sync_calls.jobs import JobsCalls
@@ -15,6 +16,27 @@ from pylibcluster._sync_calls.node import NodeCalls
 from pylibcluster._sync_calls.secrets import SecretsCalls
 from pylibcluster._sync_calls.cluster import ClusterCalls
 from pylibcluster._sync_calls.masters import MastersCalls
+from pylibcluster._sync_calls.job_api import SyncJobApi
+from pylibcluster._sync_calls.task_api import SyncTaskApi
+from pylibcluster._sync_calls.exec_api import SyncExecApi
+from pylibcluster._sync_calls.agent_api import SyncAgentApi
+from pylibcluster._sync_calls.framework_api import SyncFrameworkApi
+from pylibcluster._sync_calls.role_api import SyncRoleApi
+from pylibcluster._sync_calls.access_api import SyncAccessApi
+from pylibcluster._sync_calls.secret_api import SyncSecretApi
+from pylibcluster._sync_calls.master_api import SyncMasterApi
+from pylibcluster._sync_calls.monitoring_api import SyncMonitoringApi
+from pylibcluster._sync_calls.service_api import SyncServiceApi
+from pylibcluster._sync_calls.schedule_api import SyncScheduleApi
+from pylibcluster._sync_calls.image_api import SyncImageApi
+from pylibcluster._sync_calls.backup_api import SyncBackupApi
+from pylibcluster._sync_calls.volume_api import SyncVolumeApi
+from pylibcluster._sync_calls.network_api import SyncNetworkApi
+from pylibcluster._sync_calls.authority_api import SyncAuthorityApi
+from pylibcluster._sync_calls.pool_api import SyncPoolApi
+from pylibcluster._sync_calls.project_api import SyncProjectApi
+from pylibcluster._sync_calls.migration_api import SyncMigrationApi
+from pylibcluster._sync_calls.application_api import SyncApplicationApi
 
 
 class SyncClient(
@@ -33,6 +55,49 @@ class SyncClient(
     its loop. Any thread may call. Ctrl-C cancels a call, but a change may have been applied by
     then.
     """
+
+    #: Jobs, with their results and outputs.
+    job_api = Accessor(SyncJobApi)
+    #: Tasks, with their logs and files.
+    task_api = Accessor(SyncTaskApi)
+    #: Commands and interactive sessions in running tasks.
+    exec_api = Accessor(SyncExecApi)
+    #: Agents and their maintenance.
+    agent_api = Accessor(SyncAgentApi)
+    #: The schedulers that are registered with the masters.
+    framework_api = Accessor(SyncFrameworkApi)
+    #: Roles, with their weights, quotas and reservations.
+    role_api = Accessor(SyncRoleApi)
+    #: Grants, access tokens and the audit log.
+    access_api = Accessor(SyncAccessApi)
+    #: Secrets for tasks.
+    secret_api = Accessor(SyncSecretApi)
+    #: The masters, their membership and their optional APIs.
+    master_api = Accessor(SyncMasterApi)
+    #: Status, metrics, usage and events.
+    monitoring_api = Accessor(SyncMonitoringApi)
+    #: Services and their deployments.
+    service_api = Accessor(SyncServiceApi)
+    #: Batches that run at set times.
+    schedule_api = Accessor(SyncScheduleApi)
+    #: Images that the agents store.
+    image_api = Accessor(SyncImageApi)
+    #: Backups of the masters.
+    backup_api = Accessor(SyncBackupApi)
+    #: Persistent volumes and their backups.
+    volume_api = Accessor(SyncVolumeApi)
+    #: The routes of ingresses.
+    network_api = Accessor(SyncNetworkApi)
+    #: The cluster's own CA. These calls fail with `not_found` if it has none.
+    authority_api = Accessor(SyncAuthorityApi)
+    #: Node pools, which add and remove machines.
+    pool_api = Accessor(SyncPoolApi)
+    #: Projects and teams.
+    project_api = Accessor(SyncProjectApi)
+    #: Migrations of projects between clusters.
+    migration_api = Accessor(SyncMigrationApi)
+    #: Applications of several jobs.
+    application_api = Accessor(SyncApplicationApi)
 
     @overload
     def wait(self, what: api.JobHandle, /, *, timeout: Seconds | None = None) -> api.JobInfo: ...
