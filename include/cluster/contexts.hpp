@@ -3,7 +3,7 @@
 //
 //   for (const std::string& name : Contexts::names()) {
 //     const auto site = ContextClient::open(name).value();
-//     site.client().deploy(spec).get().value();
+//     site.client().service_api().deploy(spec).get().value();
 //   }
 //
 // Threads: all functions block, and may be called from any thread.

@@ -3,7 +3,8 @@
 //   auto runtime = Runtime::threads();  // Without `security`: the node supplies it.
 //   auto first = Node::open(runtime, {.directory = "data", .listen = {"10.0.0.1", 7400},
 //                                     .enrollment = {.create = true}}).value();
-//   auto token = first.client().create_join_token({.kind = IdentityKind::master}).get().value();
+//   auto authority = first.client().authority_api();
+//   auto token = authority.create_join_token({.kind = IdentityKind::master}).get().value();
 //
 //   // On the next machine:
 //   Node::open(runtime, {.directory = "data", .listen = {"10.0.0.2", 7400},

@@ -1,7 +1,7 @@
 // The records of `Client::search_logs` (cluster/client.hpp), which searches the output of many
 // tasks.
 //
-//   auto search = client.search_logs({.name = "web", .pattern = "timeout", .tail = 100});
+//   auto search = client.task_api().search_logs({.name = "web", .pattern = "timeout"});
 //   while (auto batch = search.next().get().value()) {
 //     for (const TaskLogLine& line : batch->lines) std::cout << line.text << '\n';
 //   }

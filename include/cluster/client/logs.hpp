@@ -1,6 +1,6 @@
 // The records of `Client::logs` (cluster/client.hpp), which reads the output of tasks.
 //
-//   auto logs = client.logs("web", {.follow = true});
+//   auto logs = client.task_api().logs("web", {.follow = true});
 //   while (auto event = logs.next().get().value()) std::cout << event->data.view();
 #pragma once
 
