@@ -1,5 +1,6 @@
 // The form of the notes that calls leave in receipts (receipts.hpp): lines of text, which are
-// compressed if they are long. A public record is one line of JSON.
+// compressed if they are long. A public record is one line of JSON, and must be among those of
+// json/noted_records.cpp.
 #pragma once
 
 #include <optional>

@@ -5,7 +5,7 @@
 
 #include "api/model/caller.hpp"
 #include "api/pki/holder/holder.hpp"
-#include "client/identities/enroll.hpp"
+#include "client/ca/enroll.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
 #include "cluster/text.hpp"

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "client/backups/stored_backups.hpp"
-#include "client/backups/volume_backup_tasks.hpp"
 #include "client/network_backend.hpp"
+#include "client/volumes/volume_backup_tasks.hpp"
 #include "master/agent_token.hpp"
 #include "master/controllers/pools/fleet.hpp"
 #include "replog/open.hpp"

@@ -8,8 +8,8 @@
 #include "agentlib/volumes/file_stamps.hpp"
 #include "api/model/volume_backups.hpp"
 #include "base/check.hpp"
-#include "client/volume_backups/catalog.hpp"
-#include "client/volume_backups/manifest.hpp"
+#include "client/backups/store/catalog.hpp"
+#include "client/backups/store/manifest.hpp"
 #include "master/controllers/backups/backup_schedule.hpp"
 
 using namespace cluster;

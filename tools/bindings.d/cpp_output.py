@@ -3,10 +3,13 @@ import json
 import textwrap
 
 import http_methods
-from api_model import Api, Method, Type
+from api_model import Api, Method, Type, reachable
 from output_text import WIDTH, file_text, listed
 
 FOLDER = "client/json/generated"
+# Calls keep these records in receipts, so src/client/json/noted_records.cpp describes them for the client's core.
+NOTED = ("AgentInfo", "AuthorityInfo", "GrantRecord", "JobHandle", "TaskInfo", "VolumeMoveInfo", "VolumeRef",
+         "VolumeResult")
 
 
 def with_comment(start: str, comment: str) -> list[str]:
@@ -18,15 +21,15 @@ def with_comment(start: str, comment: str) -> list[str]:
     return [start + ",", *parts[:-1], parts[-1] + ");"]
 
 
-def description(one: Type) -> list[str]:
+def description(one: Type, linkage: str = "static ") -> list[str]:
     if one.kind == "enum":
         meanings = [f"`{value.word}`: {value.comment}" for value in one.values if value.comment]
-        return [f"static void describe(Type& type, const {one.cpp}&) {{",
+        return [f"{linkage}void describe(Type& type, const {one.cpp}&) {{",
                 *listed("  static constexpr std::string_view words[] = {",
                         [json.dumps(value.word) for value in one.values], "};", "    "),
                 *with_comment(f'  set_enum(type, words, "{one.name}"', " ".join([one.comment, *meanings]).strip()),
                 "}", ""]
-    lines = [f"static void describe(Type& type, const {one.cpp}& plain) {{",
+    lines = [f"{linkage}void describe(Type& type, const {one.cpp}& plain) {{",
              *with_comment(f'  set_record(type, "{one.name}"', one.comment)]
     for member in one.members:
         lines += with_comment(f'  add(type, plain.{member.name}, "{member.name}"', member.comment)
@@ -57,9 +60,18 @@ def http_entry(method: Method) -> str:
     return "{" + ", ".join(f".{name} = {json.dumps(text)}" for name, text in fields.items() if text) + "},"
 
 
+def public_shapes(types: list[Type]) -> list[str]:
+    return [f"template const Shape& public_shape<{one.cpp}>();" for one in types if one.kind == "record"]
+
+
 def files(api: Api) -> dict[str, str]:
-    parts = {subject: [line for one in types for line in description(one)]
-             for subject, types in api.types_by_subject().items()}
+    every = [one for types in api.types_by_subject().values() for one in types]
+    noted_names = reachable([one for one in every if one.name in NOTED])
+    noted = [one for one in every if one.name in noted_names]
+    others = [one for one in every if one.name not in noted_names]
+    parts = {"noted_declarations": [f"void describe(Type&, const {one.cpp}&);" for one in noted]}
+    parts |= {subject: [line for one in types for line in description(one)]
+              for subject, types in api.types_by_subject({one.name for one in others}).items()}
     for subject, methods in api.methods_by_subject().items():
         parts[f"{subject}_calls"] = [
             f"static void add_{subject}_calls(std::vector<Method>& table) {{",
@@ -70,8 +82,11 @@ def files(api: Api) -> dict[str, str]:
         "static std::vector<Method> make_table() {", "  std::vector<Method> table;",
         *(f"  add_{subject}_calls(table);" for subject in api.methods_by_subject()), "  return table;", "}", "",
         "}  // namespace cluster::client_json", "", "namespace cluster::cluster_detail {", "",
-        *(f"template const Shape& public_shape<{one.cpp}>();"
-          for types in api.types_by_subject().values() for one in types if one.kind == "record"),
-        "", "}  // namespace cluster::cluster_detail"]
+        *public_shapes(others), "", "}  // namespace cluster::cluster_detail"]
+    parts["noted_records"] = [
+        "namespace cluster::client_json {", "", f'#include "{FOLDER}/noted_declarations.inc"', "",
+        *(line for one in noted for line in description(one, linkage="")),
+        "}  // namespace cluster::client_json", "", "namespace cluster::cluster_detail {", "",
+        *public_shapes(noted), "", "}  // namespace cluster::cluster_detail"]
     parts["http_methods"] = [http_entry(method) for method in api.methods]  # The gateway includes this one.
     return {f"src/{FOLDER}/{name}.inc": file_text("//", ["", *lines]) for name, lines in parts.items()}

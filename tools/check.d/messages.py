@@ -18,7 +18,7 @@ ALLOWED: dict[str, dict[str, int]] = {
         "apps/supervisor/network/router_link.cpp": 1, "src/adapters/import/json_document.cpp": 2,
         "src/agentlib/proxy/ingress/ingress.cpp": 1, "src/agentlib/proxy/ingress/lego.cpp": 2,
         "src/agentlib/proxy/network/task_network.cpp": 1, "src/api/model/pool_json.cpp": 3,
-        "src/client/transfers/buildah.cpp": 3},
+        "src/client/images/buildah.cpp": 3},
     "The result only changes the words or the line number of another message.": {
         "apps/cluster/import/import_input.cpp": 1, "src/adapters/mesos/task_message.cpp": 1,
         "src/api/admin/client.cpp": 1, "src/api/jobfile/job_file.cpp": 2, "src/api/jobfile/json_job.cpp": 2,

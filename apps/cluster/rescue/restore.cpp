@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "cli.hpp"
-#include "client/masters/master_backup.hpp"
+#include "client/backups/master_backup.hpp"
 #include "masters/backup_output.hpp"
 #include "new_cluster_text.hpp"
 #include "replog/recovery/backup_restore.hpp"

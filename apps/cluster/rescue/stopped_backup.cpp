@@ -1,6 +1,6 @@
 #include "rescue/stopped_backup.hpp"
 
-#include "client/masters/master_backup.hpp"
+#include "client/backups/master_backup.hpp"
 #include "replog/recovery/stream_file.hpp"
 #include "rescue/backup_keys.hpp"
 #include "text.hpp"

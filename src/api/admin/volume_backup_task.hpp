@@ -1,5 +1,5 @@
 // Work on scheduled backups that a controller of the leader orders, and that its node carries out
-// with agents and S3 (client/backups/volume_backup_tasks.hpp).
+// with agents and S3 (client/volumes/volume_backup_tasks.hpp).
 #pragma once
 
 #include <cstdint>

@@ -60,26 +60,6 @@ const FieldTable<InstanceInfo>& instance_address_table() {
   return table;
 }
 
-std::vector<InstanceInfo> instances_in(const wire::InstanceRows& instances) {
-  std::vector<InstanceInfo> all;
-  all.reserve(instances.rows.size());
-  for (const wire::InstanceRow& row : instances.rows) {
-    all.push_back({.service = row.service,
-                   .version = row.version,
-                   .job = row.job,
-                   .task = row.task,
-                   .agent = row.agent,
-                   .hostname = row.hostname,
-                   .address = row.address,
-                   .is_ready = row.is_ready,
-                   .index = row.index,
-                   .allow_from = row.allow_from});
-    for (const wire::InstancePort& port : row.ports)
-      all.back().ports.push_back({port.name, port.port, port.protocol, port.service_port});
-  }
-  return all;
-}
-
 Listing list_of(const wire::InstanceRows& instances) {
   return cluster::list_of(instances_in(instances));
 }

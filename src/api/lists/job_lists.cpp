@@ -67,6 +67,29 @@ JobInfo details_of(const JobRecord& job, JobOptions options) {
   return info;
 }
 
+ScheduleInfo info_of(const wire::ScheduleRow& row) {
+  const ScheduleRecord& record = row.record;
+  ScheduleInfo info{.name = record.name,
+                    .revision = row.revision,
+                    .settings = record.settings,
+                    .is_paused = record.is_paused,
+                    .changed_at = record.changed_at,
+                    .changed_by = record.changed_by,
+                    .runs = record.runs,
+                    .next = row.next,
+                    .coming = row.coming,
+                    .waiting = record.waiting,
+                    .message = record.message};
+  for (std::size_t i = 0; i < Words<JobState>::all.size(); ++i) {
+    const auto state = static_cast<JobState>(i);
+    if (to_string(state) == row.last_state) info.last_state = state;
+  }
+  for (const FollowedSchedule& other : record.followed) {
+    if (other.ready == WallTime() && !record.is_paused) info.waits_for.push_back(other.name);
+  }
+  return info;
+}
+
 Listing list_of(const wire::JobRows& jobs, WallTime now) {
   std::vector<JobCount> counts;
   counts.reserve(jobs.jobs.size());

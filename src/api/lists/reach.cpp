@@ -301,3 +301,11 @@ std::string why_not_allowed(const std::string& client, const ReachFacts& facts) 
 }
 
 }  // namespace cluster::operators
+
+namespace cluster {
+
+std::string route_text(const IngressRouteInfo& route) {
+  return route.tcp == 0 ? route.host + route.path : "port " + std::to_string(route.tcp);
+}
+
+}  // namespace cluster

@@ -84,6 +84,25 @@ RoleInfo info_of(wire::RoleRow row) {
   return role;
 }
 
+static_assert(Words<BookingState>::all == Words<AgentReservationState>::all);
+
+AgentReservation info_of(BookingRecord booking) {
+  AgentReservation reservation{.name = std::move(booking.name),
+                               .role = std::move(booking.role),
+                               .state = static_cast<AgentReservationState>(booking.state),
+                               .begins = booking.from,
+                               .count = booking.count,
+                               .attributes = std::move(booking.attributes),
+                               .agents = std::move(booking.agents),
+                               .message = std::move(booking.message),
+                               .created_at = booking.made_at,
+                               .created_by = std::move(booking.made_by)};
+  if (booking.until != WallTime()) reservation.ends = booking.until;
+  if (auto resources = Resources::parse(booking.resources))
+    reservation.resources = *std::move(resources);
+  return reservation;
+}
+
 Listing list_of(const wire::AgentRows& agents, WallTime now) {
   std::vector<AgentInfo> records;
   records.reserve(agents.rows.size());

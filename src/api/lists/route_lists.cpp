@@ -47,10 +47,6 @@ const FieldTable<IngressRouteInfo>& ingress_route_table() {
 
 namespace cluster {
 
-std::string route_text(const IngressRouteInfo& route) {
-  return route.tcp == 0 ? route.host + route.path : "port " + std::to_string(route.tcp);
-}
-
 Listing list_of(const std::vector<IngressRouteInfo>& routes) {
   return operators::ingress_route_table().list(routes);
 }

@@ -42,6 +42,26 @@ ServiceInfo info_of(wire::ServiceRow row) {
   return info;
 }
 
+std::vector<InstanceInfo> instances_in(const wire::InstanceRows& instances) {
+  std::vector<InstanceInfo> all;
+  all.reserve(instances.rows.size());
+  for (const wire::InstanceRow& row : instances.rows) {
+    all.push_back({.service = row.service,
+                   .version = row.version,
+                   .job = row.job,
+                   .task = row.task,
+                   .agent = row.agent,
+                   .hostname = row.hostname,
+                   .address = row.address,
+                   .is_ready = row.is_ready,
+                   .index = row.index,
+                   .allow_from = row.allow_from});
+    for (const wire::InstancePort& port : row.ports)
+      all.back().ports.push_back({port.name, port.port, port.protocol, port.service_port});
+  }
+  return all;
+}
+
 Listing list_of(const wire::ServiceRows& services, WallTime now) {
   std::vector<ServiceInfo> rows;
   for (const wire::ServiceRow& row : services.rows) {

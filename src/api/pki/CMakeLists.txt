@@ -1,1 +1,2 @@
-cluster_layer(credentials COLD LINK cluster_model cluster_net NEEDS fmt json)
+add_subdirectory(holder)
+cluster_layer(pki_records COLD LINK cluster_model cluster_net NEEDS fmt json)

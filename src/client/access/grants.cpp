@@ -10,7 +10,7 @@
 #include "api/rules/row_digests.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/agents/plain_calls.hpp"
-#include "client/projects/projects.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 
@@ -113,9 +113,9 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
                      : qualified_name(call.project(), change.job);
     // With the role, the grant does not pass to another owner of the project's name.
     if (change.role.empty()) {
-      const auto project = co_await get_project(call, call.project());
-      if (!project) co_return project.error();
-      if (project->role != "*") change.role = project->role;
+      const auto role = co_await get_project_role(call, call.project());
+      if (!role) co_return role.error();
+      change.role = *role;
     }
     change.id = grant_id(change);
   }

@@ -13,9 +13,9 @@
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/lookups/missing_feature.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
-#include "client/volumes/moves.hpp"
 #include "runtime/transport.hpp"
 
 namespace cluster::calls {
@@ -91,6 +91,29 @@ Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
   co_return after;
 }
 
+// Returns a service whose volumes are moving away from the agent, or have to because it drains;
+// empty if there is none. The rows must include volumes.
+std::string service_that_leaves(const wire::ServiceRows& services, const AgentInfo& agent) {
+  for (const ServiceVolumes& volumes : services.volumes) {
+    const auto row = std::ranges::find(services.rows, volumes.service,
+                                       [](const wire::ServiceRow& one) { return one.record.name; });
+    if (row == services.rows.end() || row->record.is_stopping) continue;
+    const ServiceRecord& service = row->record;
+    const ServiceVersion* version =
+        find_version(service, is_deploying(service) ? service.deployment->to : service.current);
+    const bool always_moves = version != nullptr && version->settings.volume_moves;
+    for (const VolumeHome& home : volumes.homes) {
+      const VolumeMove* move = find_move(volumes, home.instance);
+      const bool drains =
+          always_moves || (is_evacuated(agent) && owner_of_volume(home.volume) == volumes.service);
+      const bool leaves =
+          (move != nullptr && is_under_way(*move)) || (drains && home.instance < service.instances);
+      if (leaves && home.agent == agent.id.value()) return volumes.service;
+    }
+  }
+  return {};
+}
+
 // Without `is_exhaustive`, it returns as soon as it knows that the drain is incomplete.
 Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive) {
   auto agent = co_await get_agent(call, name);
@@ -104,7 +127,8 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
   const wire::GetServices query{.volumes = true};
   const auto services = co_await call.ask<wire::ServiceRows>(query);
   // Not every operator of machines may see services.
-  if (!services && (services.error().code != Errc::permission || is_evacuated(status.agent)))
+  if (!services && !is_feature_missing(services.error()) &&
+      (services.error().code != Errc::permission || is_evacuated(status.agent)))
     co_return services.error();
   if (services) status.moving_service = service_that_leaves(*services, status.agent);
   if (services && services->leaving.contains(status.agent.id.value()))

@@ -13,7 +13,8 @@
 #include "api/wire/pool_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "client/agents/plain_calls.hpp"
-#include "client/agents/pools.hpp"
+#include "client/lookups/feature_objects.hpp"
+#include "client/lookups/missing_feature.hpp"
 #include "client/receipts.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/steps/on_thread.hpp"
@@ -179,7 +180,8 @@ Result<std::vector<AgentInfo>> change_site(const Call& scoped, const std::string
   if (!problem.empty()) return Error{Errc::invalid_argument, problem};
   auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
   if (!agents) return agents.error();
-  const auto pools = list_pools(call, std::string()).get();
+  auto pools = list_pools(call, std::string()).get();
+  if (!pools && is_feature_missing(pools.error())) pools = std::vector<PoolInfo>();
   if (!pools) return pools.error();
   Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
   if (site.agents.empty() && site.pools.empty())

@@ -11,6 +11,7 @@
 #include "api/wire/resource_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/lookups/missing_feature.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -135,7 +136,8 @@ Result<void> check_agents_suit(ApplicationRun& run) {
       if (job.build) spec->stages[stage].settings.image = built_image_prefix;
       const std::string why = why_no_agent_suits(*spec, stage, agents->rows);
       if (why.empty()) continue;
-      if (const auto pools = run.client.pools().get(); !pools || !pools->empty()) return {};
+      const auto pools = run.client.pools().get();
+      if (pools ? !pools->empty() : !is_feature_missing(pools.error())) return {};
       return Error{
           Errc::failed,
           fmt::format("no agent can run {} ({}); with --force, the deployment waits for one",

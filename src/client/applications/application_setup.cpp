@@ -11,8 +11,8 @@
 #include "base/task/permitted_host_users.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/images/build.hpp"
-#include "client/mounts/local_mounts.hpp"
-#include "client/projects/kept_volumes.hpp"
+#include "client/teams/kept_volumes.hpp"
+#include "client/teams/mounts/local_mounts.hpp"
 
 namespace cluster::calls {
 namespace {

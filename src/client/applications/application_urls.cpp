@@ -8,7 +8,7 @@
 #include "api/wire/service_messages.hpp"
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_run.hpp"
-#include "client/services/ingress_routes.hpp"
+#include "client/lookups/ingress_routes.hpp"
 
 namespace cluster::calls {
 namespace {

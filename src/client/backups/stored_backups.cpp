@@ -1,9 +1,9 @@
 #include "client/backups/stored_backups.hpp"
 
 #include "base/files/volume_names.hpp"
-#include "client/masters/master_backup.hpp"
+#include "client/backups/master_backup.hpp"
+#include "client/backups/store/store.hpp"
 #include "client/steps/call_host.hpp"
-#include "client/volume_backups/store.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "api/wire/service_messages.hpp"
-#include "client/services/ingress_routes.hpp"
+#include "client/lookups/ingress_routes.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "api/model/pool.hpp"
-#include "client/agents/pools.hpp"
+#include "client/lookups/feature_objects.hpp"
 
 namespace cluster::calls {
 namespace {

@@ -7,9 +7,9 @@
 #include "api/model/built_images.hpp"
 #include "api/wire/image_messages.hpp"
 #include "base/reasons/statement.hpp"
+#include "client/images/buildah.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/steps/on_thread.hpp"
-#include "client/transfers/buildah.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {

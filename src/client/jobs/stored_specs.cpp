@@ -1,23 +1,16 @@
-// The calls that return stored jobs, services and schedules as specs that can be used again.
+#include "client/jobs/stored_specs.hpp"
+
 #include <utility>
 
 #include "api/calendar/times.hpp"
 #include "api/model/project_scope.hpp"
 #include "client/jobs/job_finder.hpp"
-#include "client/jobs/schedules.hpp"
-#include "client/services/services.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/start.hpp"
 #include "client/tasks/task_finder.hpp"
 
 namespace cluster::calls {
 namespace {
-
-JobSpec without_identity(JobSpec spec) {
-  spec.id = {};
-  spec.service.clear();
-  spec.version = 0;
-  return spec;
-}
 
 // Removes what the schedule has added to one of its runs.
 JobSpec spec_of_run(JobSpec run, const JobSpec& scheduled) {
@@ -51,22 +44,14 @@ Op<JobSpec> get_job_spec(Call call, std::string name) {
   co_return unqualified(without_identity(std::move(spec)));
 }
 
-Op<JobSpec> get_service_spec(Call call, std::string name) {
-  const auto row = co_await get_service_row(call, name);
-  if (!row) co_return row.error();
-  const ServiceVersion* version = find_version(row->record, intended_version(row->record));
-  if (version == nullptr) co_return Error{Errc::not_found, "service " + name + " has no version"};
-  auto job = co_await find_whole_job(call, version->job);
-  if (!job) co_return job.error();
-  JobSpec spec = without_identity(std::move(job->spec));
-  spec.service_settings = version->settings;
-  for (StageSpec& stage : spec.stages) {
-    if (stage.commands.empty()) stage.instances = row->record.instances;
-  }
-  co_return unqualified(std::move(spec));
-}
-
 }  // namespace
+
+JobSpec without_identity(JobSpec spec) {
+  spec.id = {};
+  spec.service.clear();
+  spec.version = 0;
+  return spec;
+}
 
 }  // namespace cluster::calls
 
@@ -75,11 +60,6 @@ namespace cluster {
 Op<JobSpec> Client::job_spec(std::string name) const {
   name = qualified_name(project_, name);
   return calls::start(*this, calls::get_job_spec, std::move(name));
-}
-
-Op<JobSpec> Client::service_spec(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_service_spec, std::move(name));
 }
 
 }  // namespace cluster

@@ -14,7 +14,6 @@
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/sentences.hpp"
 #include "client/jobs/job_finder.hpp"
-#include "client/projects/projects.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/transfers/uploads.hpp"
@@ -106,6 +105,13 @@ Op<Bytes> resolve_after_jobs(Call call, JobSpec* spec, ChangeOptions options) {
 }
 
 }  // namespace
+
+Result<JobSpec> scoped_spec(const Call& call, JobSpec given) {
+  if (call.is_literal()) return given;
+  auto spec = qualified(std::move(given), call.project());
+  if (!spec) return spec;
+  return jobfile::normalize(*std::move(spec), call.host().wall_now());
+}
 
 Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
   if (call.is_literal() || !has_local_uploads(spec)) co_return spec;

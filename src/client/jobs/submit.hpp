@@ -9,6 +9,9 @@
 
 namespace cluster::calls {
 
+// Qualifies the names in a user's spec (api/model/project_scope.hpp), and fills in its defaults.
+Result<JobSpec> scoped_spec(const Call&, JobSpec);
+
 // Reads the uploads that have no digest, and yields the spec with their digests. Unless `name` is
 // empty, it also sends them: that is the job's id, or the name of its service or schedule.
 Op<JobSpec> upload_files(Call, JobSpec, std::string name);

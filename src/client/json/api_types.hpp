@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "base/shape.hpp"
@@ -41,6 +42,7 @@ void add(Type& type, const T& member, const char* name, const char* description)
 // Numbers, texts and times are described as for the wire.
 template <class T>
 void describe(Type& type, const T&) {
+  static_assert(!std::is_aggregate_v<T>, "this source lacks the description of this record");
   shapes::Description<T>::fill(type);
   if (type.kind == Shape::Kind::name) type.kind = Shape::Kind::text;
 }
@@ -60,7 +62,7 @@ void describe(Type& type, const std::map<std::string, Item>&) {
 inline void describe(Type&, const Endpoint&) {}
 inline void describe(Type&, const Resources&) {}
 
-// For records and enums, only table.cpp may call this.
+// For records and enums, only table.cpp and noted_records.cpp may call this.
 template <class T>
 const Type& type_of() {
   // This is never destroyed, because static objects may convert values when the program ends.

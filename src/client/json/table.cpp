@@ -3,6 +3,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "client/json/public_shape.hpp"
 #include "cluster/client/json.hpp"
 
 namespace cluster::client_json {
@@ -60,11 +61,6 @@ NextValue encode_values(Stream<T> given) {
 
 }  // namespace
 }  // namespace cluster::client_json
-
-template <class Record>
-const cluster::Shape& cluster::cluster_detail::public_shape() {
-  return client_json::type_of<Record>();
-}
 
 #include "client/json/generated/all.inc"
 

@@ -16,7 +16,7 @@
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "client/steps/step_runner.hpp"
-#include "client/volume_backups/volume_sync.hpp"
+#include "client/volumes/volume_backups/volume_sync.hpp"
 
 namespace cluster::calls {
 

@@ -11,8 +11,8 @@
 #include "api/rules/workloads.hpp"
 #include "api/wire/member_messages.hpp"
 #include "client/migration/cluster_site.hpp"
+#include "client/migration/export_files.hpp"
 #include "client/steps/on_thread.hpp"
-#include "client/transfers/export_files.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {

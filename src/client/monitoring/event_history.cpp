@@ -1,4 +1,4 @@
-// The calls about the past: events, and the differences between versions of a service.
+// The calls about past events.
 #include <chrono>
 #include <limits>
 #include <memory>
@@ -66,15 +66,6 @@ class EventHistoryWatch final : public Source<EventHistory> {
   WallTime answered_at_;
 };
 
-Op<VersionDiff> get_version_diff(Call call, std::string name, VersionDiffOptions versions) {
-  if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
-  const wire::GetVersionDiff get{.service = qualified_name(call.project(), name),
-                                 .from = versions.from,
-                                 .to = versions.to,
-                                 .show_values = versions.show_values};
-  co_return co_await call.ask<VersionDiff>(get);
-}
-
 }  // namespace
 }  // namespace cluster::calls
 
@@ -87,10 +78,6 @@ Op<EventHistory> Client::event_history(EventHistoryOptions filter) const {
 Stream<EventHistory> Client::watch_event_history(EventHistoryOptions filter) const {
   return calls::stream<EventHistory>(*this,
                                      std::make_shared<calls::EventHistoryWatch>(std::move(filter)));
-}
-
-Op<VersionDiff> Client::diff_versions(std::string name, VersionDiffOptions versions) const {
-  return calls::start(*this, calls::get_version_diff, std::move(name), versions);
 }
 
 }  // namespace cluster

@@ -11,6 +11,7 @@
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/sentences.hpp"
+#include "client/lookups/missing_feature.hpp"
 #include "client/masters/reports.hpp"
 #include "client/recovery/machine_finder.hpp"
 #include "client/steps/call_host.hpp"
@@ -81,7 +82,8 @@ class MachineReplacer {
                               .ask_agent<wire::VolumeRows>({agent.id, agent.endpoint},
                                                            wire::GetVolumes(), report_timeout)
                               .get();
-    return response || response.error().code == Errc::permission;
+    return response || response.error().code == Errc::permission ||
+           is_feature_missing(response.error());
   }
 
   // After a failover or a restart, a healthy agent is disconnected for a moment.

@@ -3,11 +3,10 @@
 #include <utility>
 
 #include "client/jobs/submit.hpp"
-#include "client/projects/projects.hpp"
+#include "client/lookups/feature_objects.hpp"
+#include "client/lookups/ingress_routes.hpp"
 #include "client/receipts.hpp"
 #include "client/services/deployment_progress.hpp"
-#include "client/services/ingress_routes.hpp"
-#include "client/services/services.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {

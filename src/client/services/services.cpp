@@ -1,24 +1,14 @@
-#include "client/services/services.hpp"
-
+// The calls that list services and their instances.
 #include <chrono>
 #include <utility>
 
 #include "api/lists/service_lists.hpp"
-#include "base/reasons/reasons.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {
-
-Op<wire::ServiceRow> get_service_row(Call call, std::string name) {
-  if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
-  const wire::GetServices get{.name = name};
-  auto found = co_await call.ask<wire::ServiceRows>(get);
-  if (!found) co_return found.error();
-  if (found->rows.empty()) co_return reasons::not_found("service", name);
-  co_return std::move(found->rows.front());
-}
-
 namespace {
 
 Op<std::vector<ServiceInfo>> list_services(Call call) {

@@ -8,6 +8,7 @@
 #include "api/wire/service_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/app_task_id.hpp"
+#include "client/lookups/missing_feature.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
@@ -107,7 +108,7 @@ std::string qualified_task(const std::string& project, const std::string& text) 
 
 bool is_lookup_miss(const Error& error) {
   return error.code == Errc::not_found || error.code == Errc::invalid_argument ||
-         error.code == Errc::permission;
+         error.code == Errc::permission || is_feature_missing(error);
 }
 
 Op<wire::TaskRow> look_up_task(Call call, std::string name, EndedTask ended) {

@@ -21,7 +21,8 @@ std::string qualified_task(const std::string& project, const std::string& text);
 inline admin::AgentTarget agent_of(const wire::TaskRow& row) {
   return {row.agent, row.agent_endpoint};
 }
-// True if a lookup has failed because the caller sees no such object.
+// True if a lookup has failed because the caller sees no such object, or the leader lacks the
+// feature for such objects.
 bool is_lookup_miss(const Error&);
 
 // Returns the task with this id, which may still wait for its launch. If several frameworks or

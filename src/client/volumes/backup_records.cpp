@@ -5,8 +5,8 @@
 
 #include "api/wire/backup_messages.hpp"
 #include "client/backups/backup_schedule.hpp"
+#include "client/backups/store/store.hpp"
 #include "client/steps/on_thread.hpp"
-#include "client/volume_backups/store.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/call.hpp"
-#include "client/volume_backups/agents.hpp"
+#include "client/volumes/volume_backups/agents.hpp"
 #include "cluster/client/volume_backups.hpp"
 
 namespace cluster::calls {

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include "base/files/volume_names.hpp"
-#include "client/volume_backups/backups.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/migration_guard.hpp"
+#include "client/volumes/volume_backups/backups.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "cluster/rules.hpp"
 

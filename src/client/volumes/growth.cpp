@@ -1,10 +1,10 @@
 // `Client::grow_volume`: deploys a version of a service in which a volume is larger.
 #include "api/rules/volume_growth.hpp"
 #include "client/jobs/job_finder.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/receipts.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/services/deployments.hpp"
-#include "client/services/services.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 

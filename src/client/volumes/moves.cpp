@@ -1,10 +1,9 @@
-#include "client/volumes/moves.hpp"
-
+// The masters move instances with their volumes; clients start such moves and follow them.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "api/model/evacuation.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/receipts.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
@@ -130,27 +129,6 @@ Op<VolumeMoveInfo> wait_move_call(Call call, VolumeMoveInfo move) {
 }
 
 }  // namespace
-
-std::string service_that_leaves(const wire::ServiceRows& services, const AgentInfo& agent) {
-  for (const ServiceVolumes& volumes : services.volumes) {
-    const auto row = std::ranges::find(services.rows, volumes.service,
-                                       [](const wire::ServiceRow& one) { return one.record.name; });
-    if (row == services.rows.end() || row->record.is_stopping) continue;
-    const ServiceRecord& service = row->record;
-    const ServiceVersion* version =
-        find_version(service, is_deploying(service) ? service.deployment->to : service.current);
-    const bool always_moves = version != nullptr && version->settings.volume_moves;
-    for (const VolumeHome& home : volumes.homes) {
-      const VolumeMove* move = find_move(volumes, home.instance);
-      const bool drains =
-          always_moves || (is_evacuated(agent) && owner_of_volume(home.volume) == volumes.service);
-      const bool leaves =
-          (move != nullptr && is_under_way(*move)) || (drains && home.instance < service.instances);
-      if (leaves && home.agent == agent.id.value()) return volumes.service;
-    }
-  }
-  return {};
-}
 
 }  // namespace cluster::calls
 

@@ -1,5 +1,5 @@
 // The calls of `Client` that back up and restore volumes. They find the volumes or instances that
-// are meant, and src/client/volume_backups does the rest.
+// are meant, and src/client/volumes/volume_backups does the rest.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,10 +10,10 @@
 #include "base/reasons/reasons.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/tasks/task_finder.hpp"
-#include "client/volume_backups/backups.hpp"
 #include "client/volumes/backup_records.hpp"
 #include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/migration_guard.hpp"
+#include "client/volumes/volume_backups/backups.hpp"
 #include "client/volumes/volume_work.hpp"
 
 namespace cluster::calls {

@@ -9,6 +9,7 @@
 #include "api/wire/service_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "client/agents/agent_finder.hpp"
+#include "client/lookups/missing_feature.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -87,7 +88,9 @@ Result<KnownVolumes> ask_for_volumes(const Call& call, const std::string& agent)
 Result<KnownVolumes> learn_volumes(const Call& call) {
   auto known = ask_for_volumes(call, {});
   if (!known) return known;
-  if (known->failure && known->failure->code == Errc::permission) return *known->failure;
+  if (known->failure &&
+      (known->failure->code == Errc::permission || is_feature_missing(*known->failure)))
+    return *known->failure;
   auto users = find_users(call);
   if (!users) return users.error();
   known->users = *std::move(users);

@@ -1,12 +1,12 @@
-// Runs the blocking functions of src/client/volume_backups for a `Client`: connects them to agents,
-// cancels them with their call, and turns what they report into a result or a stream.
+// Runs the blocking functions of src/client/volumes/volume_backups for a `Client`: connects them to
+// agents, cancels them with their call, and turns what they report into a result or a stream.
 #pragma once
 
 #include <functional>
 
 #include "client/receipts.hpp"
 #include "client/steps/step_runner.hpp"
-#include "client/volume_backups/agents.hpp"
+#include "client/volumes/volume_backups/agents.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "cluster/client.hpp"
 

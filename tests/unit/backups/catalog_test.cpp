@@ -1,6 +1,6 @@
-#include "client/volume_backups/catalog.hpp"
+#include "client/backups/store/catalog.hpp"
 
-#include "client/volume_backups/manifest.hpp"
+#include "client/backups/store/manifest.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::backups {

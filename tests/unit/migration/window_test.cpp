@@ -9,7 +9,7 @@
 
 #include "agentlib/volumes/operations/numbered_steps.hpp"
 #include "base/random.hpp"
-#include "client/volume_backups/step_window.hpp"
+#include "client/volumes/volume_backups/step_window.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::test {

@@ -11,7 +11,7 @@
 
 #include "adapters/docker/common/request.hpp"
 #include "agentlib/files/tar_reader.hpp"
-#include "client/transfers/buildah.hpp"
+#include "client/images/buildah.hpp"
 
 namespace cluster::docker {
 

@@ -2,11 +2,11 @@
 
 namespace cluster::client_json {
 
+#include "client/json/generated/noted_declarations.inc"
 #include "client/json/generated/result.inc"
 #include "client/json/generated/access_records.inc"
 #include "client/json/generated/access.inc"
 #include "client/json/generated/agent_parts.inc"
-#include "client/json/generated/certificate_expiry.inc"
 #include "client/json/generated/agents.inc"
 #include "client/json/generated/apis.inc"
 #include "client/json/generated/images.inc"
@@ -82,9 +82,7 @@ static std::vector<Method> make_table() {
 
 namespace cluster::cluster_detail {
 
-template const Shape& public_shape<TypedReason>();
 template const Shape& public_shape<Error>();
-template const Shape& public_shape<GrantRecord>();
 template const Shape& public_shape<PrivilegedWorkload>();
 template const Shape& public_shape<HostPrivilegeReport>();
 template const Shape& public_shape<AuditEntry>();
@@ -97,15 +95,7 @@ template const Shape& public_shape<CallerInfo>();
 template const Shape& public_shape<PermissionCheck>();
 template const Shape& public_shape<PermissionOptions>();
 template const Shape& public_shape<AuditOptions>();
-template const Shape& public_shape<MaintenanceWindow>();
-template const Shape& public_shape<Holder>();
-template const Shape& public_shape<Reservation>();
-template const Shape& public_shape<AgentProblem>();
-template const Shape& public_shape<AgentFeature>();
-template const Shape& public_shape<ResourceUtilization>();
 template const Shape& public_shape<AgentLabelChange>();
-template const Shape& public_shape<CertificateExpiry>();
-template const Shape& public_shape<AgentInfo>();
 template const Shape& public_shape<DrainStatus>();
 template const Shape& public_shape<StopAgentOptions>();
 template const Shape& public_shape<FrameworkInfo>();
@@ -143,8 +133,6 @@ template const Shape& public_shape<ImageCheck>();
 template const Shape& public_shape<Submitter>();
 template const Shape& public_shape<TaskSettings>();
 template const Shape& public_shape<Command>();
-template const Shape& public_shape<TaskExit>();
-template const Shape& public_shape<TaskTotals>();
 template const Shape& public_shape<JobRef>();
 template const Shape& public_shape<TaskSpec>();
 template const Shape& public_shape<StageSpec>();
@@ -179,11 +167,8 @@ template const Shape& public_shape<NewJoinToken>();
 template const Shape& public_shape<JoinTokenOptions>();
 template const Shape& public_shape<JoinTokenInfo>();
 template const Shape& public_shape<IdentityInfo>();
-template const Shape& public_shape<AuthoritySettings>();
-template const Shape& public_shape<AuthorityInfo>();
 template const Shape& public_shape<RotateAuthorityOptions>();
 template const Shape& public_shape<JobCount>();
-template const Shape& public_shape<JobHandle>();
 template const Shape& public_shape<JobNetwork>();
 template const Shape& public_shape<JobTaskInfo>();
 template const Shape& public_shape<StageInfo>();
@@ -198,7 +183,6 @@ template const Shape& public_shape<OutputsOptions>();
 template const Shape& public_shape<NetworkUsage>();
 template const Shape& public_shape<TaskPressure>();
 template const Shape& public_shape<TaskUsage>();
-template const Shape& public_shape<TaskInfo>();
 template const Shape& public_shape<TaskListOptions>();
 template const Shape& public_shape<TaskTransition>();
 template const Shape& public_shape<LaunchPhase>();
@@ -307,12 +291,8 @@ template const Shape& public_shape<UsageHistoryOptions>();
 template const Shape& public_shape<VolumeInfo>();
 template const Shape& public_shape<VolumeList>();
 template const Shape& public_shape<VolumeLookupOptions>();
-template const Shape& public_shape<VolumeRef>();
 template const Shape& public_shape<UseVolumeOptions>();
-template const Shape& public_shape<VolumeMoveInfo>();
 template const Shape& public_shape<MoveVolumeOptions>();
-template const Shape& public_shape<BackupFile>();
-template const Shape& public_shape<VolumeResult>();
 template const Shape& public_shape<SnapshotVolumeOptions>();
 template const Shape& public_shape<CopyVolumeOptions>();
 template const Shape& public_shape<VolumeBackupOptions>();

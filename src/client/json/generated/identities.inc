@@ -53,36 +53,6 @@ static void describe(Type& type, const IdentityInfo& plain) {
   add(type, plain.is_revoked, "is_revoked", "");
 }
 
-static void describe(Type& type, const AuthoritySettings& plain) {
-  set_record(type, "AuthoritySettings", "In a change, 0 keeps the present value.");
-  add(type, plain.certificate_lifetime, "certificate_lifetime",
-      "From 4 seconds to 5 years; at first 90 days. Certificates are renewed after half of "
-      "it.");
-  add(type, plain.renewal_grace, "renewal_grace",
-      "How long after its expiry a certificate can be renewed without a token; at first 30 "
-      "days.");
-}
-
-static void describe(Type& type, const RotationStage&) {
-  static constexpr std::string_view words[] = {"none", "requested", "trusting", "reissuing"};
-  set_enum(type, words, "RotationStage",
-      "`trusting`: Machines learn to trust the new CA, and the old one still signs. "
-      "`reissuing`: Machines get certificates from the new CA. Then the old one is dropped.");
-}
-
-static void describe(Type& type, const AuthorityInfo& plain) {
-  set_record(type, "AuthorityInfo", "");
-  add(type, plain.fingerprint, "fingerprint", "The SHA-256 of the oldest trusted CA's public key.");
-  add(type, plain.certificates, "certificates",
-      "All trusted CAs as PEM text, for browsers and other HTTPS clients.");
-  add(type, plain.expires_at, "expires_at", "");
-  add(type, plain.settings, "settings", "");
-  add(type, plain.secrets_key, "secrets_key", "The name of the key that encrypts the signing key.");
-  add(type, plain.rotations, "rotations", "How many have finished.");
-  add(type, plain.rotation, "rotation", "");
-  add(type, plain.waiting_for, "waiting_for", "The machines that have not finished this stage.");
-}
-
 static void describe(Type& type, const RotateAuthorityOptions& plain) {
   set_record(type, "RotateAuthorityOptions", "");
   add(type, plain.disconnect, "disconnect",

@@ -9,42 +9,6 @@ static void describe(Type& type, const Command& plain) {
       "Added to a minimal environment (PATH, HOME and CLUSTER_*).");
 }
 
-static void describe(Type& type, const TaskExit& plain) {
-  set_record(type, "TaskExit", "How a task ended.");
-  add(type, plain.code, "code", "The exit code, if the task exited.");
-  add(type, plain.signal, "signal", "The signal that ended the task; 0: it exited.");
-}
-
-static void describe(Type& type, const TaskState&) {
-  static constexpr std::string_view words[] = {
-      "starting",
-      "running",
-      "finished",
-      "failed",
-      "killed",
-      "lost",
-      "staging",
-      "error",
-      "killing",
-      "dropped",
-  };
-  set_enum(type, words, "TaskState",
-      "The states of a task. The numbers are those of Mesos' TaskState. staging -> starting "
-      "-> running -> (killing) -> finished | failed | killed | lost `error`: refused before "
-      "launch. `dropped`: the launch never happened. `finished`: Exited with code 0. "
-      "`failed`: Exited with another code, was killed by an external signal, or could not "
-      "start. `killed`: Ended because it was asked to. `lost`: Its agent was lost; the result"
-      " is unknown. `staging`: Committed; the agent may not know it yet.");
-}
-
-static void describe(Type& type, const TaskTotals& plain) {
-  set_record(type, "TaskTotals",
-      "The resources that a task has used in its whole run, including restarts in place.");
-  add(type, plain.memory_peak_bytes, "memory_peak_bytes",
-      "Cached files are not counted. Without cgroups, it is the peak of the largest process.");
-  add(type, plain.cpu_time, "cpu_time", "");
-}
-
 static void describe(Type& type, const JobRef& plain) {
   set_record(type, "JobRef",
       "Identifies the part of a job that a task runs. Only tasks of jobs have one.");

@@ -64,44 +64,12 @@ static void describe(Type& type, const VolumeLookupOptions& plain) {
       "As in `ChangeOptions`, for the calls that change a volume.");
 }
 
-static void describe(Type& type, const VolumeRef& plain) {
-  set_record(type, "VolumeRef", "Names a volume that a call has created, changed or removed.");
-  add(type, plain.name, "name", "");
-  add(type, plain.agent, "agent", "Empty: it is not chosen yet.");
-  add(type, plain.hostname, "hostname", "");
-  add(type, plain.instance, "instance", "\"db.0\". Empty: no instance has it.");
-  add(type, plain.snapshot_id, "snapshot_id", "Only for a snapshot that a CSI plug-in keeps.");
-}
-
 static void describe(Type& type, const UseVolumeOptions& plain) {
   set_record(type, "UseVolumeOptions", "");
   add(type, plain.agent, "agent", "The agent that has the chosen copy.");
   add(type, plain.empty, "empty", "Replaces `agent`: the instance starts with an empty volume.");
   add(type, plain.instance, "instance",
       "\"db.0\", if several instances have a volume of this name.");
-}
-
-static void describe(Type& type, const VolumeMoveState&) {
-  static constexpr std::string_view words[] = {
-      "placing",
-      "copying",
-      "stopping",
-      "finishing",
-      "done",
-  };
-  set_enum(type, words, "VolumeMoveState",
-      "`placing`: The masters choose an agent. `copying`: The instance still runs. "
-      "`finishing`: The last difference is copied.");
-}
-
-static void describe(Type& type, const VolumeMoveInfo& plain) {
-  set_record(type, "VolumeMoveInfo", "The move of an instance with all its volumes.");
-  add(type, plain.service, "service", "");
-  add(type, plain.instance, "instance", "");
-  add(type, plain.volume, "volume", "One of those that move.");
-  add(type, plain.from, "from", "The ids of the agents.");
-  add(type, plain.to, "to", "");
-  add(type, plain.state, "state", "");
 }
 
 static void describe(Type& type, const MoveVolumeOptions& plain) {

@@ -6,7 +6,7 @@
 #include "api/wire/input_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/spec_rules.hpp"
-#include "client/masters/master_backup.hpp"
+#include "client/backups/master_backup.hpp"
 #include "client/transfers/file_upload.hpp"
 #include "cluster/project_names.hpp"
 #include "node/gateway/web/calls/arguments.hpp"

@@ -1,0 +1,1 @@
+cluster_layer(credentials COLD LINK cluster_pki_records NEEDS fmt json)

@@ -1,0 +1,2 @@
+add_subdirectory(store)
+cluster_layer(client_backups COLD LINK cluster_client_core cluster_backup_store cluster_replog NEEDS fmt)

@@ -1,0 +1,1 @@
+cluster_layer(backup_store COLD LINK cluster_admin cluster_base_files NEEDS fmt json)

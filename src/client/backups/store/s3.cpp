@@ -1,0 +1,244 @@
+#include "client/backups/store/s3.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <optional>
+
+#include "base/files/whole_file.hpp"
+#include "base/reasons/statement.hpp"
+
+namespace cluster::backups {
+namespace {
+
+using agentlib::OwnedFile;
+using agentlib::Subprocess;
+
+constexpr std::string_view upload_marker = "The file beside this marker is not complete.\n";
+
+std::string remote_of(const std::string& place) { return ":s3:" + place.substr(s3_scheme.size()); }
+
+std::string s3_directory_of(const std::string& place) {
+  return place.substr(0, place.rfind('/') + 1);
+}
+std::string s3_name_of(const std::string& place) { return place.substr(place.rfind('/') + 1); }
+std::string marked_by(const std::string& marker) { return marker.substr(0, marker.rfind('.')); }
+
+// Earlier versions wrote the data itself under the marker's name.
+bool is_unfinished_upload(const FileSizes& objects, const std::string& name) {
+  const auto marker = objects.find(name + unfinished_suffix);
+  return marker != objects.end() && marker->second == upload_marker.size() &&
+         !objects.contains(name + manifest_suffix);
+}
+
+// Returns rclone's environment. Variables of its own replace what follows from those of AWS.
+Result<Variables> settings_of_s3(const Variables& variables) {
+  Variables given = variables;
+  for (char** entry = ::environ; variables.empty() && *entry != nullptr; ++entry) {
+    const std::string text = *entry;
+    const bool is_passed =
+        text.starts_with("AWS_") || text.starts_with("RCLONE_") || text.starts_with("HOME=");
+    if (is_passed) given.emplace(text.substr(0, text.find('=')), text.substr(text.find('=') + 1));
+  }
+  const auto first_of = [&](const char* name, const char* other) {
+    return given.contains(name) ? given[name] : given.contains(other) ? given[other] : "";
+  };
+  // Without any, rclone would ask the network for the role of a machine at AWS.
+  const bool has_keys = !first_of("AWS_ACCESS_KEY_ID", "RCLONE_S3_ACCESS_KEY_ID").empty() ||
+                        !first_of("AWS_PROFILE", "RCLONE_S3_ENV_AUTH").empty();
+  if (!has_keys) {
+    return Error{
+        Errc::invalid_argument,
+        "S3 needs the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, "
+        "or RCLONE_S3_ENV_AUTH=true for the role of this machine"};
+  }
+  // The AWS library in rclone 1.60 fails if it finds this variable.
+  if (const auto bundle = given.extract("AWS_CA_BUNDLE"); bundle && !bundle.mapped().empty()) {
+    given.emplace("RCLONE_CA_CERT", bundle.mapped());
+  }
+  const std::string endpoint = first_of("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+  given.insert({{"RCLONE_CONFIG", "/dev/null"},
+                {"RCLONE_S3_ENV_AUTH", "true"},
+                {"RCLONE_S3_ENDPOINT", endpoint},
+                {"RCLONE_S3_PROVIDER", endpoint.empty() ? "AWS" : "Other"},
+                {"RCLONE_S3_REGION", first_of("AWS_REGION", "AWS_DEFAULT_REGION")},
+                {"RCLONE_S3_NO_CHECK_BUCKET", "true"},  // It would create a misspelt one.
+                {"RCLONE_S3_CHUNK_SIZE", "32M"},        // An object has at most 10,000 parts.
+                {"RCLONE_S3_UPLOAD_CONCURRENCY", "2"},
+                // With KMS, ETags are no MD5 sums. The server still verifies that of each request.
+                {"RCLONE_IGNORE_CHECKSUM", "true"},
+                {"RCLONE_SIZE_ONLY", "true"},
+                {"RCLONE_S3_USE_MULTIPART_ETAG", "false"},
+                {"RCLONE_RETRIES", "1"},  // Each request is repeated, but not the whole stream.
+                {"RCLONE_LOW_LEVEL_RETRIES", "5"}});
+  return given;
+}
+
+struct KillProgram {
+  Subprocess* program;  // May be null.
+  void operator()() const {
+    if (program != nullptr) program->kill();
+  }
+};
+using KillOnStop = std::stop_callback<KillProgram>;
+
+}  // namespace
+
+class S3::Upload final : public Sink {
+ public:
+  Upload(const S3& s3, std::string place, OwnedFile pipe, Program program)
+      : s3_({}, s3.variables_, s3.blocked_ranges_),
+        place_(std::move(place)),
+        pipe_(std::move(pipe)),
+        program_(std::move(program)),
+        killer_(std::in_place, s3.stop_, KillProgram{program_.get()}) {}
+  ~Upload() override {
+    killer_.reset();
+    program_.reset();
+    if (is_published_) return;
+    // The server may be the reason for the failure. What is left goes with the next backup.
+    s3_.is_hurried_ = true;
+    static_cast<void>(s3_.remove(place_ + unfinished_suffix));
+  }
+
+  Result<void> write(ByteView data) override {
+    size_ += data.size();
+    auto written = agentlib::write_whole(pipe_.get(), data);
+    if (written) return {};
+    auto ended = program_->finish();
+    return ended ? written : ended;
+  }
+  Result<void> finish() override {
+    pipe_.close();
+    return program_->finish();
+  }
+  Result<void> publish() override {
+    const auto objects = s3_.objects_in(s3_directory_of(place_));
+    if (!objects) return objects.error();
+    const auto found = objects->find(s3_name_of(place_));
+    if (found == objects->end() || found->second != size_)
+      return Error{Errc::conflict, place_ + " was removed or replaced during the backup"};
+    const Result<void> cleared = s3_.clear_marker(place_);
+    is_published_ = cleared || !is_unfinished_upload(*objects, found->first);
+    return is_published_ ? Result<void>() : cleared;
+  }
+
+ private:
+  S3 s3_;  // A cancellation does not stop it.
+  const std::string place_;
+  OwnedFile pipe_;
+  Program program_;
+  std::optional<KillOnStop> killer_;
+  std::uint64_t size_ = 0;
+  bool is_published_ = false;
+};
+
+Result<std::unique_ptr<Sink>> S3::upload(const std::string& place) const {
+  if (auto marked = put(place + unfinished_suffix, upload_marker); !marked) return marked.error();
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return agentlib::system_error("create a pipe", errno);
+  const OwnedFile input(ends[0]);
+  OwnedFile pipe(ends[1]);
+  auto program = start({"rcat", remote_of(place)}, input.get());
+  if (!program) return std::move(program).error();
+  return std::unique_ptr<Sink>(
+      std::make_unique<Upload>(*this, place, std::move(pipe), *std::move(program)));
+}
+
+Result<void> S3::put(const std::string& place, ByteView data) const {
+  const OwnedFile file(::memfd_create("object", MFD_CLOEXEC));
+  if (!file || agentlib::write_all(file.get(), data) != 0 || ::lseek(file.get(), 0, SEEK_SET) != 0)
+    return agentlib::system_error("prepare " + place, errno);
+  const auto written = run({"rcat", remote_of(place)}, file.get());
+  return written ? Result<void>() : written.error();
+}
+
+Result<S3::Program> S3::download(const std::string& place) const {
+  return start({"cat", remote_of(place)});
+}
+
+Result<FileSizes> S3::list(const std::string& directory) const {
+  const auto objects = objects_in(directory);
+  if (!objects) return objects.error();
+  FileSizes files = *objects;
+  std::erase_if(files, [&](const auto& file) {
+    const auto& [name, size] = file;
+    if (!name.ends_with(unfinished_suffix)) return is_unfinished_upload(*objects, name);
+    return size == 0 ||
+           (size == upload_marker.size() && !is_unfinished_upload(*objects, marked_by(name)));
+  });
+  return files;
+}
+
+Result<void> S3::remove(const std::string& place) const {
+  if (!place.ends_with(unfinished_suffix)) return remove_object(place);
+  const std::string file = marked_by(place);
+  const auto objects = objects_in(s3_directory_of(place));
+  if (!objects) return objects.error();
+  if (!is_unfinished_upload(*objects, s3_name_of(file))) return remove_object(place);
+  if (!objects->contains(s3_name_of(file))) {
+    // This aborts the multipart upload. Without that permission, a lifecycle rule has to do it.
+    static_cast<void>(run({"backend", "cleanup", remote_of(file), "-o", "max-age=-1h"}));
+  } else if (auto removed = remove_object(file); !removed) {
+    return removed;
+  }
+  return clear_marker(file);
+}
+
+Result<FileSizes> S3::objects_in(const std::string& directory) const {
+  const auto lines = run({"lsf", "--files-only", "--format=sp", remote_of(directory)});
+  if (!lines)
+    return reasons::reworded(lines.error(),
+                             "cannot list " + directory + ": " + lines.error().context);
+  FileSizes files;
+  for (std::size_t at = 0, end = 0; (end = lines->find('\n', at)) != std::string::npos;
+       at = end + 1) {
+    const std::string line = lines->substr(at, end - at);  // "SIZE;NAME"
+    files[line.substr(line.find(';') + 1)] = std::strtoull(line.c_str(), nullptr, 10);
+  }
+  return files;
+}
+
+Result<void> S3::remove_object(const std::string& place) const {
+  const auto removed = run({"deletefile", remote_of(place)});
+  return removed ? Result<void>() : removed.error();
+}
+
+Result<void> S3::clear_marker(const std::string& place) const {
+  const std::string marker = place + unfinished_suffix;
+  return remove_object(marker) ? Result<void>() : put(marker, {});
+}
+
+Result<S3::Program> S3::start(std::vector<std::string> arguments, int input) const {
+  if (!agentlib::has_program("rclone")) {
+    return Error{Errc::unsupported, "S3 needs the program rclone on this machine (package rclone)"};
+  }
+  auto settings = settings_of_s3(variables_);
+  if (!settings) return std::move(settings).error();
+  if (is_hurried_)
+    arguments.insert(arguments.begin(),
+                     {"--contimeout=5s", "--timeout=5s", "--low-level-retries=1"});
+  arguments.insert(arguments.begin(), {"rclone", "--quiet", "--log-format="});
+  return Subprocess::start({.arguments = std::move(arguments),
+                            .environment = *std::move(settings),
+                            .input = input,
+                            .blocked_ranges = blocked_ranges_});
+}
+
+Result<std::string> S3::run(std::vector<std::string> arguments, int input) const {
+  const auto program = start(std::move(arguments), input);
+  if (!program) return program.error();
+  const KillOnStop killer(stop_, KillProgram{program->get()});
+  std::string output;
+  char part[4096];
+  for (ssize_t size = 0; (size = ::read((*program)->output(), part, sizeof part)) > 0;) {
+    output.append(part, static_cast<std::size_t>(size));
+  }
+  if (auto done = (*program)->finish(); !done) return std::move(done).error();
+  return output;
+}
+
+}  // namespace cluster::backups

@@ -1,0 +1,1 @@
+cluster_layer(client_ca COLD LINK cluster_client_core cluster_credentials cluster_replog NEEDS fmt json)

@@ -1,0 +1,1 @@
+cluster_layer(client_images COLD LINK cluster_client_core cluster_images NEEDS fmt)

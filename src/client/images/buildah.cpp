@@ -1,0 +1,242 @@
+#include "client/images/buildah.hpp"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <deque>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "api/images/image_codec.hpp"
+#include "api/images/image_layout.hpp"
+#include "api/model/image_pins.hpp"
+#include "base/bytes/sha256.hpp"
+#include "base/files/subprocess.hpp"
+#include "base/files/whole_file.hpp"
+
+namespace cluster::transfers {
+namespace {
+
+std::string variable_or(const char* name, const std::string& otherwise) {
+  const char* value = std::getenv(name);
+  return value == nullptr || *value == '\0' ? otherwise : value;
+}
+
+bool is_remote_context(const std::string& context) {
+  return context.starts_with("https://") || context.starts_with("http://") ||
+         context.starts_with("git://");
+}
+
+// Dockerfiles expect `FROM node` to mean Docker Hub, but Debian configures no default registry.
+// Returns the user's configuration with that default; empty if it needs none.
+std::string registries_with_default() {
+  const std::string own = variable_or("HOME", "") + "/.config/containers/registries.conf";
+  const std::string path =
+      variable_or("CONTAINERS_REGISTRIES_CONF",
+                  ::access(own.c_str(), F_OK) == 0 ? own : "/etc/containers/registries.conf");
+  const std::string text = "\n" + agentlib::read_file(path).value_or("");
+  for (const char* setting : {"\nunqualified-search-registries", "\n[registries."}) {
+    if (text.find(setting) != std::string::npos) return {};
+  }
+  return "unqualified-search-registries = [\"docker.io\"]" + text;
+}
+
+class Buildah {
+ public:
+  Buildah(const ImageBuild& build, const ImageBuildOptions& options,
+          const std::function<bool()>& is_cancelled, ImageLayout& layout)
+      : build_(build), options_(options), is_cancelled_(is_cancelled), layout_(layout) {}
+
+  Result<void> run() {
+    const auto arguments = build_arguments();
+    if (!arguments) return arguments.error();
+    if (auto built = call(*arguments); !built) return built;
+    const std::string& directory = layout_.directory;
+    const std::string id = agentlib::read_file(directory + "/id").value_or("");
+    auto pushed = call({"push", "--quiet", "--format=oci", "--digestfile=" + directory + "/digest",
+                        id.substr(id.find(':') + 1), "oci:" + directory + ":built"});
+    if (!pushed) return pushed;
+    layout_.digest = agentlib::read_file(directory + "/digest").value_or("");
+    if (!is_digest(layout_.digest)) return Error{Errc::failed, "buildah has reported no digest"};
+    if (auto kept = keep_health_check(id.substr(id.find(':') + 1)); !kept) return kept;
+    const auto size = size_of_image(directory, layout_.digest);
+    if (!size) return size.error();
+    layout_.bytes = *size;
+    return {};
+  }
+
+ private:
+  Result<std::vector<std::string>> build_arguments() {
+    std::error_code ignored;
+    const bool is_remote = is_remote_context(build_.context);
+    if (!is_remote && !std::filesystem::is_directory(build_.context, ignored)) {
+      return Error{Errc::not_found, "the build context \"" + build_.context + "\" is no directory"};
+    }
+    const std::filesystem::path context =
+        is_remote ? "" : std::filesystem::absolute(build_.context, ignored);
+    // The cache of --layers makes an unchanged context yield the same digest. Only Docker's format
+    // supports SHELL and ONBUILD.
+    std::vector<std::string> all{"build", "--layers", "--force-rm", "--format=docker",
+                                 "--iidfile=" + layout_.directory + "/id"};
+    const auto add = [&](const std::string& option, const std::string& value) {
+      if (!value.empty()) all.push_back("--" + option + "=" + value);
+    };
+    using Texts = std::map<std::string, std::string>;
+    for (const auto& [option, text] :
+         Texts{{"file", build_.dockerfile_text}, {"registries-conf", registries_with_default()}}) {
+      if (text.empty()) continue;
+      if (const int code = agentlib::write_file(layout_.directory, option, text, {}))
+        return agentlib::system_error("write to " + layout_.directory, code);
+      add(option, layout_.directory + "/" + option);
+    }
+    if (build_.dockerfile_text.empty() && !build_.dockerfile.empty())
+      add("file", (context / build_.dockerfile).string());
+    add("target", build_.target);
+    add("platform", build_.platform);
+    for (const auto& [name, value] : build_.arguments) add("build-arg", name + "=" + value);
+    for (const auto& [name, value] : build_.labels) add("label", name + "=" + value);
+    for (const auto& [name, value] : build_.contexts) add("build-context", name + "=" + value);
+    for (const auto& [id, file] : build_.secrets) add("secret", "id=" + id + ",src=" + file);
+    if (build_.no_cache) all.emplace_back("--no-cache");
+    if (build_.pull) all.emplace_back("--pull=always");
+    if (variable_or("BUILDAH_ISOLATION", "").empty() && !agentlib::has_program("crun") &&
+        !agentlib::has_program("runc")) {
+      take_line("neither crun nor runc is installed, so RUN steps are isolated only by chroot");
+      add("isolation", "chroot");
+    }
+    all.push_back(is_remote ? build_.context : context.string());
+    return all;
+  }
+
+  // The conversion to OCI drops a HEALTHCHECK, so such an image gets its configuration back.
+  Result<void> keep_health_check(const std::string& id) {
+    const std::string& directory = layout_.directory;
+    if (auto read =
+            call({"inspect", "--type=image", "--format={{.Config}}", id}, directory + "/config");
+        !read)
+      return read;
+    std::string blob = agentlib::read_file(directory + "/config").value_or("");
+    const auto config = agentlib::decode_image_config(blob);
+    if (!config) return config.error();
+    if (config->health_check.test.empty()) return {};
+    for (const std::string& parent :
+         {agentlib::path_of_blob(directory, layout_.digest), directory + "/index.json"}) {
+      const std::string sum = sha256_hex(blob);
+      if (const int code = agentlib::write_file(directory + "/blobs/sha256", sum, blob, {}))
+        return agentlib::system_error("write to " + directory, code);
+      layout_.digest = "sha256:" + sum;
+      auto changed = agentlib::with_descriptor(agentlib::read_file(parent).value_or(""),
+                                               layout_.digest, blob.size());
+      if (!changed) return changed.error();
+      blob = *std::move(changed);
+    }
+    const int code = agentlib::write_file(directory, "index.json", blob, {});
+    return code == 0 ? Result<void>() : agentlib::system_error("write to " + directory, code);
+  }
+
+  // With an `output` file, the standard output goes there instead of to the user.
+  Result<void> call(const std::vector<std::string>& arguments, const std::string& output = {}) {
+    // The shell only joins the two output streams.
+    agentlib::SubprocessOptions command{.arguments = {"/bin/sh", "-c", "exec \"$0\" \"$@\" 2>&1",
+                                                      agentlib::find_program("buildah")},
+                                        .environment = {}};
+    command.arguments.insert(command.arguments.end(), arguments.begin(), arguments.end());
+    for (char** entry = environ; *entry != nullptr; ++entry) {
+      const std::string variable = *entry;
+      const std::size_t equals = variable.find('=');
+      command.environment[variable.substr(0, equals)] = variable.substr(equals + 1);
+    }
+    if (!output.empty()) {
+      command.arguments[2] += " >\"$CLUSTER_BUILD_OUTPUT\"";
+      command.environment["CLUSTER_BUILD_OUTPUT"] = output;
+    }
+    const auto process = agentlib::Subprocess::start(command);
+    if (!process) return process.error();
+    if (!read_output((*process)->output()))
+      return Error{Errc::cancelled, "the build was cancelled"};
+    if ((*process)->finish()) return {};
+    std::string text = "buildah has failed:";
+    for (const std::string& line : last_lines_) text += "\n  " + line;
+    return Error{Errc::failed, std::move(text)};
+  }
+
+  // Returns false if the build was cancelled.
+  bool read_output(int output) {
+    constexpr int poll_milliseconds = 100;
+    std::array<char, 4096> buffer{};
+    for (std::string line; !is_cancelled_();) {
+      pollfd readable{.fd = output, .events = POLLIN, .revents = 0};
+      if (::poll(&readable, 1, poll_milliseconds) <= 0) continue;
+      const ssize_t count = ::read(output, buffer.data(), buffer.size());
+      if (count <= 0) {
+        take_line(line);
+        return true;
+      }
+      for (const char c : std::string_view(buffer.data(), static_cast<std::size_t>(count))) {
+        if (c != '\n') line += c;
+        if (c == '\n' || line.size() == buffer.size()) take_line(std::exchange(line, {}));
+      }
+    }
+    return false;
+  }
+
+  void take_line(const std::string& line) {
+    constexpr std::size_t unseen_lines_max = 20;
+    if (line.empty()) return;
+    if (options_.on_output) options_.on_output(line);
+    last_lines_.push_back(line);
+    if (last_lines_.size() > (options_.on_output ? 1 : unseen_lines_max)) last_lines_.pop_front();
+  }
+
+  const ImageBuild& build_;
+  const ImageBuildOptions& options_;
+  const std::function<bool()>& is_cancelled_;
+  ImageLayout& layout_;
+  std::deque<std::string> last_lines_;
+};
+
+}  // namespace
+
+ImageLayout::~ImageLayout() {
+  std::error_code ignored;
+  if (!directory.empty()) std::filesystem::remove_all(directory, ignored);
+}
+
+Result<std::unique_ptr<ImageLayout>> new_image_layout() {
+  std::string directory = variable_or("TMPDIR", "/var/tmp") + "/cluster-build-XXXXXX";
+  if (::mkdtemp(directory.data()) == nullptr)
+    return agentlib::system_error("create " + directory, errno);
+  auto layout = std::make_unique<ImageLayout>();
+  layout->directory = std::move(directory);
+  return layout;
+}
+
+Result<std::uint64_t> size_of_image(const std::string& layout, const std::string& digest) {
+  const auto blobs = agentlib::blobs_of_image(layout, digest);
+  if (!blobs) return blobs.error();
+  std::uint64_t bytes = 0;
+  for (const std::string& blob : *blobs) {
+    std::error_code error;
+    bytes += std::filesystem::file_size(agentlib::path_of_blob(layout, blob), error);
+    if (error) return agentlib::system_error("read the blob " + blob, error.value());
+  }
+  return bytes;
+}
+
+Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild& build,
+                                                 const ImageBuildOptions& options,
+                                                 const std::function<bool()>& is_cancelled) {
+  if (!agentlib::has_program("buildah"))
+    return Error{Errc::unsupported, "buildah is not installed on this machine (package buildah)"};
+  auto layout = new_image_layout();
+  if (!layout) return layout;
+  if (auto built = Buildah(build, options, is_cancelled, **layout).run(); !built)
+    return std::move(built).error();
+  return layout;
+}
+
+}  // namespace cluster::transfers

@@ -1,0 +1,15 @@
+// The call of `Client` that lists ingress routes.
+#include <utility>
+#include <vector>
+#include "client/lookups/ingress_routes.hpp"
+#include "client/start.hpp"
+#include "cluster/project_names.hpp"
+
+namespace cluster {
+
+Op<std::vector<IngressRouteInfo>> Client::routes(IngressRoutesOptions options) const {
+  if (!options.service.empty()) options.service = qualified_name(project_, options.service);
+  return calls::start(*this, calls::list_ingress_routes, std::move(options.service));
+}
+
+}  // namespace cluster

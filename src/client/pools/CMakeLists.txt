@@ -1,0 +1,1 @@
+cluster_layer(client_pools COLD LINK cluster_client_core NEEDS fmt)

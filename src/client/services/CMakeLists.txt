@@ -1,0 +1,1 @@
+cluster_layer(client_services COLD LINK cluster_client_core NEEDS fmt json)

@@ -1,0 +1,44 @@
+// The calls that say what a change would do.
+#include <utility>
+
+#include "api/wire/service_messages.hpp"
+#include "client/jobs/submit.hpp"
+#include "client/start.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions options) {
+  if (!given && options.drain.empty())
+    co_return Error{Errc::invalid_argument, "name the agents to drain"};
+  wire::PlanRequest request{.drain = std::move(options.drain), .show_values = options.show_values};
+  if (given) {
+    auto spec = scoped_spec(call, *std::move(given));
+    if (!spec) co_return spec.error();
+    spec = co_await upload_files(call, *std::move(spec), std::string());
+    if (!spec) co_return spec.error();
+    // These say when a batch begins and ends, not where it runs. A schedule's diff includes them.
+    if (spec->schedule.times.empty()) spec->settings = {};
+    request.deploy = deploy_request_of(*spec);
+  }
+  // Unlike `ask`, this waits until new masters support the request.
+  const ChangeOptions unconditional;
+  co_return co_await call.change<ChangePlan>(std::move(request), unconditional);
+}
+
+}  // namespace
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<ChangePlan> Client::plan(JobSpec spec, PlanOptions options) const {
+  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options));
+}
+
+Op<ChangePlan> Client::plan_drain(std::vector<std::string> agents) const {
+  return calls::start(*this, calls::plan_change, std::nullopt,
+                      PlanOptions{.drain = std::move(agents)});
+}
+
+}  // namespace cluster

@@ -1,0 +1,1 @@
+cluster_layer(client_teams COLD LINK cluster_client_volumes cluster_client_ca cluster_images NEEDS fmt json)

@@ -1,0 +1,2 @@
+add_subdirectory(volume_backups)
+cluster_layer(client_volumes COLD LINK cluster_client_services cluster_client_backups cluster_backups NEEDS fmt json)
