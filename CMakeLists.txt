@@ -13,7 +13,7 @@ option(CLUSTER_MINIMAL "Build only what tools/demo uses: the program without ada
 option(CLUSTER_INSTALL "Build and install everything, not only the libraries that a parent project links" ${PROJECT_IS_TOP_LEVEL})
 set(CLUSTER_WERROR OFF CACHE STRING "Treat warnings as errors: ON, OFF, or TESTED (on the systems that we test)")
 option(CLUSTER_UNITY "Compile several sources of a target as one: a clean build takes two thirds of the time" OFF)
-set(CLUSTER_SINGLE "" CACHE STRING "With CLUSTER_UNITY: folders to work on, whose sources are compiled one by one: src/agentlib/image;src/adapters/import")
+set(CLUSTER_SINGLE "" CACHE STRING "With CLUSTER_UNITY: folders to work on, whose sources are compiled one by one: src/agentlib/images/image;src/adapters/import")
 option(CLUSTER_JEMALLOC "Link the program `cluster` with jemalloc, if it is installed" OFF)
 set(CLUSTER_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 

@@ -16,8 +16,8 @@
 #include <thread>
 #include <vector>
 
-#include "agentlib/dns/resolver.hpp"
-#include "agentlib/proxy/dns_records.hpp"
+#include "agentlib/network/dns/resolver.hpp"
+#include "agentlib/network/proxy/dns_records.hpp"
 #include "base/check.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/random.hpp"

@@ -23,7 +23,7 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/proxy/local_services.hpp"
+#include "agentlib/network/proxy/local_services.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"

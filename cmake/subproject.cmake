@@ -10,6 +10,6 @@ endblock()
 target_link_libraries(cluster_registry INTERFACE $<BUILD_INTERFACE:cluster_master_state>)
 
 if(TARGET cluster_supervisor)
-  add_dependencies(cluster_agentlib cluster_supervisor)
+  add_dependencies(cluster_agent_core cluster_supervisor)
   set(cluster_SUPERVISOR $<TARGET_FILE:cluster_supervisor> CACHE INTERNAL "The program that runs an agent's tasks")
 endif()

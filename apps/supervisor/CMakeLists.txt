@@ -30,12 +30,12 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/file_stamps.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/tar_listing.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/storage/task_pause.cpp
   ${PROJECT_SOURCE_DIR}/src/base/check.cpp
   ${PROJECT_SOURCE_DIR}/src/base/result.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/dns/message.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/dns/resolver.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/dns/task_zone.cpp)
+  ${PROJECT_SOURCE_DIR}/src/agentlib/network/dns/message.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/network/dns/resolver.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/network/dns/task_zone.cpp)
 set_target_properties(cluster_supervisor PROPERTIES
   OUTPUT_NAME cluster-supervisor
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.

@@ -27,7 +27,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
-#include "agentlib/volumes/task_pause.hpp"
+#include "agentlib/storage/task_pause.hpp"
 #include "base/files/file_stream.hpp"
 #include "exec_identity.hpp"
 #include "exec_secrets.hpp"

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/volumes/task_pause.hpp"
+#include "agentlib/storage/task_pause.hpp"
 #include "exec_secrets.hpp"
 #include "memory_cause.hpp"
 #include "network/executor_relay.hpp"

@@ -14,7 +14,7 @@
 #include <set>
 #include <vector>
 
-#include "agentlib/volumes/task_pause.hpp"
+#include "agentlib/storage/task_pause.hpp"
 #include "base/files/whole_file.hpp"
 
 using namespace cluster::agentlib;

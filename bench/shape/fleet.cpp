@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "agentlib/dns/instance_follower.hpp"
+#include "agentlib/network/dns/instance_follower.hpp"
 #include "api/model/volume_identity.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "bench/state/open_tasks.hpp"

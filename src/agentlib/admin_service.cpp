@@ -8,16 +8,18 @@
 #include "agentlib/audit_texts.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/model.hpp"
+#include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "agentlib/volumes/operations/volume_operations.hpp"
 #include "api/model/caller.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/member_messages.hpp"
+#include "api/wire/volume_messages.hpp"
 #include "api/wire/without_projects.hpp"
 #include "base/task/setting_checks.hpp"
+#include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
 
@@ -30,12 +32,17 @@ constexpr Duration wait_max = std::chrono::seconds(60);
 constexpr Duration look_interval = std::chrono::milliseconds(100);
 constexpr Duration echo_interval = std::chrono::milliseconds(5);
 
+bool is_image_request(const wire::AdminBody& request) {
+  return request.is<wire::PutImageBlob, wire::ReadImageBlob, wire::KeepImage>();
+}
+
 }  // namespace
 
 AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& launcher,
-                           TaskCommands& commands, TaskMonitor& monitor, VolumeCopies& copies,
-                           ImageService& images, std::vector<std::string> host_paths,
-                           std::string agent_directory, std::function<bool(const TaskKey&)> is_open,
+                           TaskCommands& commands, TaskMonitor& monitor, VolumeRequests& copies,
+                           ImageRequests* images, bool has_network,
+                           std::vector<std::string> host_paths, std::string agent_directory,
+                           std::function<bool(const TaskKey&)> is_open,
                            std::function<TaskId(const TaskKey&)> executor_of,
                            std::function<void(bool)> on_stop_requested,
                            std::function<Metrics()> metrics_of_all)
@@ -46,6 +53,7 @@ AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& laun
       monitor_(monitor),
       copies_(copies),
       images_(images),
+      has_network_(has_network),
       host_paths_(std::move(host_paths)),
       directory_(std::move(agent_directory)),
       is_open_(std::move(is_open)),
@@ -95,7 +103,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
       if (!sessions_.contains(session)) return;
       questions_ += 1;
       report();
-      if (!copies_.operations().serve(session, body, respond)) monitor_.serve(body, respond);
+      if (!copies_.serve(session, body, respond)) monitor_.serve(body, respond);
     };
     return owned_.authorise(caller, decoded->body, lifeline_.guard(std::move(carry_out)),
                             answerer(session, decoded->id));
@@ -104,7 +112,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
   const auto* start = decoded->body.get_if<wire::StartExec>();
   const bool is_new = start != nullptr && started_[session].emplace(start->session, need).second;
   // The requests of a task may arrive with the certificate of its agent.
-  const bool is_borrowed = is_task_token(caller.token) && ImageService::serves(decoded->body);
+  const bool is_borrowed = is_task_token(caller.token) && is_image_request(decoded->body);
   if (need.is_met && !is_borrowed) {
     report();
     return serve(session, decoded->id, decoded->body);
@@ -189,7 +197,7 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
   }
   // A session can only step an operation that it was allowed to start.
   if (body.is<wire::StepVolumeOperation>()) return {.task = {}, .is_met = true};
-  if (ImageService::serves(body)) {
+  if (is_image_request(body)) {
     const auto caller = sessions_.find(session);
     return {.right = body.is<wire::ReadImageBlob>() ? Right::agents : Right::run,
             .task = {},
@@ -225,9 +233,13 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
       answer(session, id, wire::MetricsAnswer{metrics_of_all_()});
     }));
   }
-  if (copies_.operations().serve(session, body, answerer(session, id))) return;
+  if (copies_.serve(session, body, answerer(session, id))) return;
   if (serve_exec(session, id, body)) return;
-  if (ImageService::serves(body)) return images_.serve(body, answerer(session, id));
+  if (is_image_request(body)) {
+    if (images_ == nullptr)
+      return answer(session, id, wire::Failure{missing_module_error(FeatureId::images)});
+    return images_->serve(body, answerer(session, id));
+  }
   if (body.is<wire::GetHostPaths>())
     return answer(session, id, wire::HostPaths{.directory = directory_, .paths = host_paths_});
   if (const auto* resolve = body.get_if<wire::ResolveImage>()) {
@@ -236,16 +248,11 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
           answer(digest ? Result<wire::AdminBody>(wire::ImageDigest{*digest}) : digest.error());
         });
   }
-  const auto* change = body.get_if<wire::ChangeVolume>();
-  if (change != nullptr && change->action < wire::VolumeAction::snapshot) {
-    return copies_.serve(
-        *change, [answer = answerer(session, id)](Result<wire::VolumeProgress> now) {
-          answer(now ? Result<wire::AdminBody>(*std::move(now)) : std::move(now).error());
-        });
-  }
   if (monitor_.serve(body, answerer(session, id))) return;
   if (serve_files(host_, directory_, body, answerer(session, id))) return;
   if (const auto* get = body.get_if<wire::GetNames>()) {
+    if (!has_network_)
+      return answer(session, id, wire::Failure{missing_module_error(FeatureId::network)});
     return host_.post_disk([&host = host_, directory = directory_, service = get->service,
                             answer = answerer(session, id)] {
       host.post([answer, rows = names_of_service(directory, service)] {
@@ -362,7 +369,7 @@ TaskCommands::Answer AdminService::answerer(runtime::SessionId session, std::uin
 void AdminService::on_close(runtime::SessionId session, const Error&) {
   sessions_.erase(session);
   without_projects_.erase(session);
-  copies_.operations().on_close(session);
+  copies_.on_close(session);
   if (const auto started = started_.extract(session)) {
     for (const auto& [command, need] : started.mapped()) {
       if (!need.outlives_session) commands_.close(command);

@@ -14,12 +14,12 @@
 
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/access_gate.hpp"
-#include "agentlib/built_images/image_service.hpp"
 #include "agentlib/history/history_service.hpp"
 #include "agentlib/launcher.hpp"
+#include "agentlib/modules/images_module.hpp"
+#include "agentlib/modules/volumes_module.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/owned_requests.hpp"
-#include "agentlib/volumes/volume_copies.hpp"
 #include "api/admin/relay/acceptor.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/file_messages.hpp"
@@ -37,8 +37,8 @@ class AdminService final : public relay::ClientHandler {
   // runs the task; empty: the task has a process of its own. What is passed by reference
   // must outlive this.
   AdminService(runtime::Host& host, AccessGate& gate, Launcher& launcher, TaskCommands& commands,
-               TaskMonitor& monitor, VolumeCopies& copies, ImageService& images,
-               std::vector<std::string> host_paths, std::string agent_directory,
+               TaskMonitor& monitor, VolumeRequests& copies, ImageRequests* images,
+               bool has_network, std::vector<std::string> host_paths, std::string agent_directory,
                std::function<bool(const TaskKey&)> is_open,
                std::function<TaskId(const TaskKey&)> executor_of,
                std::function<void(bool kill_tasks)> on_stop_requested,
@@ -111,8 +111,9 @@ class AdminService final : public relay::ClientHandler {
   Launcher& launcher_;
   TaskCommands& commands_;
   TaskMonitor& monitor_;
-  VolumeCopies& copies_;
-  ImageService& images_;
+  VolumeRequests& copies_;
+  ImageRequests* const images_;  // It is null without the module.
+  const bool has_network_;
   const std::vector<std::string> host_paths_;
   std::map<runtime::SessionId, Caller> sessions_;
   std::set<runtime::SessionId> without_projects_;  // Their clients know no projects.

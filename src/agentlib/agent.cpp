@@ -17,9 +17,10 @@ struct Agent::Impl : AgentInstance {
   using AgentInstance::AgentInstance;
 };
 
-Result<Agent> Agent::start(Runtime& runtime, AgentOptions options) {
+Result<Agent> AgentParts::start(Runtime& runtime, AgentOptions options,
+                                const AgentModules& modules) {
   if (runtime.host().is_forked()) return runtime::forked_error();
-  if (auto checked = check_options(options); !checked) return std::move(checked).error();
+  if (auto checked = check_options(options, modules); !checked) return std::move(checked).error();
   auto supervisor =
       options.launcher ? Result<std::string>("") : find_supervisor(options.supervisor);
   if (!supervisor) return std::move(supervisor).error();
@@ -31,7 +32,7 @@ Result<Agent> Agent::start(Runtime& runtime, AgentOptions options) {
   auto opened = open_lmdb_checkpoint(options.directory,
                                      options.initial_id ? options.initial_id : make_agent_id());
   if (!opened) return std::move(opened).error();
-  auto impl = std::make_unique<Impl>(runtime.host());
+  auto impl = std::make_unique<Agent::Impl>(runtime.host(), modules);
   auto result = impl->open(std::move(options), std::move(*opened), std::move(*supervisor));
   if (!result) return std::move(result).error();
   return Agent(std::move(impl));

@@ -1,20 +1,22 @@
 #include "agentlib/agent_instance.hpp"
 
 #include <filesystem>
+#include <future>
 #include <utility>
 
-#include "agentlib/csi/csi_launcher.hpp"
 #include "agentlib/extensions/gpu_launcher.hpp"
 #include "agentlib/extensions/gpu_setup.hpp"
 #include "agentlib/extensions/host_launcher.hpp"
 #include "agentlib/extensions/output_forwarder.hpp"
 #include "agentlib/limits/machine.hpp"
+#include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
 #include "agentlib/process/directory_holder.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/removed_masters.hpp"
-#include "agentlib/volumes/operations/staging.hpp"
+#include "agentlib/storage/staging.hpp"
+#include "agentlib/storage/unmanaged_volumes.hpp"
 #include "base/certificate_expiry.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -39,7 +41,7 @@ std::unique_ptr<Launcher> make_launcher(runtime::Host& host, const AgentOptions&
                                         const std::shared_ptr<GpuPool>& gpus) {
   const bool hides_devices =
       options.launcher || (of_processes.cgroups && of_processes.cgroups->has("devices"));
-  const std::shared_ptr<ExternalVolumes> external = of_processes.files.volumes.external;
+  const std::shared_ptr<ExternalStorage> external = of_processes.files.volumes.external;
   of_processes.files.gpu_edits = make_gpu_edits_finder(gpus, options.cdi_directories);
   std::unique_ptr<Launcher> launcher;
   if (options.launcher) {
@@ -47,7 +49,7 @@ std::unique_ptr<Launcher> make_launcher(runtime::Host& host, const AgentOptions&
   } else {
     launcher = std::make_unique<ProcessLauncher>(host, std::move(of_processes));
   }
-  if (external) launcher = std::make_unique<CsiLauncher>(host, std::move(launcher), external);
+  if (external) launcher = external->wrap(host, std::move(launcher));
   if (!gpus->gpus().all.empty()) {
     launcher =
         std::make_unique<GpuLauncher>(host, std::move(launcher), gpus,
@@ -90,21 +92,23 @@ Result<void> AgentInstance::open(AgentOptions options, OpenedCheckpoint opened,
     logger.warning("stopping or restarting the service will kill all tasks", "service", service,
                    "remedy", "set KillMode=process in its unit file");
   }
-  AgentSupport support = find_support(options, id, supervisor, limits);
+  AgentSupport support = find_support(options, id, supervisor, limits, modules);
+  warn_of_unmanaged_data(directory, modules, logger);
   features = std::move(support.features);
   network = support.network;
   for (const char* name : {wire::feature_relay, wire::feature_disk_reports, wire::feature_history,
                            wire::feature_anonymous})
     features.push_back({.name = name, .missing = ""});
-  auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
+  auto external = modules.volumes ? modules.volumes->open_external(options, logger)
+                                  : open_unmanaged_volumes(directory);
   if (!external->is_unused()) {
-    features = external->plugins().with_features(std::move(features));
+    features = external->with_features(std::move(features));
     support.files.volumes.external = external_volumes = std::move(external);
   }
   supervisor_path = supervisor;
   mark_agent_directory(directory, id);
   blocked_volumes = recover_volume_operations(directory, *volume_holds, logger);
-  inventory = std::make_shared<VolumeInventory>(directory + "/volumes", external_volumes);
+  inventory = std::make_shared<VolumeInventory>(directory + "/volumes", external_volumes, modules);
   support.files.volumes.inventory = inventory;
   tell_external_volumes(opened.saved.identity);
   for (const AgentFeature& feature : features) {
@@ -128,13 +132,11 @@ Result<void> AgentInstance::open(AgentOptions options, OpenedCheckpoint opened,
     const auto certificates = host.transport().certificate_source();
     support.files.stage_copies.needs_agent_id = certificates && certificates->revokes_connections();
     support.files.volumes.holds = volume_holds;
-    support.files.images.built = std::make_shared<ImageReplicas>(
-        ImageReplicas{.self = id,
-                      .store = std::make_shared<BlobStore>(directory + "/built-images"),
-                      .ask_masters = support.files.stage_copies.ask_masters,
-                      .ask_agent = make_asker(),
-                      .logger = logger});
-    images = std::make_unique<ImageService>(host, support.files.images.built);
+    if (modules.images) {
+      support.files.images.built =
+          modules.images->open_replicas(id, directory, support.files.stage_copies, logger);
+      images = modules.images->open_requests(host, support.files.images.built);
+    }
     launcher = make_launcher(host, options,
                              {.directory = options.directory,
                               .agent = id,
@@ -238,14 +240,15 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
   watch_volumes();
   monitor = make_monitor(options);
   disks = make_disk_accounting();
-  copies = std::make_unique<VolumeCopies>(host, *commands, *monitor,
-                                          VolumeCopyOptions{.directory = directory,
-                                                            .holds = volume_holds,
-                                                            .ask = make_asker(),
-                                                            .supervisor = supervisor_path});
+  const VolumeCopyOptions of_copies{.directory = directory,
+                                    .holds = volume_holds,
+                                    .ask = make_asker(),
+                                    .supervisor = supervisor_path};
+  copies = modules.volumes ? modules.volumes->open_requests(host, *commands, *monitor, of_copies)
+                           : refuse_volume_requests();
   admin = std::make_unique<AdminService>(
-      host, *gate, *launcher, *commands, *monitor, *copies, *images, options.host_paths,
-      options.directory,
+      host, *gate, *launcher, *commands, *monitor, *copies, images.get(),
+      modules.network != nullptr, options.host_paths, options.directory,
       [this](const TaskKey& key) {
         const TaskRow* row = driver->core().tasks().find(key);
         return row != nullptr && !is_terminal(row->status.state);
@@ -292,7 +295,7 @@ std::unique_ptr<TaskMonitor> AgentInstance::make_monitor(const AgentOptions& opt
 
 std::unique_ptr<DiskAccounting> AgentInstance::make_disk_accounting() {
   return std::make_unique<DiskAccounting>(
-      host, directory,
+      host, directory, modules,
       DiskAccounting::Hooks{
           .open_tasks = [this] { return monitor->open_tasks(); },
           .report = [this](const wire::DiskReport& uses) { driver->report_disk(uses); },
@@ -323,9 +326,9 @@ void AgentInstance::follow_masters(const std::vector<Endpoint>& current) {
 
 void AgentInstance::watch_plugins() {
   if (!external_volumes) return;
-  const auto tell = lifeline->guard(
-      [this] { driver->set_features(external_volumes->plugins().with_features(features)); });
-  external_volumes->plugins().watch([&to = host, tell] { to.post(tell); });
+  const auto tell =
+      lifeline->guard([this] { driver->set_features(external_volumes->with_features(features)); });
+  external_volumes->watch_plugins([&to = host, tell] { to.post(tell); });
 }
 
 void AgentInstance::watch_volumes() {

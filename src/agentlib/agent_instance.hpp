@@ -6,11 +6,12 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "agentlib/admin_service.hpp"
 #include "agentlib/advertised_address.hpp"
+#include "agentlib/agent_modules.hpp"
 #include "agentlib/agent_setup.hpp"
-#include "agentlib/built_images/image_replicas.hpp"
 #include "agentlib/driver.hpp"
 #include "agentlib/executor/executor_sockets.hpp"
 #include "agentlib/health/task_prober.hpp"
@@ -19,7 +20,7 @@
 #include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/monitor/disk_accounting.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
-#include "agentlib/volumes/volume_inventory.hpp"
+#include "agentlib/storage/volume_inventory.hpp"
 #include "api/admin/client.hpp"
 #include "cluster/agent.hpp"
 
@@ -28,7 +29,7 @@ namespace cluster::agentlib {
 struct AgentInstance {
   using TaskObserver = std::function<void(const TaskStatus&)>;
 
-  explicit AgentInstance(runtime::Host& h) : host(h) {}
+  AgentInstance(runtime::Host& h, AgentModules with) : host(h), modules(std::move(with)) {}
   ~AgentInstance();
 
   Result<void> open(AgentOptions options, OpenedCheckpoint opened, std::string supervisor);
@@ -52,6 +53,7 @@ struct AgentInstance {
 
   runtime::Host& host;
   runtime::HostHold hold = host.hold();
+  const AgentModules modules;
   AgentId id;
   std::string directory;
   AddressOptions address;
@@ -63,7 +65,7 @@ struct AgentInstance {
   AgentNetwork network;
   std::atomic<bool> is_registered{false};
   const std::shared_ptr<VolumeHolds> volume_holds = std::make_shared<VolumeHolds>();
-  std::shared_ptr<ExternalVolumes> external_volumes;  // Null if there is no plug-in and no volume.
+  std::shared_ptr<ExternalStorage> external_volumes;  // Null if there is no plug-in and no volume.
   std::shared_ptr<VolumeInventory> inventory;
   std::vector<VolumeHold> blocked_volumes;  // Their interrupted switch could not be completed.
   std::string supervisor_path;
@@ -82,8 +84,8 @@ struct AgentInstance {
   std::unique_ptr<ExecutorSockets> sockets;
   std::unique_ptr<AccessGate> gate;
   std::unique_ptr<TaskIdentities> identities;
-  std::unique_ptr<VolumeCopies> copies;
-  std::unique_ptr<ImageService> images;
+  std::unique_ptr<VolumeRequests> copies;
+  std::unique_ptr<ImageRequests> images;
   std::unique_ptr<AdminService> admin;
   runtime::ListenerId listener;
   std::vector<Promise<void>> stops;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agentlib/access/task_commands.hpp"
+#include "agentlib/agent_modules.hpp"
 #include "agentlib/executor/executor_link.hpp"
 #include "api/model/access.hpp"
 #include "cluster/agent.hpp"
@@ -20,6 +21,9 @@ class AgentCore;
 
 // Everything is valid until the agent is destroyed.
 struct AgentParts {
+  // Works like `Agent::start`, on any thread, but the agent has only these modules.
+  static Result<Agent> start(Runtime&, AgentOptions, const agentlib::AgentModules&);
+
   static RuntimeHost& host(const Agent&);
   static const std::string& directory(const Agent&);  // Absolute; contains the sandboxes.
   // The masters that the agent knows. The observer hears of each change.

@@ -1,19 +1,20 @@
 #include "agentlib/agent_setup.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 
 #include "agentlib/container/confinement.hpp"
 #include "agentlib/container/host_features.hpp"
+#include "agentlib/container/network_options.hpp"
 #include "agentlib/container/stored_support.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/copied_directory.hpp"
 #include "agentlib/files/libarchive.hpp"
-#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine_watch.hpp"
-#include "agentlib/network/network_setup.hpp"
+#include "agentlib/modules/images_module.hpp"
+#include "agentlib/modules/missing_modules.hpp"
+#include "agentlib/modules/network_module.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
+#include "api/model/image_pins.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/random.hpp"
@@ -94,23 +95,6 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   return is_of_agent ? "" : "this version of the agent does not support it";
 }
 
-AgentNetwork add_network_features(const AgentOptions& options, const AgentId& agent,
-                                  HostSupport& host) {
-  const auto why_no = [&](const char* name) {
-    return std::ranges::find(host.features, name, &AgentFeature::name)->missing;
-  };
-  NetworkSupport found{.missing = why_no("network.none")};
-  if (found.missing.empty()) found = find_network_support(options, agent, why_no("network.bridge"));
-  host = reconcile_host_support(options.directory, std::move(host));
-  host.features.push_back(
-      {"network.cluster", found.maps_ports ? why_no("network.bridge") : found.missing});
-  host.features.push_back({need_of_task_address, found.missing});
-  const bool needs_router = found.maps_ports && ::geteuid() != 0;
-  host.features.push_back(
-      {need_of_internal_network, needs_router ? found.no_router : found.missing});
-  return found.network;
-}
-
 ConfinementOptions confinement_of(const AgentOptions& options) {
   ConfinementOptions confinement = options.confinement;
   std::vector<std::string>& hidden = confinement.hidden_paths;
@@ -185,7 +169,7 @@ void open_scope(const std::string& supervisor, const std::vector<CgroupPlace>& p
 
 AgentId make_agent_id() { return AgentId("agent-" + hex_of(system_random())); }
 
-Result<void> check_options(const AgentOptions& options) {
+Result<void> check_options(const AgentOptions& options, const AgentModules& modules) {
   if (options.directory.empty()) {
     return Error{Errc::invalid_argument, "an agent needs a directory to keep its tasks in"};
   }
@@ -193,7 +177,10 @@ Result<void> check_options(const AgentOptions& options) {
     return Error{Errc::invalid_argument, "an agent cannot advertise " + options.advertise.host +
                                              "; name an address that others reach"};
   }
-  if (auto problem = problem_of_network_options(options.network); !problem.empty()) {
+  if (auto checked = check_option_modules(options, modules); !checked) return checked;
+  if (auto problem = modules.network ? modules.network->problem_of_options(options.network)
+                                     : problem_of_bridge_options(options.network);
+      !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }
   if (auto problem = problem_of_confinement(options.confinement); !problem.empty()) {
@@ -204,18 +191,8 @@ Result<void> check_options(const AgentOptions& options) {
                  "a cgroup root is one name of up to 100 letters, digits, '.', '_' and '-', not '" +
                      options.cgroup_root + "'"};
   }
-  if (!parse_image_name("name", options.registry)) {
-    return Error{Errc::invalid_argument,
-                 "a registry is \"host\", \"host:port\" or \"host/team\", "
-                 "not \"" +
-                     options.registry + "\""};
-  }
-  if (!options.registry_auth_file.empty() &&
-      ::access(options.registry_auth_file.c_str(), R_OK) != 0) {
-    return Error{Errc::invalid_argument,
-                 "the file with the registries' credentials cannot be "
-                 "read: " +
-                     options.registry_auth_file};
+  if (modules.images) {
+    if (auto checked = modules.images->check_options(options); !checked) return checked;
   }
   for (const std::string& path : options.host_paths) {
     if (path.starts_with('/')) continue;
@@ -293,18 +270,20 @@ Resources resources_of(const AgentOptions& options, const Gpus& gpus) {
 }
 
 AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
-                          const std::string& supervisor, const AgentIsolation& isolation) {
+                          const std::string& supervisor, const AgentIsolation& isolation,
+                          const AgentModules& modules) {
   const Cgroups* cgroups = isolation.cgroups.get();
   if (options.launcher) return support_of_launcher(*options.launcher);
   HostSupport host = find_host_support({.directory = options.directory,
                                         .supervisor = supervisor,
                                         .cgroups = cgroups,
                                         .confinement = confinement_of(options)});
-  host.features.push_back(
-      {"allow_from", open_guard(options.directory, options.cgroup_root, isolation.slice,
-                                cgroups != nullptr, options.network.bridge_range)});
   AgentSupport support;
-  support.network = add_network_features(options, agent, host);
+  if (modules.network) {
+    support.network = modules.network->open(options, agent, isolation, host);
+  } else {
+    host = reconcile_host_support(options.directory, std::move(host));
+  }
   for (const std::string& need : all_needs()) {
     const auto known = std::find_if(host.features.begin(), host.features.end(),
                                     [&](const AgentFeature& one) { return one.name == need; });
@@ -319,6 +298,7 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
                               .missing = options.images ? "the agent has an image store of its own"
                                                         : unmet_need({"image"}, support.features)});
   support.features.push_back({.name = "image.users", .missing = subordinate_ids().missing});
+  mark_missing_modules(support.features, modules);
   support.files = {.images = {.registry = options.registry,
                               .auth_file = options.registry_auth_file,
                               .insecure_registries = options.insecure_registries,
@@ -335,6 +315,7 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
   support.files.downloads.confinement = confinement_of_downloads(options);
   support.files.downloads.task_ports = offered_ports(options);
   support.files.images.blocked_ranges = options.confinement.blocked_ranges;
+  support.files.modules = modules;
   support.files.agent_directory = options.directory;
   support.files.network = {.directory = network_directory(options.directory),
                            .bridge_range = options.network.bridge_range,

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/agent_modules.hpp"
 #include "agentlib/extensions/gpu_pool.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/preparation/task_files.hpp"
@@ -17,7 +18,7 @@ namespace cluster::agentlib {
 
 AgentId make_agent_id();
 
-Result<void> check_options(const AgentOptions& options);
+Result<void> check_options(const AgentOptions& options, const AgentModules& modules);
 
 // The limits that the launcher uses, or the reason why there are none.
 struct AgentIsolation {
@@ -44,6 +45,7 @@ struct AgentSupport {
 };
 // Tries what the machine supports, which takes some milliseconds.
 AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
-                          const std::string& supervisor, const AgentIsolation& isolation);
+                          const std::string& supervisor, const AgentIsolation& isolation,
+                          const AgentModules& modules);
 
 }  // namespace cluster::agentlib

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/storage/identity_files.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/volume_messages.hpp"
 #include "base/task/spec_rules.hpp"

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "agentlib/proxy/ingress/acme.hpp"
+#include "agentlib/network/proxy/ingress/acme.hpp"
 #include "cluster/client.hpp"
 
 namespace cluster::node {

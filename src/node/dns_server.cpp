@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "agentlib/dns/server.hpp"
+#include "agentlib/network/dns/server.hpp"
 #include "client/start.hpp"
 #include "node/instance_subscription.hpp"
 

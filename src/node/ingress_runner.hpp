@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "agentlib/proxy/ingress/ingress.hpp"
+#include "agentlib/network/proxy/ingress/ingress.hpp"
 #include "node/instance_subscription.hpp"
 
 namespace cluster::node {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <stop_token>
 
-#include "agentlib/proxy/instance_worker.hpp"
+#include "agentlib/network/proxy/instance_worker.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/call.hpp"
 #include "cluster/client.hpp"

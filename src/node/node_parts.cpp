@@ -9,9 +9,9 @@
 
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/container/service_names.hpp"
-#include "agentlib/guard/guard_setup.hpp"
+#include "agentlib/network/guard_setup.hpp"
 #include "agentlib/network/network_setup.hpp"
-#include "agentlib/proxy/local_services.hpp"
+#include "agentlib/network/proxy/local_services.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "node/status.hpp"
 #include "registry/key_registry_core.hpp"

@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "agentlib/proxy/network/task_network.hpp"
-#include "agentlib/proxy/service_proxy.hpp"
+#include "agentlib/network/proxy/network/task_network.hpp"
+#include "agentlib/network/proxy/service_proxy.hpp"
 #include "client/network_backend.hpp"
 #include "cluster/node.hpp"
 #include "master/replica/driver.hpp"

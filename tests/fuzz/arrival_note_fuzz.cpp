@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/volumes/arrival_files.hpp"
+#include "agentlib/storage/arrival_files.hpp"
 #include "base/check.hpp"
 
 using namespace cluster::agentlib;

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "agentlib/csi/csi_responses.hpp"
-#include "agentlib/csi/grpc_call.hpp"
-#include "agentlib/csi/volume_record.hpp"
+#include "agentlib/storage/volume_record.hpp"
+#include "agentlib/volumes/csi/csi_responses.hpp"
+#include "agentlib/volumes/csi/grpc_call.hpp"
 #include "base/check.hpp"
 #include "cluster/text.hpp"
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "agentlib/dns/discovery_view.hpp"
+#include "agentlib/network/dns/discovery_view.hpp"
 #include "base/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "agentlib/dns/resolver.hpp"
-#include "agentlib/dns/zone.hpp"
+#include "agentlib/network/dns/resolver.hpp"
+#include "agentlib/network/dns/zone.hpp"
 #include "base/check.hpp"
 
 namespace {

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agentlib/proxy/ingress/ingress_plan.hpp"
-#include "agentlib/proxy/ingress/login_queue.hpp"
+#include "agentlib/network/proxy/ingress/ingress_plan.hpp"
+#include "agentlib/network/proxy/ingress/login_queue.hpp"
 #include "api/model/password_cost.hpp"
 #include "api/model/route_owners.hpp"
 #include "base/check.hpp"

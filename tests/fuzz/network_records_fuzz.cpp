@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agentlib/guard/guard_records.hpp"
-#include "agentlib/proxy/traffic_counts.hpp"
+#include "agentlib/network/proxy/traffic_counts.hpp"
 #include "base/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

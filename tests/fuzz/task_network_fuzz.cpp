@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agentlib/proxy/network/filter_rules.hpp"
-#include "agentlib/proxy/network/link_plan.hpp"
+#include "agentlib/network/proxy/network/filter_rules.hpp"
+#include "agentlib/network/proxy/network/link_plan.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/check.hpp"
 #include "base/files/address_range.hpp"

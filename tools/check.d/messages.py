@@ -16,8 +16,8 @@ SEARCH = re.compile(rf"{MESSAGE}(?:(?:\.|->)(?:r?find|starts_with|ends_with)\(\s
 ALLOWED: dict[str, dict[str, int]] = {
     "The text is another program's, or no message.": {
         "apps/supervisor/network/router_link.cpp": 1, "src/adapters/import/json_document.cpp": 2,
-        "src/agentlib/proxy/ingress/ingress.cpp": 1, "src/agentlib/proxy/ingress/lego.cpp": 2,
-        "src/agentlib/proxy/network/task_network.cpp": 1, "src/api/model/pool_json.cpp": 3,
+        "src/agentlib/network/proxy/ingress/ingress.cpp": 1, "src/agentlib/network/proxy/ingress/lego.cpp": 2,
+        "src/agentlib/network/proxy/network/task_network.cpp": 1, "src/api/model/pool_json.cpp": 3,
         "src/client/images/buildah.cpp": 3},
     "The result only changes the words or the line number of another message.": {
         "apps/cluster/import/import_input.cpp": 1, "src/adapters/mesos/task_message.cpp": 1,
@@ -28,7 +28,7 @@ ALLOWED: dict[str, dict[str, int]] = {
         "src/api/model/task_ends.hpp": 2, "src/master/state/apply_outputs.cpp": 3},
     "The same process has marked the text with a constant.": {
         "src/adapters/marathon/api_defaults.cpp": 1, "src/agentlib/access_gate.cpp": 1,
-        "src/agentlib/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1},
+        "src/agentlib/volumes/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1},
 }
 SENTENCES = "src/base/reasons/sentences.cpp"
 

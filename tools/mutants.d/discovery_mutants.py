@@ -18,6 +18,6 @@ MUTANTS = [
      "now < settled_at", "now < began_at_", (), TESTS),
     ("a new leader leaves removed buckets with an agent", CHANGES + "topic_table.cpp",
      "if (!topic.buckets.contains(index))", "if (false)", (), TESTS),
-    ("an agent keeps its topics under an older leader", "src/agentlib/dns/instance_follower.cpp",
+    ("an agent keeps its topics under an older leader", "src/agentlib/network/dns/instance_follower.cpp",
      "  forget_topics();\n  const bool is_news", "  const bool is_news", (), TESTS),
 ]

@@ -1,6 +1,6 @@
 """Mutants of the ingress's slow password checks. mutants.py explains the fields."""
 
-QUEUE = "src/agentlib/proxy/ingress/login_queue.cpp"
+QUEUE = "src/agentlib/network/proxy/ingress/login_queue.cpp"
 TESTS = ("proxy/login_queue_test",)
 
 MUTANTS = [

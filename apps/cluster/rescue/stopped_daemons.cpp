@@ -3,11 +3,11 @@
 #include <filesystem>
 
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/network/proxy/haproxy.hpp"
+#include "agentlib/network/proxy/local_services.hpp"
+#include "agentlib/network/proxy/network/task_network.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "agentlib/proxy/haproxy.hpp"
-#include "agentlib/proxy/local_services.hpp"
-#include "agentlib/proxy/network/task_network.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
 

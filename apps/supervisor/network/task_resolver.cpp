@@ -21,7 +21,7 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/dns/resolver.hpp"
+#include "agentlib/network/dns/resolver.hpp"
 #include "base/files/whole_file.hpp"
 #include "container/new_namespaces.hpp"
 

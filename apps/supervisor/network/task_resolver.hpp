@@ -1,5 +1,5 @@
-// Runs the DNS server of a task (agentlib/dns/resolver.hpp) at 127.0.0.11 of the task's network. It
-// is a child of the supervisor, so it does not depend on the agent.
+// Runs the DNS server of a task (agentlib/network/dns/resolver.hpp) at 127.0.0.11 of the task's
+// network. It is a child of the supervisor, so it does not depend on the agent.
 #pragma once
 
 #include <string>

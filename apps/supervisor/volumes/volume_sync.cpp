@@ -17,8 +17,8 @@
 #include <optional>
 
 #include "agentlib/access/exec_link.hpp"
+#include "agentlib/storage/task_pause.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
-#include "agentlib/volumes/task_pause.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/files/whole_file.hpp"
 #include "volumes/volume_files.hpp"

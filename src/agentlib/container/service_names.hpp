@@ -1,8 +1,8 @@
 // The names of services in the /etc/hosts of tasks.
 //
-// `src/agentlib/proxy` gives each service an address on this machine, and writes lines such as
-// "127.64.0.1 db db.cluster" to one file. The file of each task ends with a copy of them, which is
-// kept up to date while the task runs.
+// `src/agentlib/network/proxy` gives each service an address on this machine, and writes lines such
+// as "127.64.0.1 db db.cluster" to one file. The file of each task ends with a copy of them, which
+// is kept up to date while the task runs.
 #pragma once
 
 #include <string>
@@ -29,7 +29,8 @@ int add_service_names(const std::string& hosts, const std::string& names_file);
 // errno.
 int set_service_names(const std::string& agent_directory, const std::string& lines);
 
-// Creates the directory of the record table (agentlib/dns/task_zone.hpp), and returns its path.
+// Creates the directory of the record table (agentlib/network/dns/task_zone.hpp), and returns its
+// path.
 std::string make_dns_directory(const std::string& names_file);
 int set_dns_records(const std::string& agent_directory, const std::string& table);
 

@@ -17,7 +17,8 @@ inline constexpr const char* resolver_file = "resolver";       // In the run dir
 // Returns the task's /etc/resolv.conf. `of_machine` is the machine's.
 std::string task_resolv_conf(const TaskSpec&, std::string_view of_machine);
 
-// Returns the lines of `resolver_file` that describe the task: see agentlib/dns/resolver.hpp.
+// Returns the lines of `resolver_file` that describe the task: see
+// agentlib/network/dns/resolver.hpp.
 std::string resolver_configuration(const TaskSpec&);
 
 // For tasks without root, loopback addresses outside 127.0.0.0/16 are those of the machine.

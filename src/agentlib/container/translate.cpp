@@ -23,9 +23,11 @@
 #include "agentlib/container/users.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/network/task_link.hpp"
+#include "agentlib/modules/images_module.hpp"
+#include "agentlib/modules/missing_modules.hpp"
+#include "agentlib/modules/network_module.hpp"
 #include "agentlib/retention/archive_files.hpp"
-#include "api/images/image_codec.hpp"
+#include "api/model/agent_network.hpp"
 #include "api/model/task_class.hpp"
 #include "base/task/process_model.hpp"
 
@@ -90,10 +92,12 @@ class Translator {
     order_.environment = std::move(decision_.environment);
     order_.stop_signal = decision_.stop_signal;
     if (settings_.builtin != BuiltinCommand::none && image_ != nullptr) {
+      if (!request_.modules.images) return missing_module_error(FeatureId::images);
       order_.is_builtin = true;
-      order_.arguments = {settings_.builtin == BuiltinCommand::pause
-                              ? builtin_pause
-                              : encode_image_description(*image_, size_of_layers(*image_))};
+      order_.arguments = {
+          settings_.builtin == BuiltinCommand::pause
+              ? builtin_pause
+              : request_.modules.images->describe(*image_, size_of_layers(*image_))};
     }
     order_.container = std::move(plan_);
     return {};
@@ -146,13 +150,16 @@ class Translator {
   Result<void> set_network() {
     if (!has_private_network(settings_.network)) return {};
     const auto address = address_of_task(request_.spec);
+    if (address && !request_.modules.network) return missing_module_error(FeatureId::network);
     if (!address || !is_root_) {
       const auto find = is_root_ ? network_plugins : user_network_plugins;
       auto plugins = find(settings_.network, request_.spec.resources, request_.network);
       if (!plugins) return std::move(plugins).error();
       plan_.plugins = *std::move(plugins);
     }
-    if (address) plan_.plugins.push_back(veth_plugin(request_.network.directory, *address));
+    if (address)
+      plan_.plugins.push_back(
+          request_.modules.network->link_plugin(request_.network.directory, *address));
     plan_.plugin_path = plugin_path();
     plan_.network_id = network_id_of(order_.sandbox);
     plan_.name_of_address = decision_.name_of_address;

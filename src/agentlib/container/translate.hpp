@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/agent_modules.hpp"
 #include "agentlib/cdi/cdi_container.hpp"
 #include "agentlib/container/network.hpp"
 #include "agentlib/container/plan.hpp"
@@ -33,6 +34,7 @@ struct ContainerRequest {
   KeptIds kept{};             // For a rootless agent. The image's layers must fit them.
   ConfinementOptions confinement{};
   GpuEditsFinder gpu_edits{};
+  AgentModules modules{};
 };
 
 // Adds a container to an order that `make_order` has composed. It also changes the order's command

@@ -23,12 +23,13 @@ bool has_same_mebibytes(const wire::RoleDiskUse& a, const wire::RoleDiskUse& b) 
 
 }  // namespace
 
-DiskAccounting::DiskAccounting(runtime::Host& host, std::string agent_directory, Hooks hooks)
+DiskAccounting::DiskAccounting(runtime::Host& host, std::string agent_directory,
+                               AgentModules modules, Hooks hooks)
     : host_(host),
       volumes_(agent_directory + "/volumes"),
       hooks_(std::move(hooks)),
       alarm_(host.make_alarm([this] { measure(); })),
-      meter_(std::move(agent_directory)) {}
+      meter_(std::move(agent_directory), std::move(modules)) {}
 
 void DiskAccounting::on(const wire::DiskWatchList& list) {
   if (list.roles.empty()) {

@@ -23,7 +23,7 @@ class DiskAccounting {
     std::function<void(const TaskKey&, const std::string& why)> stop;
   };
 
-  DiskAccounting(runtime::Host&, std::string agent_directory, Hooks);
+  DiskAccounting(runtime::Host&, std::string agent_directory, AgentModules, Hooks);
 
   void on(const wire::DiskWatchList&);
   void on(const wire::DiskVerdict&);

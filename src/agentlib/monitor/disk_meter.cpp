@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "agentlib/built_images/blob_store.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/history/job_owner.hpp"
+#include "agentlib/modules/images_module.hpp"
 #include "agentlib/preparation/task_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
-#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/storage/identity_files.hpp"
 #include "api/model/job.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -35,20 +35,6 @@ std::vector<std::string> subdirectory_names(const std::string& directory) {
     if (at->is_directory(ignored)) names.push_back(at->path().filename().string());
   }
   return names;
-}
-
-// Returns nothing unless the store has the whole image.
-std::map<std::string, std::uint64_t> blob_sizes(const std::string& store,
-                                                const std::string& digest) {
-  const auto blobs = blobs_of_image(store, digest);
-  if (!blobs) return {};
-  std::map<std::string, std::uint64_t> sizes;
-  for (const std::string& blob : *blobs) {
-    std::error_code error;
-    sizes[blob] = std::filesystem::file_size(path_of_blob(store, blob), error);
-    if (error) return {};
-  }
-  return sizes;
 }
 
 }  // namespace
@@ -175,13 +161,12 @@ void DiskMeter::add_images() {
   for (const auto& [role, layers] : round_.layers) {
     for (const std::string& layer : layers) round_.use_of(role).images += size_of(layer, false);
   }
+  if (!modules_.images) return;
   const std::string store = directory_ + "/built-images";
   std::set<std::pair<std::string, std::string>> counted;
   for (const auto& [digest, role] : round_.list.images) {
-    std::error_code error;
-    if (!std::filesystem::exists(path_of_blob(store, digest), error)) continue;
     auto& sizes = round_.blobs.try_emplace(digest, last_.blobs[digest]).first->second;
-    if (sizes.empty()) sizes = blob_sizes(store, digest);
+    sizes = modules_.images->blob_sizes(store, digest, sizes);
     for (const auto& [blob, bytes] : sizes) {
       if (counted.emplace(role, blob).second) round_.use_of(role).images += bytes;
     }

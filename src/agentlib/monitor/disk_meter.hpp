@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "agentlib/agent_modules.hpp"
 #include "agentlib/monitor/disk_growth.hpp"
 #include "agentlib/monitor/usage_reader.hpp"
 
@@ -30,7 +31,8 @@ std::string charged_role(const wire::DiskWatchList&, const std::string& director
 
 class DiskMeter {
  public:
-  explicit DiskMeter(std::string agent_directory) : directory_(std::move(agent_directory)) {}
+  DiskMeter(std::string agent_directory, AgentModules modules)
+      : directory_(std::move(agent_directory)), modules_(std::move(modules)) {}
 
   DiskMeasurement measure(const wire::DiskWatchList&, const std::vector<OpenTask>&,
                           const std::stop_token& cancel = {});
@@ -73,6 +75,7 @@ class DiskMeter {
   std::uint64_t size_of(const std::string& path, bool is_written);
 
   const std::string directory_;
+  const AgentModules modules_;
   Round last_;
   Round round_;
 };

@@ -13,7 +13,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/preparation/volume_health.hpp"
-#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/storage/identity_files.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/task/spec_rules.hpp"
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/monitor/unused_resources.hpp"
 #include "agentlib/monitor/usage_metrics.hpp"
-#include "agentlib/volumes/volume_inventory.hpp"
+#include "agentlib/storage/external_storage.hpp"
+#include "agentlib/storage/volume_inventory.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/files/worker.hpp"
 #include "base/reasons/reasons.hpp"

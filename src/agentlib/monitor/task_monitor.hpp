@@ -24,14 +24,14 @@
 
 namespace cluster::agentlib {
 
-class ExternalVolumes;
+class ExternalStorage;
 class VolumeInventory;
 
 struct MonitorOptions {
   std::string directory;  // The agent's.
   Resources total;        // The agent offers these in any case.
   std::shared_ptr<VolumeHolds> holds = std::make_shared<VolumeHolds>();  // Never null.
-  std::shared_ptr<ExternalVolumes> external{};                           // Null: there are none.
+  std::shared_ptr<ExternalStorage> external{};                           // Null: there are none.
   std::shared_ptr<VolumeInventory> inventory{};  // Null: nobody is told about volumes.
   bool offers_unused = false;
   UnusedEstimator estimate_unused{};  // Empty: UnusedResources.

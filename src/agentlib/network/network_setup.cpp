@@ -14,8 +14,8 @@
 #include <sstream>
 
 #include "agentlib/container/run_tool.hpp"
-#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine.hpp"
+#include "agentlib/network/guard_setup.hpp"
 #include "agentlib/network/router_handle.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
@@ -23,11 +23,6 @@
 
 namespace cluster::agentlib {
 namespace {
-
-std::optional<SubnetAddress> parse_network_range(const std::string& text) {
-  const auto range = parse_subnet_address(text);
-  return range && range->first() == range->address ? range : std::nullopt;
-}
 
 AgentNetwork network_in(const SubnetAddress& range, const TaskNetworkOptions& options) {
   return {.subnet = range.address,
@@ -126,14 +121,7 @@ std::string why_no_router(const AgentOptions& agent, const std::string& director
 }  // namespace
 
 std::string problem_of_network_options(const TaskNetworkOptions& options) {
-  const auto bridge = parse_network_range(options.bridge_range);
-  if (!bridge || bridge->bits > 30) {
-    return "the bridge's range is \"" + options.bridge_range +
-           "\"; write a block such as 10.87.0.0/16";
-  }
-  if (options.mtu != 0 && (options.mtu < 576 || options.mtu > 65000)) {
-    return "the MTU of tasks is " + std::to_string(options.mtu) + "; write 576 to 65000";
-  }
+  if (auto problem = problem_of_bridge_options(options); !problem.empty()) return problem;
   if (options.backend != "vxlan" && options.backend != "routes") {
     return "the network backend is \"" + options.backend + "\"; write vxlan or routes";
   }
@@ -146,7 +134,8 @@ std::string problem_of_network_options(const TaskNetworkOptions& options) {
     return "the task network's range is \"" + options.range +
            "\"; write a block such as 10.112.0.0/12, or none";
   }
-  if (range->overlaps(*bridge)) {
+  const auto bridge = parse_network_range(options.bridge_range);
+  if (bridge && range->overlaps(*bridge)) {
     return "the task network's range " + options.range + " overlaps the bridge's, " +
            options.bridge_range + "; change one of them";
   }
@@ -176,17 +165,6 @@ std::string router_directory_of(const std::string& agent_directory,
   if (options.router_directory.empty()) return network_directory(agent_directory) + "/router";
   std::error_code ignored;
   return std::filesystem::absolute(options.router_directory, ignored).string();
-}
-
-std::string mapped_ports_address(const AgentOptions& options) {
-  if (!options.advertise.host.empty() || !parse_subnet_address(options.listen.host + "/32"))
-    return {};
-  // With the default, the agent advertises the address from which it reaches remote masters.
-  const bool is_local =
-      !options.masters.empty() && std::ranges::all_of(options.masters, [](const Endpoint& master) {
-        return is_loopback(master);
-      });
-  return is_local || options.listen != AgentOptions().listen ? options.listen.host : std::string();
 }
 
 std::vector<MachineRoute> read_machine_routes() {

@@ -5,18 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/container/network_options.hpp"
 #include "api/model/agent_network.hpp"
 #include "cluster/agent.hpp"
 
 namespace cluster::agentlib {
 
-// Files in `network_directory`.
-inline constexpr const char* subnet_file = "subnet";  // Exists while the kernel is set up for it.
+// This file is in `network_directory`.
 inline constexpr const char* wireguard_key_file = "wireguard.key";
-
-inline std::string network_directory(const std::string& agent_directory) {
-  return agent_directory + "/network";
-}
 
 // Returns one line that says what is wrong and how to correct it, or an empty text.
 std::string problem_of_network_options(const TaskNetworkOptions&);
@@ -34,9 +30,6 @@ NetworkSupport find_network_support(const AgentOptions&, const AgentId&,
 
 // Returns the absolute path of the directory of `RouterHandle`.
 std::string router_directory_of(const std::string& agent_directory, const TaskNetworkOptions&);
-
-// Returns the address at which a rootless agent opens the ports of tasks; empty: all.
-std::string mapped_ports_address(const AgentOptions&);
 
 struct MachineRoute {
   SubnetAddress destination{};

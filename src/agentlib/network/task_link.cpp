@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "agentlib/container/network_options.hpp"
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/network/router_handle.hpp"
 #include "base/files/record_fields.hpp"

@@ -1,7 +1,7 @@
 // Prepares the network of a task with the mode `cluster`.
 //
-// src/agentlib/proxy/network sets up the machine, and says in a file which of the agent's addresses
-// the packet filter knows. A task starts only when its address is there.
+// src/agentlib/network/proxy/network sets up the machine, and says in a file which of the agent's
+// addresses the packet filter knows. A task starts only when its address is there.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,7 @@
 namespace cluster::agentlib {
 
 inline constexpr const char* task_device_prefix = "clt";
-inline constexpr const char* network_status_file = "status";    // In `network_directory`.
-inline constexpr const char* extra_ports_file = "extra_ports";  // In the run directory.
+inline constexpr const char* network_status_file = "status";  // In `network_directory`.
 
 // Returns "clt0a700705" for "clt" and 10.112.7.5.
 std::string device_name(std::string_view prefix, std::uint32_t address);

@@ -9,29 +9,27 @@
 #include "agentlib/container/decision.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/container/route_barrier.hpp"
-#include "agentlib/container/service_names.hpp"
 #include "agentlib/container/translate.hpp"
-#include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/identity/identity_mount.hpp"
-#include "agentlib/image/kept_layers.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/model.hpp"
-#include "agentlib/network/task_link.hpp"
-#include "agentlib/preparation/kept_ids.hpp"
+#include "agentlib/modules/missing_modules.hpp"
+#include "agentlib/modules/network_module.hpp"
 #include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/mesos_variables.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "agentlib/storage/external_storage.hpp"
 #include "agentlib/templates/template_files.hpp"
 #include "api/model/job.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/record_fields.hpp"
+#include "base/files/worker.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/process_model.hpp"
 #include "base/task/task_disk.hpp"
@@ -129,7 +127,9 @@ bool has_master_inputs(const TaskSettings& settings) {
 
 TaskFiles::TaskFiles(TaskFilesOptions options, Logger logger)
     : options_(std::move(options)),
-      images_(options_.images, std::move(logger)),
+      images_(options_.modules.images
+                  ? options_.modules.images->open_cache(options_.images, std::move(logger))
+                  : nullptr),
       downloads_(options_.downloads) {
   std::error_code ignored;
   std::filesystem::create_directories(options_.volumes.directory, ignored);
@@ -179,21 +179,11 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
       return std::move(attached).error();
   }
   stages.begin("sandbox");
-  // A restart must not depend on the masters.
-  if (!request.is_restart && uses_discovery(settings)) {
-    await_routes(options_.service_names, call.cancel);
-    const std::string problem =
-        settings.network.publish.empty()
-            ? ""
-            : port_problem_of(options_.service_names, request.spec.id.value());
-    if (!problem.empty()) return Error{Errc::invalid_argument, problem};
+  if (const auto& network = options_.modules.network) {
+    auto ready =
+        network->prepare(request, options_, exposed_ports_of(prepared.images), call.cancel);
+    if (!ready) return std::move(ready).error();
   }
-  if (auto ready = await_task_network(options_.network.directory, request.spec, call.cancel);
-      !ready)
-    return std::move(ready).error();
-  if (auto mapped = map_extra_ports(request.spec, exposed_ports_of(prepared.images), request.run);
-      !mapped)
-    return std::move(mapped).error();
   if (!settings.templates.empty()) {
     auto made = make_template_files(
         request.run, {.order = prepared.order, .spec = request.spec, .services = options_.services},
@@ -216,8 +206,9 @@ Result<void> TaskFiles::get_images(const TaskSettings& settings, std::string_vie
   for (const TaskContainer& container : settings.containers) names.push_back(container.image);
   for (const std::string& name : names) {
     if (name.empty() || images.contains(name)) continue;
+    if (!images_) return missing_module_error(FeatureId::images);
     auto got = options_.own_images ? options_.own_images->get(name, call)
-                                   : images_.get(name, call, registry_secret);
+                                   : images_->get(name, call, registry_secret);
     if (!got) return std::move(got).error();
     images.emplace(name, *std::move(got));
   }
@@ -255,7 +246,7 @@ Result<void> TaskFiles::copy_files(const PrepareRequest& request, const PrepareC
 
 Result<void> TaskFiles::attach_volumes(const PrepareRequest& request,
                                        const PrepareCall& call) const {
-  const std::shared_ptr<ExternalVolumes>& external = options_.volumes.external;
+  const std::shared_ptr<ExternalStorage>& external = options_.volumes.external;
   if (!external) return Error{Errc::unsupported, "the agent was started without --csi-plugin"};
   return external->attach(request.spec, request.is_restart, call);
 }
@@ -265,8 +256,10 @@ Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, Prepar
   const ContainerView main = view_of(nullptr, request.spec, prepared.order, request.run);
   prepared.order = main.order;
   if (auto free = await_volumes(request.spec.settings, call); !free) return free;
-  KeptIdsChoice ids(request.spec.settings, options_.volumes.directory);
-  const Program own{.view = main, .run = request.run, .order = prepared.order, .ids = ids};
+  KeptIdsChooser ids;
+  if (const auto& images = options_.modules.images)
+    ids = images->make_ids_chooser(request.spec.settings, options_.volumes.directory);
+  const Program own{.view = main, .run = request.run, .order = prepared.order, .choose_ids = ids};
   if (auto done = prepare_program(own, prepared.images, call); !done) return done;
   const std::vector<TaskContainer>& containers = request.spec.settings.containers;
   std::vector<LaunchOrder> orders;
@@ -281,7 +274,7 @@ Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, Prepar
     std::filesystem::create_directories(run, error);
     if (error) return system_error("create " + run, error.value());
     const Program program{
-        .view = view, .run = run, .order = order, .ids = ids, .is_container = true};
+        .view = view, .run = run, .order = order, .choose_ids = ids, .is_container = true};
     if (auto done = prepare_program(program, prepared.images, call); !done) {
       Error why = std::move(done).error();
       why.context = "container " + container.name + ": " + why.context;
@@ -310,7 +303,7 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
   const TaskSettings& settings = program.view.spec.settings;
   std::optional<Image> root;
   if (!settings.image.empty()) root = images.at(settings.image);
-  const auto kept = root ? program.ids.choose(program.view.spec, *root, call) : KeptIds{};
+  const auto kept = root ? program.choose_ids(program.view.spec, *root, call) : KeptIds{};
   if (!kept) return kept.error();
   if (auto free = await_volumes(settings, call); !free) return free;
   LaunchOrder& order = program.order;
@@ -347,7 +340,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                                      .root_volume = volumes->root,
                                      .kept = *kept,
                                      .confinement = options_.confinement,
-                                     .gpu_edits = options_.gpu_edits});
+                                     .gpu_edits = options_.gpu_edits,
+                                     .modules = options_.modules});
   if (!added || !order.container) return added;
   for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
   return give_volumes(*volumes, *order.container);
@@ -379,16 +373,17 @@ Result<void> TaskFiles::copy_image(const Program& program, Image& image, const P
 
 std::shared_ptr<const void> TaskFiles::hold(const std::string& run, const LaunchOrder& order) {
   const std::vector<std::string> layers = layers_of_task(run, order);
-  return layers.empty() ? nullptr : images_.hold(layers);
+  return layers.empty() || !images_ ? nullptr : images_->hold(layers);
 }
 
 Result<std::string> TaskFiles::resolve_image(const std::string& image, const std::string& run,
                                              std::string_view registry_secret,
                                              const std::stop_token& cancel) {
-  if (run.empty()) return images_.resolve(image, cancel, registry_secret);
+  if (!images_) return missing_module_error(FeatureId::images);
+  if (run.empty()) return images_->resolve(image, cancel, registry_secret);
   const auto order = read_order(run);
   if (!order) return Error{Errc::not_found, "the task does not run here"};
-  return images_.digest_in_use(image, layers_of_task(run, *order));
+  return images_->digest_in_use(image, layers_of_task(run, *order));
 }
 
 void TaskFiles::make_room() {
@@ -399,7 +394,8 @@ void TaskFiles::make_room() {
 
 void TaskFiles::clean_regularly(const std::stop_token& stop) {
   auto has_room = [this] {
-    auto space = read_disk_space(options_.images.directory);
+    auto space =
+        read_disk_space(images_ ? options_.images.directory : options_.downloads.directory);
     return !space || !space->is_low();
   };
   for (std::unique_lock lock(mutex_); !stop.stop_requested();) {
@@ -409,7 +405,7 @@ void TaskFiles::clean_regularly(const std::stop_token& stop) {
     lock.unlock();
     const auto now = std::chrono::system_clock::now();
     downloads_.clean(now, has_room);
-    images_.clean(now, has_room);
+    if (images_) images_->clean(now, has_room);
     lock.lock();
   }
 }

@@ -15,10 +15,11 @@
 #include <thread>
 #include <vector>
 
+#include "agentlib/agent_modules.hpp"
 #include "agentlib/cdi/cdi_container.hpp"
 #include "agentlib/container/network.hpp"
-#include "agentlib/image/image_cache.hpp"
 #include "agentlib/model.hpp"
+#include "agentlib/modules/images_module.hpp"
 #include "agentlib/preparation/disk_watch.hpp"
 #include "agentlib/preparation/downloads.hpp"
 #include "agentlib/preparation/task_containers.hpp"
@@ -32,9 +33,9 @@
 namespace cluster::agentlib {
 
 struct TaskFilesOptions {
-  ImageCacheOptions images;
-  DownloadOptions downloads;
-  VolumeOptions volumes;
+  ImageCacheOptions images{};
+  DownloadOptions downloads{};
+  VolumeOptions volumes{};
   StageCopyOptions stage_copies{};
   std::shared_ptr<ImageStore> own_images{};  // Replaces the cache; null: skopeo.
   bool has_overlay = true;                   // False: each task gets a copy of its image.
@@ -44,6 +45,7 @@ struct TaskFilesOptions {
   ConfinementOptions confinement{};
   std::string agent_directory{};
   GpuEditsFinder gpu_edits{};
+  AgentModules modules{};
 };
 
 // The images of a task and its containers, by their names. Keeps their layers.
@@ -65,8 +67,6 @@ struct PreparedTask {
   LaunchOrder order;
   Images images{};
 };
-
-class KeptIdsChoice;
 
 class TaskFiles {
  public:
@@ -94,7 +94,9 @@ class TaskFiles {
     const auto done = get_images({.image = image}, {}, pulled, {.cancel = cancel});
     return done ? Result<std::string>(std::string()) : done.error();
   }
-  std::vector<std::string> registry_problems() const { return images_.problems(); }
+  std::vector<std::string> registry_problems() const {
+    return images_ ? images_->problems() : std::vector<std::string>();
+  }
 
  private:
   // Adds the images that are not known yet.
@@ -114,7 +116,7 @@ class TaskFiles {
     const ContainerView& view;
     std::string run;  // The directory of its order.
     LaunchOrder& order;
-    KeptIdsChoice& ids;
+    KeptIdsChooser& choose_ids;
     bool is_container = false;
   };
   Result<void> prepare_program(const Program& program, const Images& images,
@@ -129,7 +131,7 @@ class TaskFiles {
   void clean_regularly(const std::stop_token& stop);
 
   const TaskFilesOptions options_;
-  ImageCache images_;
+  const std::unique_ptr<CachedImages> images_;  // It is null without the module.
   Downloads downloads_;
   std::mutex mutex_;  // Guards `wants_room_`.
   std::condition_variable_any changed_;

@@ -4,6 +4,7 @@
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/health/image_check.hpp"
+#include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/preparation/task_files.hpp"
 #include "api/model/image_volumes.hpp"
 #include "api/model/job_task_ids.hpp"
@@ -15,7 +16,8 @@ namespace cluster::agentlib {
 Result<std::string> TaskFiles::list_image_volumes(const std::string& image,
                                                   std::string_view registry_secret,
                                                   const std::stop_token& cancel) {
-  const auto config = images_.inspect(image, cancel, registry_secret);
+  if (!images_) return missing_module_error(FeatureId::images);
+  const auto config = images_->inspect(image, cancel, registry_secret);
   if (!config) return config.error();
   return image_volumes_text(unmounted_volumes(config->volumes, {}));
 }
@@ -33,7 +35,7 @@ Result<void> TaskFiles::apply_image(const PrepareRequest& request, Images& image
   if (!settings.image_check.enabled && settings.builtin != BuiltinCommand::describe_image)
     return {};
   if (!options_.own_images)
-    images_.add_health_check(settings.image, image, call.cancel, request.registry_secret);
+    images_->add_health_check(settings.image, image, call.cancel, request.registry_secret);
   const auto check = check_of_image(image.config, settings.image_check);
   const int code = check ? write_file(request.run, image_check_file,
                                       to_json(TaskSettings{.checks = {*check}}), {})

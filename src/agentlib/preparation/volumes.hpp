@@ -18,7 +18,7 @@
 
 namespace cluster::agentlib {
 
-class ExternalVolumes;
+class ExternalStorage;
 class VolumeInventory;
 
 struct VolumeOptions {
@@ -26,7 +26,7 @@ struct VolumeOptions {
   std::vector<std::string> host_paths{};  // Directories that tasks may mount.
   bool has_mounts = true;  // False: tasks without an image get links instead of mounts.
   std::shared_ptr<VolumeHolds> holds = std::make_shared<VolumeHolds>();  // Never null.
-  std::shared_ptr<ExternalVolumes> external{};                           // Null: there are none.
+  std::shared_ptr<ExternalStorage> external{};                           // Null: there are none.
   std::shared_ptr<VolumeInventory> inventory{};  // Null: nobody is told about volumes.
 };
 

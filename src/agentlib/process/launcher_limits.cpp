@@ -2,8 +2,8 @@
 #include <filesystem>
 
 #include "agentlib/container/translate.hpp"
-#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/health/task_policy.hpp"
+#include "agentlib/modules/network_module.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -39,7 +39,11 @@ Result<void> ProcessLauncher::limit(const TaskKey& key, Run& run, const TaskSpec
   if (!options_.cgroups && limits.restricts_devices()) {
     return Error{Errc::unsupported, "devices: without cgroups, the agent can only allow \"rw\""};
   }
-  if (!options_.cgroups) return describe_to_guard(options_.directory, key, spec, order);
+  const auto guard = [&] {
+    const auto& network = options_.files.modules.network;
+    return network ? network->guard_task(options_.directory, key, spec, order) : Result<void>();
+  };
+  if (!options_.cgroups) return guard();
   auto cgroup = options_.cgroups->make(cgroup_name(key), limits);
   if (!cgroup) return std::move(cgroup).error();
   run.cgroup = std::move(*cgroup);
@@ -50,7 +54,7 @@ Result<void> ProcessLauncher::limit(const TaskKey& key, Run& run, const TaskSpec
     order.agent_cgroups.push_back(std::filesystem::path(root).parent_path().string());
   }
   order.oom_file = run.cgroup.oom_file;
-  return describe_to_guard(options_.directory, key, spec, order);
+  return guard();
 }
 
 // Sets the limits again: they are lost when the group of the agent's service stops passing on

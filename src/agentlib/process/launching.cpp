@@ -7,6 +7,7 @@
 #include "agentlib/executor/relayed_executors.hpp"
 #include "agentlib/history/job_owner.hpp"
 #include "agentlib/identity/identity_mount.hpp"
+#include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/host_file.hpp"
@@ -72,6 +73,9 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   }
   auto spec = wire::decode_task_spec(request.spec.view());
   if (!spec) return fail(key, run, "launch_failed", spec.error().context);
+  // An earlier agent with more modules may have accepted the task.
+  if (auto met = check_task_modules(spec->settings, options_.files.modules); !met)
+    return fail(key, run, "launch_failed", met.error().context);
   run.is_of_job = spec->job.has_value();
   run.disk_bytes_max = disk_limit_of(*spec);
   run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");

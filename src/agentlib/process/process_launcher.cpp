@@ -9,12 +9,12 @@
 
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/ids.hpp"
+#include "agentlib/container/network_options.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/container/translate.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/health/task_policy.hpp"
-#include "agentlib/network/task_link.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -47,8 +47,10 @@ TaskFilesOptions with_places(TaskFilesOptions files, const std::string& director
   };
   files.downloads.directory = directory + "/downloads";
   files.volumes.directory = directory + "/volumes";
-  files.service_names = service_names_file(directory);
-  files.services = service_files_directory(directory);
+  if (files.modules.network) {  // Otherwise these files would be out of date.
+    files.service_names = service_names_file(directory);
+    files.services = service_files_directory(directory);
+  }
   files.stage_copies.has_outputs = std::bind_front(has_stage_outputs, directory);
   const auto is_full = [directory] {
     auto space = read_disk_space(directory);

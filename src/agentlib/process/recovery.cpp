@@ -11,7 +11,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/translate.hpp"
-#include "agentlib/guard/guard_setup.hpp"
+#include "agentlib/modules/network_module.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
@@ -107,7 +107,8 @@ void ProcessLauncher::recover(const TaskRow& row) {
     run.starts_later = starts_later(*order);
   }
   if (auto spec = wire::decode_task_spec(row.spec.view())) {
-    if (order) describe_earlier_task(options_.directory, row.key, *spec, *order);
+    const auto& network = options_.files.modules.network;
+    if (order && network) network->guard_earlier_task(options_.directory, row.key, *spec, *order);
     run.yields_memory = limits_of(*spec).yields_memory();
     run.is_of_job = spec->job.has_value();
     run.disk_bytes_max = disk_limit_of(*spec);

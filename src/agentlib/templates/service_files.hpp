@@ -1,6 +1,6 @@
-// The instances of services, for the templates of tasks: `src/agentlib/proxy` follows the masters'
-// list, and each service has a file with its part of it in the agent's directory. Tasks can be
-// prepared with the last known instances while no master answers.
+// The instances of services, for the templates of tasks: `src/agentlib/network/proxy` follows the
+// masters' list, and each service has a file with its part of it in the agent's directory. Tasks
+// can be prepared with the last known instances while no master answers.
 #pragma once
 
 #include <map>

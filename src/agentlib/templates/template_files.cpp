@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "base/files/confined_directory.hpp"
@@ -68,6 +69,7 @@ Result<std::vector<TemplateValues>> find_list(const std::string& name,
                                               const std::string& services,
                                               const std::string& project) {
   if (name == list_of_members) return find_members(variables);
+  if (services.empty()) return missing_module_error(FeatureId::network);
   const std::string_view ready = service_of_ready_list(name);
   const auto instances = read_instances(
       services, qualified_name(project, ready.empty() ? service_of_running_list(name) : ready));

@@ -16,24 +16,12 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/storage/arrival_files.hpp"
 #include "api/admin/agent_target.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::agentlib {
-
-struct ArrivalNote {
-  enum class State : std::uint8_t {
-    copying,
-    complete,   // The last difference is on the disk.
-    adopting,   // The copy is the volume, or becomes it.
-    discarded,  // The move was given up.
-    unused,     // The other agent has nothing to copy, because no task has had the volume.
-  };
-  std::uint64_t move = 0;  // 0: there has been none.
-  State state = State::copying;
-  friend bool operator==(const ArrivalNote&, const ArrivalNote&) = default;
-};
 
 // An agent answers with this when it is asked for a volume that none of its tasks has had yet.
 inline constexpr Errc volume_is_unused = Errc::insufficient;

@@ -11,8 +11,8 @@
 
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_directory.hpp"
-#include "agentlib/volumes/arrival_files.hpp"
-#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/storage/arrival_files.hpp"
+#include "agentlib/storage/identity_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/task/spec_rules.hpp"
@@ -62,12 +62,6 @@ Result<void> inherit_roles_of_copies(const std::string& directory,
 }
 
 }  // namespace
-
-bool is_volume_copy(wire::ExecKind kind) {
-  using Kind = wire::ExecKind;
-  return kind == Kind::read_volume || kind == Kind::write_volume || kind == Kind::serve_volume ||
-         kind == Kind::copy_volume || kind == Kind::create_volume;
-}
 
 VolumeCopies::VolumeCopies(runtime::Host& host, TaskCommands& commands, TaskMonitor& monitor,
                            VolumeCopyOptions options)

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/modules/volumes_module.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/volumes/arrivals.hpp"
 #include "agentlib/volumes/volume_fetches.hpp"
@@ -17,15 +18,6 @@
 namespace cluster::agentlib {
 
 class VolumeOperations;
-
-bool is_volume_copy(wire::ExecKind);
-
-struct VolumeCopyOptions {
-  std::string directory;  // The agent's.
-  std::shared_ptr<VolumeHolds> holds;
-  AskAgent ask;
-  std::string supervisor;  // The program's path.
-};
 
 class VolumeCopies final : private ArrivalDisk {
  public:

@@ -206,7 +206,7 @@ struct InstanceRow {
   std::vector<PublishedPort> publish{};
   bool routes_unready = false;
   // Replaces the resolver's settings after a change of the job's network
-  // (agentlib/dns/task_zone.hpp).
+  // (agentlib/network/dns/task_zone.hpp).
   std::string dns_scope{};
   std::string local_address{};  // The instance's own, if its agent `is_local_network`.
   CLUSTER_FIELDS(service, version, job, task, agent, hostname, address, ports,

@@ -1,9 +1,9 @@
 // Agents of later versions must still understand these names in storage systems and these records.
 #include <string>
 
-#include "agentlib/csi/grpc_call.hpp"
-#include "agentlib/csi/volume_record.hpp"
-#include "agentlib/csi/volume_rules.hpp"
+#include "agentlib/storage/volume_record.hpp"
+#include "agentlib/volumes/csi/grpc_call.hpp"
+#include "agentlib/volumes/csi/volume_rules.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/complete_agent.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -132,6 +133,7 @@ class LauncherWorld {
                                         .isolation = "test",
                                         .sandboxes_max = 3,
                                         .output_bytes_max = output_bytes_max,
+                                        .files = {.modules = all_agent_modules()},
                                         .scope = std::move(scope)});
       launcher_->start(*seen, known);
     });

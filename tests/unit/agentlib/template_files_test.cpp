@@ -8,9 +8,9 @@
 
 #include <thread>
 
+#include "agentlib/network/template_updater.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
-#include "agentlib/templates/template_updater.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;

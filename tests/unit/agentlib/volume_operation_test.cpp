@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agentlib/storage/staging.hpp"
 #include "agentlib/volumes/operations/backup_store.hpp"
 #include "agentlib/volumes/operations/operation_channel.hpp"
-#include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/sync/tree_mirror.hpp"
 #include "base/files/whole_file.hpp"
 #include "support.hpp"

@@ -1,5 +1,5 @@
 // Tests how DNS messages are read and written, byte by byte.
-#include "agentlib/dns/message.hpp"
+#include "agentlib/network/dns/message.hpp"
 
 #include "tests/catch.hpp"
 

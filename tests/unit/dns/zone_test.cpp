@@ -1,5 +1,5 @@
 // Tests which names services have in DNS.
-#include "agentlib/dns/zone.hpp"
+#include "agentlib/network/dns/zone.hpp"
 
 #include <set>
 

@@ -1,7 +1,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agentlib/built_images/image_replicas.hpp"
+#include "agentlib/images/built_images/image_replicas.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/agentlib/support.hpp"
 

@@ -6,7 +6,7 @@
 #include <future>
 
 #include "agentlib/container/ids.hpp"
-#include "agentlib/image/image_cache.hpp"
+#include "agentlib/images/image/image_cache.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/subprocess.hpp"
 #include "tests/unit/images/web_server.hpp"

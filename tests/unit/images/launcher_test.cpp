@@ -254,7 +254,7 @@ TEST_CASE("volumes that an earlier agent has not completed are removed in the ba
   fs::create_directories(volumes + "/kept");
   CHECK(find_unfinished_volumes({.directory = volumes}) ==
         std::vector<std::string>{volumes + "/creating,a1b2c3"});
-  TaskFilesOptions options;
+  TaskFilesOptions options{.modules = all_agent_modules()};
   options.images.directory = directory.path() + "/images";
   options.downloads.directory = directory.path() + "/downloads";
   options.volumes.directory = volumes;

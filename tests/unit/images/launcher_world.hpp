@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/complete_agent.hpp"
 #include "agentlib/container/host_features.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
@@ -125,7 +126,7 @@ class PreparingWorld {
   }
   const std::string& path() const { return directory_.path(); }
 
-  TaskFilesOptions files;
+  TaskFilesOptions files{.modules = all_agent_modules()};
   SeenRuns seen;
 
  private:

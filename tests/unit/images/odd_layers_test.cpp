@@ -5,7 +5,7 @@
 #include "agentlib/container/ids.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/unpack.hpp"
-#include "agentlib/image/directory_layer.hpp"
+#include "agentlib/images/image/directory_layer.hpp"
 #include "tests/unit/images/launcher_world.hpp"
 
 using namespace image_test;

@@ -1,5 +1,5 @@
 // Tests the question which version a tag has, with registries on loopback.
-#include "agentlib/image/registry_version.hpp"
+#include "agentlib/images/image/registry_version.hpp"
 
 #include "api/images/image_codec.hpp"
 #include "tests/unit/images/web_server.hpp"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "agentlib/dns/instance_follower.hpp"
+#include "agentlib/network/dns/instance_follower.hpp"
 #include "api/model/project.hpp"
 #include "base/random.hpp"
 #include "master/operator/changes/instance_waits.hpp"

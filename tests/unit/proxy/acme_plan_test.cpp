@@ -1,5 +1,5 @@
 // Tests which certificates an ingress orders, and when.
-#include "agentlib/proxy/ingress/acme_plan.hpp"
+#include "agentlib/network/proxy/ingress/acme_plan.hpp"
 
 #include <chrono>
 

@@ -1,5 +1,5 @@
 // Tests what the rules for `allow_from` are told.
-#include "agentlib/proxy/allowed_clients.hpp"
+#include "agentlib/network/proxy/allowed_clients.hpp"
 
 #include <set>
 #include <string>

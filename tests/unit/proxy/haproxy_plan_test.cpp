@@ -1,9 +1,9 @@
 // Tests what HAProxy and the packet filter are told.
-#include "agentlib/proxy/haproxy_plan.hpp"
+#include "agentlib/network/proxy/haproxy_plan.hpp"
 
 #include <algorithm>
 
-#include "agentlib/proxy/redirects.hpp"
+#include "agentlib/network/proxy/redirects.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::proxy {

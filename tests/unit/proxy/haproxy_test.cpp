@@ -1,5 +1,5 @@
 // Tests what is known about HAProxy without asking it.
-#include "agentlib/proxy/haproxy.hpp"
+#include "agentlib/network/proxy/haproxy.hpp"
 
 #include <cstdlib>
 

@@ -1,5 +1,5 @@
 // Tests which services an ingress publishes, and what HAProxy is told about them.
-#include "agentlib/proxy/ingress/ingress_plan.hpp"
+#include "agentlib/network/proxy/ingress/ingress_plan.hpp"
 
 #include "tests/catch.hpp"
 

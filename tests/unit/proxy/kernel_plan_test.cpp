@@ -1,5 +1,5 @@
 // Tests the rules with which the kernel leads clients of services.
-#include "agentlib/proxy/kernel_plan.hpp"
+#include "agentlib/network/proxy/kernel_plan.hpp"
 
 #include "tests/catch.hpp"
 

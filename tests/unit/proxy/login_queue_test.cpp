@@ -1,5 +1,5 @@
 // Tests the order and the limits of slow password checks.
-#include "agentlib/proxy/ingress/login_queue.hpp"
+#include "agentlib/network/proxy/ingress/login_queue.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,5 +1,5 @@
 // Tests whom an agent probes, and when failed probes become problems.
-#include "agentlib/proxy/network/probe_plan.hpp"
+#include "agentlib/network/proxy/network/probe_plan.hpp"
 
 #include <algorithm>
 

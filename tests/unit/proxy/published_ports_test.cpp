@@ -1,5 +1,5 @@
 // Tests the settings, routes and rules of published ports.
-#include "agentlib/proxy/published/port_rules.hpp"
+#include "agentlib/network/proxy/published/port_rules.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/task_ports.hpp"
 #include "tests/catch.hpp"

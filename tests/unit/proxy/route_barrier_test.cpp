@@ -1,5 +1,5 @@
 // Tests how new tasks wait for the routes of their machine.
-#include "agentlib/container/route_barrier.hpp"
+#include "agentlib/network/route_barrier.hpp"
 
 #include <atomic>
 #include <latch>

@@ -1,7 +1,7 @@
 // Tests which instances a rootless router reaches itself, and which it leaves to HAProxy.
-#include "agentlib/proxy/rootless/router_routes.hpp"
+#include "agentlib/network/proxy/rootless/router_routes.hpp"
 
-#include "agentlib/proxy/service_plan.hpp"
+#include "agentlib/network/proxy/service_plan.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::proxy {

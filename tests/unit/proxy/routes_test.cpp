@@ -1,7 +1,7 @@
 // Tests where clients of services are led, and at which addresses.
-#include "agentlib/proxy/routes.hpp"
+#include "agentlib/network/proxy/routes.hpp"
 
-#include "agentlib/proxy/address_book.hpp"
+#include "agentlib/network/proxy/address_book.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::proxy {

@@ -1,7 +1,7 @@
 // Tests what the kernel and HAProxy carry for the names of services.
-#include "agentlib/proxy/service_plan.hpp"
+#include "agentlib/network/proxy/service_plan.hpp"
 
-#include "agentlib/proxy/outlier_detector.hpp"
+#include "agentlib/network/proxy/outlier_detector.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/proxy/task_rows.hpp"
 

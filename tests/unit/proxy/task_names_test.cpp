@@ -1,9 +1,9 @@
 // Tests the way from the list of instances to the DNS answers of a task.
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/dns/resolver.hpp"
-#include "agentlib/dns/zone.hpp"
-#include "agentlib/proxy/dns_records.hpp"
-#include "agentlib/proxy/service_plan.hpp"
+#include "agentlib/network/dns/resolver.hpp"
+#include "agentlib/network/dns/zone.hpp"
+#include "agentlib/network/proxy/dns_records.hpp"
+#include "agentlib/network/proxy/service_plan.hpp"
 #include "cluster/task.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/proxy/task_rows.hpp"

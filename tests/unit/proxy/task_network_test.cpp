@@ -1,7 +1,7 @@
 // Tests the cores of the task network. tests/system/test_task_network.py tries the rules' effect.
 #include "agentlib/network/network_setup.hpp"
-#include "agentlib/proxy/network/filter_rules.hpp"
-#include "agentlib/proxy/network/link_plan.hpp"
+#include "agentlib/network/proxy/network/filter_rules.hpp"
+#include "agentlib/network/proxy/network/link_plan.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::proxy {

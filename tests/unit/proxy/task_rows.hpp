@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "agentlib/proxy/routes.hpp"
+#include "agentlib/network/proxy/routes.hpp"
 
 namespace cluster::proxy {
 

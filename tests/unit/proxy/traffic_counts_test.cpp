@@ -1,5 +1,5 @@
 // Tests how connections to services are counted.
-#include "agentlib/proxy/traffic_counts.hpp"
+#include "agentlib/network/proxy/traffic_counts.hpp"
 
 #include "tests/catch.hpp"
 

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "adapters/docker/engine/container.hpp"
-#include "agentlib/built_images/blob_store.hpp"
 #include "agentlib/files/tar_writer.hpp"
+#include "agentlib/images/built_images/blob_store.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/files/owned_file.hpp"

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "agentlib/container/remove_tree.hpp"
-#include "agentlib/volumes/operations/staging.hpp"
+#include "agentlib/storage/staging.hpp"
 #include "api/model/volume_backups.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/files/record_fields.hpp"

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "agentlib/preparation/volumes.hpp"
-#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/storage/identity_files.hpp"
+#include "agentlib/storage/staging.hpp"
 #include "agentlib/volumes/operations/backup_store.hpp"
-#include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/operations/volume_procedure.hpp"
 #include "agentlib/volumes/sync/sync_pull.hpp"
 

@@ -10,10 +10,10 @@
 
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/volumes/arrival_files.hpp"
-#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/storage/arrival_files.hpp"
+#include "agentlib/storage/identity_files.hpp"
+#include "agentlib/storage/staging.hpp"
 #include "agentlib/volumes/operations/backup_store.hpp"
-#include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/operations/volume_procedure.hpp"
 #include "agentlib/volumes/sync/sync_receiver.hpp"
 #include "agentlib/volumes/sync/sync_sender.hpp"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "agentlib/files/file_access.hpp"
-#include "agentlib/volumes/operations/staging.hpp"
+#include "agentlib/storage/staging.hpp"
 #include "api/admin/client.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "base/check.hpp"

@@ -1,7 +1,7 @@
 // The rules for who needs which rows (docs/applications/discovery.md#what-an-agent-knows). Pure.
 //
 // They must cover every connection that the agents' packet filters permit
-// (agentlib/proxy/network/filter_rules.cpp).
+// (agentlib/network/proxy/network/filter_rules.cpp).
 #pragma once
 
 #include <set>

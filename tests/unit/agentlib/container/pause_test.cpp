@@ -1,5 +1,5 @@
 // Tests a user's pause together with that of a snapshot, and with a stop.
-#include "agentlib/volumes/task_pause.hpp"
+#include "agentlib/storage/task_pause.hpp"
 #include "tests/unit/agentlib/container/support.hpp"
 
 using namespace container_test;

@@ -1,0 +1,44 @@
+#include "agentlib/images/built_images/image_service.hpp"
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "agentlib/images/built_images/image_replicas.hpp"
+#include "agentlib/limits/machine_watch.hpp"
+
+namespace cluster::agentlib {
+
+ImageService::ImageService(runtime::Host& host, std::shared_ptr<const ImageReplicas> replicas)
+    : host_(host), replicas_(std::move(replicas)) {
+  repairer_ = start_worker([this](const std::stop_token& stop) {
+    constexpr std::chrono::seconds repair_interval{30};
+    std::mutex mutex;
+    std::condition_variable_any never;
+    std::unique_lock lock(mutex);
+    while (!never.wait_for(lock, stop, repair_interval, [&] { return stop.stop_requested(); })) {
+      const auto space = read_disk_space(replicas_->store->directory());
+      replicas_->repair(BlobStore::Clock::now(), space && space->is_low(), stop);
+    }
+  });
+}
+
+void ImageService::serve(const wire::AdminBody& request,
+                         std::function<void(Result<wire::AdminBody>)> respond) {
+  constexpr std::size_t open_max = 128;
+  if (open_ >= open_max)
+    return respond(Error{Errc::overloaded, "the agent is transferring too many images"});
+  ++open_;
+  auto finish =
+      lifeline_.guard([this, respond = std::move(respond)](Result<wire::AdminBody> response) {
+        --open_;
+        respond(std::move(response));
+      });
+  workers_.start([this, request, finish] {
+    host_.post([pass = finish, response = replicas_->store->serve(request)]() mutable {
+      pass(std::move(response));
+    });
+  });
+}
+
+}  // namespace cluster::agentlib

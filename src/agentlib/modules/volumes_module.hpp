@@ -1,0 +1,61 @@
+// The interface between an agent's core and agentlib/volumes.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "agentlib/access/task_commands.hpp"
+#include "agentlib/preparation/volume_holds.hpp"
+#include "api/model/volume_identity.hpp"
+#include "api/outputs/stage_copies.hpp"
+#include "api/wire/admin_body.hpp"
+#include "cluster/agent.hpp"
+#include "runtime/host.hpp"
+#include "runtime/transport.hpp"
+
+namespace cluster::agentlib {
+
+class ExternalStorage;
+class TaskMonitor;
+
+inline bool is_volume_copy(wire::ExecKind kind) {
+  using Kind = wire::ExecKind;
+  return kind == Kind::read_volume || kind == Kind::write_volume || kind == Kind::serve_volume ||
+         kind == Kind::copy_volume || kind == Kind::create_volume;
+}
+
+struct VolumeCopyOptions {
+  std::string directory;  // The agent's.
+  std::shared_ptr<VolumeHolds> holds;
+  AskAgent ask;
+  std::string supervisor;  // The program's path.
+};
+
+// Serves the requests that copy volumes. Node thread only.
+class VolumeRequests {
+ public:
+  virtual ~VolumeRequests() = default;
+
+  // Serves volume operations and the steps of moves. Returns false for other requests.
+  virtual bool serve(runtime::SessionId, const wire::AdminBody&, const TaskCommands::Answer&) = 0;
+  // See `VolumeCopies::prepare`.
+  virtual void prepare(const wire::StartExec&, std::function<void(Result<TaskEntry>)> on_ready) = 0;
+  virtual void on_close(runtime::SessionId) = 0;
+};
+
+class VolumesModule {
+ public:
+  virtual ~VolumesModule() = default;
+
+  virtual std::shared_ptr<ExternalStorage> open_external(const AgentOptions&, Logger) const = 0;
+  // What is passed by reference must outlive the result.
+  virtual std::unique_ptr<VolumeRequests> open_requests(runtime::Host&, TaskCommands&, TaskMonitor&,
+                                                        VolumeCopyOptions) const = 0;
+  // See `list_held_backups`.
+  using Backups = std::map<std::string, HeldBackups>;
+  virtual Backups list_backups(const std::string& directory, const Backups& before) const = 0;
+};
+
+}  // namespace cluster::agentlib

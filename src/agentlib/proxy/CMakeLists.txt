@@ -1,1 +1,0 @@
-cluster_layer(proxy COLD LINK cluster_dns cluster_agentlib NEEDS fmt)
