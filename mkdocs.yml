@@ -84,6 +84,7 @@ nav:
           - Node pools: operations/pools.md
           - Several clusters: operations/migration.md
       - Library:
+          - The parts of a node: library/features.md
           - Client API: library/client.md
           - Pure Python and Go clients: library/http-clients.md
           - State machines in Python, Go and C: library/state-machine-bindings.md

@@ -9,6 +9,9 @@
 #   INTERNAL       only for this project's programs: it is not installed
 #   COLD           see compile_time.cmake
 
+# The optional features of a node: see include/cluster/node_feature.hpp.
+set(cluster_features services schedules images backups volumes network ca pools teams migration)
+
 function(cluster_layer name)
   cmake_parse_arguments(ARG "INTERNAL;COLD" "" "LINK;PRIVATE;NEEDS;SOURCES;ALSO" ${ARGN})
   if(ARG_SOURCES)

@@ -34,6 +34,7 @@
 #include "cluster/ingress_options.hpp"
 #include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
+#include "cluster/node_feature.hpp"
 #include "cluster/node_status.hpp"
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
@@ -125,8 +126,12 @@ class Node {
  public:
   // Starts the configured parts without waiting for other machines: calls of the registry wait
   // until the cluster has formed and has a leader. Fails like `Forming::start`, `Log::open` and
-  // `Agent::start`; the parts that were already started are stopped again.
+  // `Agent::start`; the parts that were already started are stopped again. The node has all
+  // features, and the program links cluster::node.
   static Result<Node> open(Runtime&, NodeOptions);
+  // Opens a node that has only these features and those that they need. The program links
+  // cluster::node_core and their libraries. Fails with `unsupported` if an option needs another.
+  static Result<Node> open_with(Runtime&, NodeOptions, const std::vector<NodeFeature>& features);
 
   Node(Node&&) noexcept;
   Node& operator=(Node&&) noexcept;

@@ -245,7 +245,7 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
                                     .ask = make_asker(),
                                     .supervisor = supervisor_path};
   copies = modules.volumes ? modules.volumes->open_requests(host, *commands, *monitor, of_copies)
-                           : refuse_volume_requests();
+                           : refuse_volume_requests(id);
   admin = std::make_unique<AdminService>(
       host, *gate, *launcher, *commands, *monitor, *copies, images.get(),
       modules.network != nullptr, options.host_paths, options.directory,
@@ -262,6 +262,11 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
         return all;
       });
   admin->connections().serve(listener, id);
+  // Nothing would update or restore the firewall rules that isolate such an inherited task.
+  for (const OpenTask& task : modules.network ? std::vector<OpenTask>() : monitor->open_tasks()) {
+    if (needs_network_module(task.spec))
+      driver->evict(task.key, missing_module_error(FeatureId::network).context, false);
+  }
   return {};
 }
 

@@ -1,6 +1,8 @@
 add_subdirectory(state)
 add_subdirectory(replica)
 add_subdirectory(jobs)
+add_subdirectory(authority)
+add_subdirectory(service_rules)
 add_subdirectory(planner)
 add_subdirectory(operator)
 add_subdirectory(controllers)

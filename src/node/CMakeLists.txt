@@ -1,3 +1,6 @@
 add_subdirectory(gateway)
-cluster_layer(node COLD LINK cluster_client cluster_work cluster_forming cluster_operator cluster_registry cluster_replog cluster_agentlib cluster_controllers cluster_proxy cluster_net
-              NEEDS fmt json)
+foreach(feature IN LISTS cluster_features ITEMS all)
+  add_subdirectory(features/${feature})
+endforeach()
+cluster_layer(node_core COLD LINK cluster_client_core cluster_operator_core cluster_agent_core cluster_work cluster_forming
+              NEEDS fmt)

@@ -8,10 +8,7 @@
 #include "base/certificate_expiry.hpp"
 #include "base/check.hpp"
 #include "base/random.hpp"
-#include "master/controllers/images/image_resolver.hpp"
-#include "master/controllers/list.hpp"
-#include "master/controllers/pki/authority/service.hpp"
-#include "master/controllers/services/driver.hpp"
+#include "master/control/controller_roles.hpp"
 #include "master/jobs/driver.hpp"
 #include "node/master_relay.hpp"
 #include "node/master_surroundings.hpp"
@@ -44,19 +41,25 @@ Endpoint own_endpoint(Endpoint bound) {
 
 Result<std::unique_ptr<MasterNode>> MasterNode::start(runtime::Host& host,
                                                       registry::RegistryDriver& registry,
-                                                      const MasterNodeOptions& options) {
+                                                      const MasterNodeOptions& options,
+                                                      NodeComposition features) {
   LogOptions of_log = options.log;
   of_log.state_machine = &registry;
   of_log.content = LogContent::node;
   auto log = replog::open_listening(host, std::move(of_log));
   if (!log) return std::move(log).error();
-  auto node = std::make_unique<MasterNode>(host, registry, *std::move(log));
+  auto node = std::make_unique<MasterNode>(host, registry, *std::move(log), std::move(features));
   runtime::run_on_node(host, [&] { node->begin(options); });
   return node;
 }
 
-MasterNode::MasterNode(runtime::Host& host, registry::RegistryDriver& registry, Log log)
-    : host_(host), listener_(replog::listener_of(log)), registry_(registry), log_(std::move(log)) {
+MasterNode::MasterNode(runtime::Host& host, registry::RegistryDriver& registry, Log log,
+                       NodeComposition features)
+    : host_(host),
+      features_(std::move(features)),
+      listener_(replog::listener_of(log)),
+      registry_(registry),
+      log_(std::move(log)) {
   runtime::run_on_node(host_, [this] {
     CLUSTER_CHECK(host_.delivery()->is_current(), "a node's parts continue on the node thread");
     endpoint_ = host_.transport().endpoint(listener_);
@@ -114,6 +117,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
           .log = *log_,
           .registry = registry_,
           .master = *master_,
+          .features = features_.master,
           .keys = &keys_->service(),
           .read_state =
               [this](const wire::ReadSnapshot& request, std::function<void(Result<Bytes>)> done) {
@@ -130,13 +134,13 @@ void MasterNode::begin(const MasterNodeOptions& options) {
               },
           .count_service =
               [this](const std::string& service) {
-                const auto* manager = controller<services::ServiceManager>();
+                const auto* manager = controller<master::InstanceCounter>();
                 return manager != nullptr ? manager->counts(service)
                                           : std::vector<wire::VersionCount>();
               },
           .metrics = [this] { return process_metrics(); },
           .secrets = options.secrets,
-          .images = [this] { return controller<services::ImageResolver>(); }},
+          .images = [this] { return controller<master::RequestResolver>(); }},
       operators::ServiceOptions{.self = log_->self(),
                                 .cluster = replog::cluster_of(*log_),
                                 .ping_interval = ping_interval_of(options),
@@ -213,21 +217,20 @@ void MasterNode::on_failed(std::function<void(const Error&)> observer) {
 
 void MasterNode::start_controllers(const MasterNodeOptions& options) {
   const master::ControllerParts own{host_, *log_, registry_, *master_};
-  const bool has_tls = host_.transport().uses_tls();
-  surroundings_ =
-      std::make_unique<MasterSurroundings>(own, options.machine_providers, options.blocked_ranges);
+  surroundings_ = std::make_unique<MasterSurroundings>(own);
   master::Surroundings outside = surroundings_->functions();
   outside.http = http_.client();
-  if (has_tls) outside.signer = pki::make_tls_signer(options.secrets, options.secrets_key_file);
+  for (const auto connect : features_.connectors) connect(outside, *surroundings_, options);
   outside.secrets = options.secrets;
   outside.on_counts = [this](const std::string& service) { operators_->on_counts(service); };
   outside.on_failed = [this](const Error& why) { fail(why); };
   outside.leads_tasks = options.leads_tasks;
   outside.job_history = options.job_history;
   outside.size_limits = options.size_limits;
-  controllers_ =
-      std::make_unique<master::ControllerHost>(own, std::move(outside), master::all_controllers());
-  if (has_tls) authority_ = std::make_unique<pki::Service>(listener_, own, *controllers_);
+  controllers_ = std::make_unique<master::ControllerHost>(own, std::move(outside),
+                                                          features_.master.controllers());
+  if (features_.serve_enrollment != nullptr && host_.transport().uses_tls())
+    authority_ = features_.serve_enrollment(listener_, own, *controllers_);
 }
 
 gateway::MasterParts MasterNode::parts() {

@@ -17,6 +17,7 @@
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
+#include "node/composition.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/http_requests.hpp"
 #include "node/master_digests.hpp"
@@ -24,10 +25,6 @@
 #include "replog/forming/keeper.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
-
-namespace cluster::pki {
-class Service;
-}
 
 namespace cluster::node {
 
@@ -64,9 +61,9 @@ class MasterNode {
   // on the node thread (inner_host.hpp). Host and registry must outlive this object; the registry
   // becomes the log's state machine.
   static Result<std::unique_ptr<MasterNode>> start(runtime::Host&, registry::RegistryDriver&,
-                                                   const MasterNodeOptions&);
+                                                   const MasterNodeOptions&, NodeComposition);
   // The log must use this registry.
-  MasterNode(runtime::Host&, registry::RegistryDriver&, Log);
+  MasterNode(runtime::Host&, registry::RegistryDriver&, Log, NodeComposition);
   MasterNode(const MasterNode&) = delete;
   MasterNode& operator=(const MasterNode&) = delete;
   ~MasterNode();
@@ -82,6 +79,7 @@ class MasterNode {
   Endpoint endpoint() const { return endpoint_; }
   bool is_leading() const { return master_->is_leading(); }  // Node thread only, like `metrics`.
   Metrics metrics() const;
+  std::vector<std::string> needed_features() const { return operators_->needed_features(); }
   // For the gateway, while this object lives. Node thread only.
   gateway::MasterParts parts();
 
@@ -98,6 +96,7 @@ class MasterNode {
   void fail(const Error&);
 
   runtime::Host& host_;
+  const NodeComposition features_;
   runtime::ListenerId listener_;
   Endpoint endpoint_;
   registry::RegistryDriver& registry_;
@@ -107,7 +106,7 @@ class MasterNode {
   std::unique_ptr<forming::Keeper> keeper_;
   std::unique_ptr<master::MasterDriver> master_;
   std::unique_ptr<MasterRelay> relay_;
-  std::unique_ptr<pki::Service> authority_;
+  std::shared_ptr<void> authority_;  // Serves the enrollment lane.
   std::unique_ptr<operators::Service> operators_;
   HttpRequests http_{host_};
   std::unique_ptr<MasterSurroundings> surroundings_;

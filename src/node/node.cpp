@@ -18,8 +18,6 @@ Result<void> check_options(NodeOptions& options) {
   }
   if (options.directory.empty() && options.agent) options.directory = options.agent->directory;
   if (options.directory.empty()) return wrong("a node needs a directory of its own");
-  if (options.ingress && options.ingress->directory.empty())
-    options.ingress->directory = node::ingress_directory_in(options.directory);
   return {};
 }
 
@@ -35,31 +33,19 @@ Node::~Node() {
   if (impl_) impl_->close();
 }
 
-Result<Node> Node::open(Runtime& runtime, NodeOptions options) {
+Result<Node> Node::open_with(Runtime& runtime, NodeOptions options,
+                             const std::vector<NodeFeature>& features) {
   if (runtime.host().is_forked()) return runtime::forked_error();
   if (auto checked = check_options(options); !checked) return std::move(checked).error();
-  auto ingress =
-      options.ingress ? node::ingress_settings(*options.ingress) : proxy::IngressSettings();
-  if (!ingress) return std::move(ingress).error();
-  auto impl = std::make_shared<Impl>(runtime, std::move(options));
+  auto impl = std::make_shared<Impl>(runtime, std::move(options), features);
   auto opened = impl->open(runtime);
   if (!opened) {
     impl->close();
     return std::move(opened).error();
   }
   Node result(impl);
-  if (const auto& wanted = impl->options.ingress) {
-    bool uses_tls = false;
-    runtime::run_on_node(impl->outer, [&] { uses_tls = impl->outer.transport().uses_tls(); });
-    if (wanted->acme && !uses_tls)
-      return Error{Errc::invalid_argument,
-                   "`ingress.acme` sends keys to the masters, so the node needs TLS"};
-    impl->ingress = std::make_unique<node::IngressRunner>(result.client(), *std::move(ingress),
-                                                          wanted->on_listening);
-    // This takes over the HAProxy of a killed node. `follow` logs a failure, and tries again.
-    static_cast<void>(impl->ingress->prepare());
-    impl->ingress->follow();
-  }
+  if (impl->network) opened = impl->network->start_ingress(result);
+  if (!opened) return std::move(opened).error();
   return result;
 }
 

@@ -1,18 +1,9 @@
 #include "node/node_parts.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "agentlib/agent_parts.hpp"
-#include "agentlib/container/service_names.hpp"
-#include "agentlib/network/guard_setup.hpp"
-#include "agentlib/network/network_setup.hpp"
-#include "agentlib/network/proxy/local_services.hpp"
-#include "agentlib/templates/service_files.hpp"
 #include "node/status.hpp"
 #include "registry/key_registry_core.hpp"
 #include "replog/forming/note_file.hpp"
@@ -34,18 +25,6 @@ void append(Metrics& all, Metrics more) {
   all.insert(all.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
 }
 
-std::vector<PublishedPort> ports_of_ingress(const std::optional<IngressOptions>& ingress) {
-  std::vector<PublishedPort> ports;
-  if (!ingress) return ports;
-  for (const auto& place : {std::optional(ingress->http), ingress->https, ingress->metrics}) {
-    if (!place) continue;
-    PublishedPort& port = ports.emplace_back();
-    port.port = place->port;
-    if (place->host != "0.0.0.0" && place->host != "::") port.address = place->host;
-  }
-  return ports;
-}
-
 std::vector<Endpoint> absent_members_of(MasterNode* master) {
   std::vector<Endpoint> absent;
   if (master == nullptr) return absent;
@@ -60,9 +39,17 @@ std::vector<Endpoint> absent_members_of(MasterNode* master) {
 }  // namespace
 
 Result<void> Node::Impl::open(Runtime& runtime) {
-  auto identity = node::EnrolledNode::open(outer, options);
-  if (!identity) return std::move(identity).error();
-  enrolled = *std::move(identity);
+  if (auto fits = features.check(options); !fits) return fits;
+  if (features.make_network != nullptr) {
+    auto made = features.make_network(outer, options);
+    if (!made) return std::move(made).error();
+    network = *std::move(made);
+  }
+  if (features.open_identity != nullptr) {
+    auto identity = features.open_identity(outer, options);
+    if (!identity) return std::move(identity).error();
+    enrolled = *std::move(identity);
+  }
   runtime::run_on_node(outer, [this] { alarm = outer.make_alarm([this] { look_after_waits(); }); });
   if (options.is_member) {
     if (options.gateway) {
@@ -160,7 +147,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
       gateway->on_report(task, status);
     };
   }
-  auto started = MasterNode::start(inner->host(), *state, member);
+  auto started = MasterNode::start(inner->host(), *state, member, features);
   if (!started) return std::move(started).error();
   replog::show(*state->keys().own_log, (*started)->log());
   (*started)->on_failed([this](const Error& error) { fail(error); });
@@ -212,66 +199,16 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
     const Endpoint http = options.agent_gateway->endpoint();
     if (http.port != 0) with.attributes["http"] = to_string(http);
   }
-  auto block = service_block();
-  if (!block) return std::move(block).error();
-  // Simulated machines and other launchers have no addresses to give.
-  const bool has_services = options.service_addresses != "none" && !with.masters.empty() &&
-                            !with.launcher && outer.disks() == nullptr;
-  if (outer.disks() == nullptr) agentlib::expect_guard_news(with.directory, has_services);
-  auto started = Agent::start(runtime, with);
+  if (auto ready = network ? network->before_agent(with) : Result<void>(); !ready) return ready;
+  auto started = AgentParts::start(runtime, with, features.agent);
   if (!started) return std::move(started).error();
-  if (options.service_addresses == "none") {
-    // The proxy of an earlier agent would lead clients to instances that are gone.
-    proxy::remove_local_services(AgentParts::directory(*started));
-    proxy::remove_task_network(AgentParts::directory(*started));
-    // Templates would name them for ever.
-    std::error_code ignored;
-    std::filesystem::remove_all(agentlib::service_files_directory(AgentParts::directory(*started)),
-                                ignored);
-  }
-  if (::geteuid() == 0 && !with.launcher && outer.disks() == nullptr) {
-    proxy::NetworkProber::Observer observer;
-    runtime::run_on_node(outer, [&] { observer = AgentParts::network_observer(*started); });
-    network = std::make_unique<proxy::TaskNetwork>(
-        proxy::TaskNetworkSetup{.agent_directory = AgentParts::directory(*started),
-                                .agent = started->id().value(),
-                                .mtu = with.network.mtu,
-                                .respects_firewall = with.network.respects_firewall,
-                                .on_problems = std::move(observer)},
-        outer.logger());
-  }
+  if (network) network->after_agent(*started, with);
   runtime::run_on_node(outer, [&] {
     agent = std::make_shared<Agent>(*std::move(started));
     with.masters = AgentParts::masters(*agent);
     follow_masters(with.masters);
     AgentParts::on_masters(*agent, [this](const auto& masters) { follow_masters(masters); });
-    if (has_services) {
-      const auto attribute = [&with](const char* name) {
-        const auto found = with.attributes.find(name);
-        return found == with.attributes.end() ? std::string() : found->second;
-      };
-      const proxy::RootlessNetworkOptions rootless{
-          .agent = agent->id().value(),
-          .router_directory =
-              agentlib::router_directory_of(AgentParts::directory(*agent), with.network),
-          .supervisor = with.supervisor};
-      services = std::make_unique<proxy::ServiceProxy>(
-          inner->host(),
-          proxy::ServiceProxyOptions{.here = {.agent_directory = AgentParts::directory(*agent),
-                                              .addresses = *block,
-                                              .rack = attribute("rack"),
-                                              .zone = attribute("zone"),
-                                              .rootless = rootless,
-                                              .ingress_ports = ports_of_ingress(options.ingress)},
-                                     .masters = with.masters,
-                                     .token = options.token,
-                                     .network = network.get(),
-                                     .agent = agent->id().value()});
-    }
-    if (options.service_addresses == "none") {
-      static_cast<void>(agentlib::set_name_problems(AgentParts::directory(*agent),
-                                                    "* it runs with --service-addresses none\n"));
-    }
+    if (network) network->start_proxy(inner->host(), *agent, with);
     if (options.agent_gateway) options.agent_gateway->serve(*agent, with);
   });
   return {};
@@ -280,23 +217,11 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
 // A node learns of new masters through its agent. A member's proxy needs them if its log stops.
 void Node::Impl::follow_masters(const std::vector<Endpoint>& masters) {
   if (is_closed || masters.empty()) return;
-  if (services) services->set_masters(masters);
+  if (network) network->set_masters(masters);
   if (options.is_member) return;
   options.agent->masters = masters;
   if (socket) socket->set_masters(masters);
   if (backend != nullptr) backend->set_masters(masters);
-}
-
-Result<std::optional<proxy::AddressBlock>> Node::Impl::service_block() const {
-  const std::string& text = options.service_addresses;
-  if (text.empty() || text == "none") return std::optional<proxy::AddressBlock>();
-  const auto block = proxy::parse_block(text);
-  if (block && block->size() >= 4) return block;
-  return Error{
-      Errc::invalid_argument,
-      "the addresses of services are a block of IPv4 addresses such as \"10.64.0.0/16\", or "
-      "\"none\", not \"" +
-          text + "\""};
 }
 
 // Without the socket the node works, but tools that need it do not.
@@ -334,21 +259,6 @@ void Node::Impl::hand_over() {
   if (asked) static_cast<void>(asked->get());
 }
 
-void Node::Impl::close_services() {
-  std::string directory;
-  std::unique_ptr<proxy::TaskNetwork> closed_network;
-  runtime::run_on_node(outer, [&] {
-    closed_network = std::move(network);
-    if (services) services->stop_following();
-    if (services && has_ended_tasks) directory = AgentParts::directory(*agent);
-  });
-  services.reset();
-  closed_network.reset();
-  if (directory.empty()) return;
-  proxy::remove_local_services(directory);
-  proxy::remove_task_network(directory);
-}
-
 void Node::Impl::close() {
   std::shared_ptr<void> threads;
   std::lock_guard one_at_a_time(closing);
@@ -358,10 +268,8 @@ void Node::Impl::close() {
     // The parent continues to use these.
     inner.reset();
     runtime::leave_to_parent(std::move(agent));
-    static_cast<void>(ingress.release());
     static_cast<void>(state.release());
     static_cast<void>(network.release());
-    static_cast<void>(services.release());
     static_cast<void>(master.release());
     static_cast<void>(socket.release());
     static_cast<void>(alarm.release());
@@ -373,7 +281,7 @@ void Node::Impl::close() {
     return;
   }
   hand_over();
-  ingress.reset();
+  if (network) network->stop_ingress();
   bool was_opening = false;
   runtime::run_on_node(outer, [&] {
     is_closed = true;
@@ -387,7 +295,9 @@ void Node::Impl::close() {
   });
   if (was_opening) outer.finish_background();
   close_gateways();
-  close_services();
+  bool is_unused = false;
+  runtime::run_on_node(outer, [&] { is_unused = has_ended_tasks; });
+  if (network) network->close(is_unused);
   std::unique_ptr<MasterNode> last_master;
   std::shared_ptr<Agent> last_agent;
   runtime::run_on_node(outer, [&] {
@@ -451,6 +361,11 @@ NodeStatus Node::Impl::look() const {
     status.endpoint = master->endpoint();
     status.log = log.range();
     status.leads_tasks = options.leads_tasks && master->is_leading();
+    status.needed_features = master->needed_features();
+    if (status.leadership.is_self && !status.needed_features.empty() && status.advice.empty()) {
+      status.advice = "some objects are kept, but not managed; start a member that links " +
+                      feature_libraries(status.needed_features);
+    }
   }
   if (agent) {
     status.agent = {.id = agent->id(),
@@ -458,12 +373,7 @@ NodeStatus Node::Impl::look() const {
                     .is_registered = agent->is_registered(),
                     .problem = agent->problem(),
                     .isolation = agent->isolation()};
-    if (network) {
-      proxy::ProbeReport probes = network->probe_report();
-      status.agent->is_probing = probes.is_pending;
-      status.agent->probed_peers = probes.peers;
-      status.agent->network_warnings = std::move(probes.warnings);
-    }
+    if (network) network->describe(*status.agent);
     if (!options.is_member) {
       status.state = agent->is_registered() ? NodeState::serving : NodeState::joining;
       status.reason = status.agent->problem;

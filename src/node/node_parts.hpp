@@ -7,15 +7,13 @@
 #include <optional>
 #include <vector>
 
-#include "agentlib/network/proxy/network/task_network.hpp"
-#include "agentlib/network/proxy/service_proxy.hpp"
 #include "client/network_backend.hpp"
+#include "cluster/client.hpp"
 #include "cluster/node.hpp"
 #include "master/replica/driver.hpp"
 #include "node/admin_socket.hpp"
+#include "node/composition.hpp"
 #include "node/deferred_log.hpp"
-#include "node/enrolled_node.hpp"
-#include "node/ingress_runner.hpp"
 #include "node/master_node.hpp"
 #include "runtime/host.hpp"
 #include "runtime/inner_host.hpp"
@@ -24,9 +22,10 @@ namespace cluster {
 
 // Shared with callbacks that are queued on other threads.
 struct Node::Impl : std::enable_shared_from_this<Impl> {
-  Impl(Runtime& its_runtime, NodeOptions its_options)
+  Impl(Runtime& its_runtime, NodeOptions its_options, const std::vector<NodeFeature>& its_features)
       : outer(its_runtime.host()),
         options(std::move(its_options)),
+        features(its_features),
         inner(runtime::InnerHost::make_runtime(outer)) {}
   ~Impl() { close(); }
   Impl(const Impl&) = delete;
@@ -37,13 +36,11 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   Result<void> open_log(const LogOptions&);
   std::optional<MemberKeeperOptions> keeper_options() const;
   Result<void> open_agent(Runtime&);
-  Result<std::optional<proxy::AddressBlock>> service_block() const;
   void follow_masters(const std::vector<Endpoint>&);
   void open_socket();
   void hand_over();
   void close();
   void close_gateways();
-  void close_services();
 
   std::shared_ptr<Agent> agent_now() {
     std::shared_ptr<Agent> now;
@@ -66,12 +63,13 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   runtime::Host& outer;
   runtime::HostHold hold = outer.hold();
   NodeOptions options;
+  const NodeComposition features;
   std::optional<Runtime> inner;  // The runtime of the node's own parts; none once it is closed.
   std::unique_ptr<registry::RegistryDriver> state;  // Must outlive the log.
   std::optional<Registry> registry;
-  std::unique_ptr<node::EnrolledNode>
+  std::unique_ptr<node::NodeIdentity>
       enrolled;  // Null if the cluster does not manage its certificates.
-  std::unique_ptr<node::IngressRunner> ingress;
+  std::unique_ptr<node::NodeNetwork> network;  // Null without that feature.
   std::mutex closing;
 
   // These are used only on the node thread.
@@ -80,9 +78,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   bool is_opening = false;  // The log of the new member is being opened on the background thread.
   std::unique_ptr<node::MasterNode> master;
   std::shared_ptr<Agent> agent;
-  std::unique_ptr<proxy::TaskNetwork> network;    // Null without root. Must outlive `services`.
-  std::unique_ptr<proxy::ServiceProxy> services;  // Leads the agent's tasks to services.
-  bool has_ended_tasks = false;                   // Nobody needs the services here any more.
+  bool has_ended_tasks = false;  // Nobody needs the services here any more.
   std::unique_ptr<node::AdminSocket> socket;
   // These three are made by the first `Node::client`.
   std::shared_ptr<Client> client;

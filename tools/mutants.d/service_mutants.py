@@ -7,17 +7,17 @@ DEPLOYMENTS = ("services/core_test",)
 MACHINES = ("services/upkeep_test",)
 
 SIMULATED = [
-    ("the minimum of healthy instances is ignored", "src/master/controllers/services/rollout.cpp",
+    ("the minimum of healthy instances is ignored", "src/master/service_rules/rollout.cpp",
      ".stop = without(now.leaving, still_needed),\n"
      "          .stop_ready_max = without(now.staying_ready + now.leaving_ready, least)};",
      ".stop = now.leaving + 0 * still_needed, .stop_ready_max = now.leaving};"),
-    ("half of the healthy instances are enough", "src/master/controllers/services/rollout.cpp",
+    ("half of the healthy instances are enough", "src/master/service_rules/rollout.cpp",
      "  return part_of(wanted, settings.healthy_min, true);",
      "  return part_of(wanted, settings.healthy_min / 2, true);"),
-    ("a service has two deployments at a time", "src/master/controllers/services/record.cpp",
+    ("a service has two deployments at a time", "src/master/service_rules/record.cpp",
      "    end_deployment(service, end_if_replaced(service), at);\n",
      "    static_cast<void>(end_if_replaced(service));\n"),
-    ("a batch is one instance too small", "src/master/controllers/services/rollout.cpp",
+    ("a batch is one instance too small", "src/master/service_rules/rollout.cpp",
      "  return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number);",
      "  return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number) - 1;"),
     ("rules scale a service above its maximum", "src/api/rules/scaling_core.cpp",

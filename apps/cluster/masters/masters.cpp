@@ -1,4 +1,7 @@
 // `cluster masters`: asks each master for its status.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "client.hpp"
@@ -10,6 +13,11 @@ namespace cluster::app {
 namespace {
 
 constexpr Duration master_response_max = std::chrono::seconds(3);
+
+Cell feature_problem(const MasterInfo& master) {
+  if (master.needed_features.empty()) return Cell::none("");
+  return fmt::format("lacks features in use: {}", fmt::join(master.needed_features, ", "));
+}
 
 Listing master_list(const std::vector<MasterInfo>& masters) {
   Listing list({{"id", "MASTER"},
@@ -35,7 +43,7 @@ Listing master_list(const std::vector<MasterInfo>& masters) {
               status.leader == status.id && status.id ? "leader" : "follower", number(status.term),
               status.leader ? number(status.leader.value()) : Cell::none(), number(status.log_end),
               number(status.applied), to_hex(ClusterUid(status.digest)), Cell::number(status.pid),
-              status.version, Cell::none("")});
+              status.version, feature_problem(status)});
   }
   return list;
 }

@@ -1,5 +1,6 @@
 // `cluster status`: summarizes the whole cluster in a few lines.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdio>
 #include <map>
@@ -65,6 +66,9 @@ std::string table_of(const ClusterStatus& summary) {
   text += capacity_line(summary, "cpus", "") + capacity_line(summary, "mem", " MiB");
   text += fmt::format("tasks    {}\n", counts_text(summary.tasks));
   text += fmt::format("jobs     {}\n", counts_text(summary.jobs));
+  if (!leader.needed_features.empty())
+    text += fmt::format("problem  the leader lacks features in use: {}; see `cluster doctor`\n",
+                        fmt::join(leader.needed_features, ", "));
   return text;
 }
 
@@ -92,6 +96,7 @@ std::string summary_json(const ClusterStatus& summary) {
   root["reclaimed"] = summary.utilization.reclaimed.to_string();
   root["tasks"] = summary.tasks;
   root["jobs"] = summary.jobs;
+  if (!leader.needed_features.empty()) root["needed_features"] = leader.needed_features;
   return dump_json(root, 2) + "\n";
 }
 

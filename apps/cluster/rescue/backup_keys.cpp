@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/authority/secrets_keys.hpp"
 #include "master/controllers/backups/backup_schedule.hpp"
 #include "master/replica/shared_snapshot.hpp"
 #include "master/state/command_codec.hpp"

@@ -28,7 +28,11 @@ struct KillOptions {
 };
 
 Error unknown_kill_target(const Client& client, const std::string& name) {
-  if (client.schedule(name).get()) {
+  const auto schedule = client.schedule(name).get();
+  if (!schedule && schedule.error().reason.name == "library_missing" &&
+      schedule.error().reason.value("in_use") == "true")
+    return schedule.error();
+  if (schedule) {
     return {
         Errc::not_found,
         fmt::format(

@@ -8,7 +8,7 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/stored_settings.hpp"
 #include "api/lists/text.hpp"
-#include "master/controllers/services/instances.hpp"
+#include "master/service_rules/instances.hpp"
 #include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {

@@ -1,5 +1,6 @@
 #include "agentlib/modules/missing_modules.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 #include <string_view>
@@ -9,7 +10,9 @@
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/modules/volumes_module.hpp"
 #include "agentlib/storage/volume_record.hpp"
+#include "api/model/volume_copy_support.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "api/wire/volume_messages.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/files/whole_file.hpp"
@@ -58,6 +61,10 @@ bool has_data_entry(const std::string& directory, std::string_view suffix = {}) 
 
 class RefusedVolumeRequests final : public VolumeRequests {
  public:
+  // Another agent may pass the error on, so it names this one.
+  explicit RefusedVolumeRequests(const AgentId& self)
+      : error_(missing_feature_error("agent " + self.value(), FeatureId::volumes)) {}
+
   bool serve(runtime::SessionId, const wire::AdminBody& body,
              const TaskCommands::Answer& answer) override {
     // A client would take a refused probe for the response of an earlier version.
@@ -72,15 +79,18 @@ class RefusedVolumeRequests final : public VolumeRequests {
     const bool is_refused = change != nullptr
                                 ? !wire::changes_identity(change->action)
                                 : body.is<wire::StartVolumeOperation, wire::StepVolumeOperation>();
-    if (is_refused) answer(missing_module_error(FeatureId::volumes));
+    if (is_refused) answer(error_);
     return is_refused;
   }
 
   void prepare(const wire::StartExec&, std::function<void(Result<TaskEntry>)> on_ready) override {
-    on_ready(missing_module_error(FeatureId::volumes));
+    on_ready(error_);
   }
 
   void on_close(runtime::SessionId) override {}
+
+ private:
+  const Error error_;
 };
 
 }  // namespace
@@ -90,11 +100,13 @@ Error missing_module_error(FeatureId feature) {
 }
 
 Result<void> check_option_modules(const AgentOptions& options, const AgentModules& modules) {
-  if (!modules.images && configures_images(options)) return missing_module_error(FeatureId::images);
+  if (!modules.images && configures_images(options))
+    return missing_feature_error("an option for images or registries is set, but this agent",
+                                 FeatureId::images);
   if (!modules.volumes && !options.csi_plugins.empty())
-    return missing_module_error(FeatureId::volumes);
+    return missing_feature_error("`csi_plugins` is set, but this agent", FeatureId::volumes);
   if (!modules.network && configures_task_network(options.network))
-    return missing_module_error(FeatureId::network);
+    return missing_feature_error("`network` is set, but this agent", FeatureId::network);
   return {};
 }
 
@@ -111,6 +123,15 @@ void mark_missing_modules(std::vector<AgentFeature>& features, const AgentModule
     if (const auto missing = missing_module_of(feature.name, modules))
       feature.missing = missing_module_error(*missing).context;
   }
+  if (!modules.volumes)
+    features.push_back({feature_volume_copies, missing_module_error(FeatureId::volumes).context});
+}
+
+bool needs_network_module(const Bytes& task_spec) {
+  const auto spec = wire::decode_task_spec(task_spec.view());
+  return spec && std::ranges::any_of(needs_of(spec->settings), [](const std::string& need) {
+           return missing_module_of(need, {}) == FeatureId::network;
+         });
 }
 
 void warn_of_unmanaged_data(const std::string& directory, const AgentModules& modules,
@@ -132,8 +153,8 @@ void warn_of_unmanaged_data(const std::string& directory, const AgentModules& mo
     warn(FeatureId::network);
 }
 
-std::unique_ptr<VolumeRequests> refuse_volume_requests() {
-  return std::make_unique<RefusedVolumeRequests>();
+std::unique_ptr<VolumeRequests> refuse_volume_requests(const AgentId& self) {
+  return std::make_unique<RefusedVolumeRequests>(self);
 }
 
 }  // namespace cluster::agentlib

@@ -24,9 +24,11 @@ Result<void> check_task_modules(const TaskSettings&, const AgentModules&);
 // Marks the features of missing modules as missing.
 void mark_missing_modules(std::vector<AgentFeature>&, const AgentModules&);
 
+bool needs_network_module(const Bytes& task_spec);
+
 // Logs one warning for each missing module whose data is in the agent's directory.
 void warn_of_unmanaged_data(const std::string& directory, const AgentModules&, const Logger&);
 
-std::unique_ptr<VolumeRequests> refuse_volume_requests();
+std::unique_ptr<VolumeRequests> refuse_volume_requests(const AgentId& self);
 
 }  // namespace cluster::agentlib

@@ -5,6 +5,8 @@
 
 namespace cluster::operators {
 
+inline constexpr const char* backup_schedule_document = "settings/master-backups";
+
 inline Error no_backup_schedule() {
   return {Errc::not_found,
           "no backups are scheduled; `cluster backup-schedule set PLACE` schedules them"};

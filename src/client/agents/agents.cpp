@@ -127,8 +127,9 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
   const wire::GetServices query{.volumes = true};
   const auto services = co_await call.ask<wire::ServiceRows>(query);
   // Not every operator of machines may see services.
-  if (!services && !is_feature_missing(services.error()) &&
-      (services.error().code != Errc::permission || is_evacuated(status.agent)))
+  if (!services &&
+      ((services.error().code != Errc::permission && !is_feature_unused(services.error())) ||
+       is_evacuated(status.agent)))
     co_return services.error();
   if (services) status.moving_service = service_that_leaves(*services, status.agent);
   if (services && services->leaving.contains(status.agent.id.value()))

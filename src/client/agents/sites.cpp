@@ -181,7 +181,7 @@ Result<std::vector<AgentInfo>> change_site(const Call& scoped, const std::string
   auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
   if (!agents) return agents.error();
   auto pools = list_pools(call, std::string()).get();
-  if (!pools && is_feature_missing(pools.error())) pools = std::vector<PoolInfo>();
+  if (!pools && is_feature_unused(pools.error())) pools = std::vector<PoolInfo>();
   if (!pools) return pools.error();
   Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
   if (site.agents.empty() && site.pools.empty())

@@ -12,4 +12,14 @@ inline bool is_feature_missing(const Error& error) {
   return error.reason == reasons::library_missing;
 }
 
+// True if the leader also says that the cluster has no object of that feature.
+inline bool is_feature_unused(const Error& error) {
+  return is_feature_missing(error) && error.reason.value("in_use") == "false";
+}
+
+// True if it says that there are such objects. A name may then belong to one of them.
+inline bool is_feature_unmanaged(const Error& error) {
+  return is_feature_missing(error) && error.reason.value("in_use") == "true";
+}
+
 }  // namespace cluster::calls

@@ -15,7 +15,6 @@
 #include "client/jobs/job_finder.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/lookups/ingress_routes.hpp"
-#include "client/lookups/missing_feature.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/project_names.hpp"
 
@@ -96,8 +95,8 @@ Op<operators::ReachFacts> find_reach(Call call, std::string name) {
   if (!instances) co_return std::move(instances).error();
   facts.instances = std::move(instances->rows);
   auto routes = co_await list_ingress_routes(call, name);
-  if (!routes && !is_feature_missing(routes.error())) co_return std::move(routes).error();
-  if (routes) facts.routes = *std::move(routes);
+  if (!routes) co_return std::move(routes).error();
+  facts.routes = *std::move(routes);
   if (facts.network.mode != NetworkMode::cluster) co_return facts;
   const std::string own(project_of_name(name).empty() ? default_project : project_of_name(name));
   const auto project = co_await get_project(call, own);

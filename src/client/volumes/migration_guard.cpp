@@ -2,6 +2,7 @@
 
 #include "api/wire/migration_messages.hpp"
 #include "base/reasons/reasons.hpp"
+#include "client/lookups/missing_feature.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {
@@ -9,6 +10,7 @@ namespace {
 
 Result<ProjectGate> read_project_gate(const Call& call, const std::string& project) {
   const auto found = call.ask<wire::MigrationRows>(wire::GetMigrations{project}).get();
+  if (!found && is_feature_unused(found.error())) return ProjectGate::open;
   if (!found) return found.error();
   return found->rows.empty() ? ProjectGate::open : gate_of(found->rows.front().record);
 }

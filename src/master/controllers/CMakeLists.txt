@@ -1,7 +1,7 @@
-add_subdirectory(services)
-add_subdirectory(schedules)
+# The optional features. Each has a library master_FEATURE.
+foreach(folder services schedules images backups volume_backups pki pools teams migration)
+  add_subdirectory(${folder})
+endforeach()
 add_subdirectory(notices)
-add_subdirectory(pools)
-add_subdirectory(pki)
-# The list of controllers, and all folders without a target of their own.
-cluster_layer(controllers COLD LINK cluster_services cluster_schedules cluster_notices cluster_pools cluster_pki NEEDS fmt json)
+# The other controllers of the core.
+cluster_layer(controllers COLD LINK cluster_notices cluster_jobs NEEDS fmt json)

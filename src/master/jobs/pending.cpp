@@ -381,6 +381,7 @@ Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::stri
     }
   }
   if (absent) away = "agent " + absent.value() + " is not connected";
+  if (!fits && !paused.empty() && !unmet.empty()) return paused + "; " + unmet;
   if (!fits && !paused.empty()) return "no agent in service is large enough: " + paused;
   if (largest == nullptr) return reasons::no_agents();
   if (!fits && absent) return unavailable(absent) + " is not connected";

@@ -14,12 +14,15 @@
 namespace cluster::operators {
 namespace {
 
-RequestNeeds declared_needs(const Request& request, const ClusterState& state) {
+RequestNeeds declared_needs(const Request& request, const ClusterState& state,
+                            const RequestTable& table) {
   using Scope = wire::RequestPermission::Scope;
-  const RequestKind kind = request_kind_of(request.body);
+  const RequestKind kind = request_kind_of(request.body, table);
   if (kind.needs != nullptr) return kind.needs({request, state});
   // Masters reject these.
-  if (kind.answered_by == AnsweredBy::agent || kind.answered_by == AnsweredBy::nobody) return {};
+  if (kind.missing || kind.answered_by == AnsweredBy::agent ||
+      kind.answered_by == AnsweredBy::nobody)
+    return {};
   const wire::RequestPermission permission = wire::describe_request(request.body).permission;
   std::string what(permission.action.empty() ? wire::message_name(request.body)
                                              : permission.action);
@@ -32,15 +35,17 @@ RequestNeeds declared_needs(const Request& request, const ClusterState& state) {
 
 }  // namespace
 
-RequestNeeds needs_of(const Request& request, const ClusterState& state) {
-  RequestNeeds all = declared_needs(request, state);
-  add_reference_needs(all, request.body, state);
+RequestNeeds needs_of(const Request& request, const ClusterState& state,
+                      const RequestTable& table) {
+  RequestNeeds all = declared_needs(request, state, table);
+  add_reference_needs(all, request.body, state, table);
   add_project_needs(all, state);
-  add_host_needs(all, request.body, state);
+  add_host_needs(all, request.body, state, table);
   return all;
 }
 
-Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& state) {
+Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& state,
+                   const RequestTable& table) {
   if (!caller) return std::move(caller).error();
   const auto token = registry::parse_token(request.caller.token);
   if (token && !caller->is_trusted) {
@@ -52,18 +57,18 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   request.caller = *std::move(caller);
   if (const auto receipt = receipt_of(request, request.caller))
     request.fingerprint = receipt->request;
-  if (const auto complete = request_kind_of(request.body).complete) complete(request, state);
+  if (const auto complete = request_kind_of(request.body, table).complete) complete(request, state);
   request.was_admitted = true;
   const registry::AccessControl access(state);
   if (request.caller.is_trusted || (!access.is_enforced() && !request.caller.workload)) return {};
 
-  const RequestNeeds all = needs_of(request, state);
+  const RequestNeeds all = needs_of(request, state, table);
   for (const registry::AccessNeed& need : all.needs) {
     const reasons::Statement refusal = access.denial(request.caller, need.right, need.object);
     if (refusal.empty()) continue;
     Error denial = (need.cause + refusal).as(Errc::permission);
     // No grant would help then.
-    if (const std::string problem = problem_of_given_role(request, state); !problem.empty())
+    if (const std::string problem = problem_of_given_role(request, state, table); !problem.empty())
       denial.context = reasons::without_advice(denial.context) + "; " + problem;
     return denial;
   }

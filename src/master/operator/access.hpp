@@ -31,11 +31,13 @@ inline RequestNeeds needs_some(std::string what, Right right) {
 }
 
 // `request.caller` must have been identified.
-RequestNeeds needs_of(const Request& request, const ClusterState&);
+RequestNeeds needs_of(const Request& request, const ClusterState&,
+                      const RequestTable& = complete_requests());
 
 // Checks whether the sender of the request may do this. `caller` says who it is (`identify`); it
 // replaces what the request said. Fails with `permission`; the error names the missing right.
-Result<void> admit(Request&, Result<Caller> caller, const ClusterState&);
+Result<void> admit(Request&, Result<Caller> caller, const ClusterState&,
+                   const RequestTable& = complete_requests());
 
 // People may make tokens for themselves that last this long, without the right `permissions`.
 inline constexpr Duration own_token_lifetime_max = std::chrono::hours(24 * 30);

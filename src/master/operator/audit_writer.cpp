@@ -35,11 +35,12 @@ void AuditWriter::done(const Request& request, const std::string& failure,
 void AuditWriter::write(const Request& request, std::string refused, const std::string& what) {
   // Masters of earlier versions do not know the command.
   if (state_.format() < registry::format_of_refusals) return;
-  const RecordRefusal command{.row = {.at = host_.wall_now(),
-                                      .who = request.who,
-                                      .what = what.empty() ? needs_of(request, state_).what : what,
-                                      .from = request.caller.from,
-                                      .refused = std::move(refused)}};
+  const RecordRefusal command{
+      .row = {.at = host_.wall_now(),
+              .who = request.who,
+              .what = what.empty() ? needs_of(request, state_, table_).what : what,
+              .from = request.caller.from,
+              .refused = std::move(refused)}};
   log_.append(encode(ClusterCommand(command))).then([](const Result<Position>&) {});
 }
 

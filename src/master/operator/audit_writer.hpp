@@ -15,8 +15,8 @@ namespace cluster::operators {
 // Used only on the node thread. Works on every master, whether it leads or not.
 class AuditWriter {
  public:
-  AuditWriter(runtime::Host& host, Log& log, const ClusterState& state)
-      : host_(host), log_(log), state_(state) {}
+  AuditWriter(runtime::Host& host, Log& log, const ClusterState& state, const RequestTable& table)
+      : host_(host), log_(log), state_(state), table_(table) {}
 
   // Records a refused request, unless its user had many just now: whoever is refused must not be
   // able to fill the log. `what` replaces the description of the request's body.
@@ -30,6 +30,7 @@ class AuditWriter {
   runtime::Host& host_;
   Log& log_;
   const ClusterState& state_;
+  const RequestTable& table_;
   // Each refusal moves its user's time ahead, and is recorded unless that is far in the future.
   std::map<std::string, Time> busy_until_;
 };

@@ -50,9 +50,10 @@ void apply_confinement(JobSpec& job, const Request& request, const ClusterState&
   job.host_network_stages.clear();
 }
 
-void add_host_needs(RequestNeeds& all, const wire::AdminBody& body, const ClusterState& state) {
+void add_host_needs(RequestNeeds& all, const wire::AdminBody& body, const ClusterState& state,
+                    const RequestTable& table) {
   if (!registry::enforces_host_privileges(state.tables())) return;
-  for_each_started_job(body, state, [&](const StartedJob& started) {
+  for_each_started_job(body, state, table, [&](const StartedJob& started) {
     const std::vector<std::string> privileges = host_privileges_of(started.job);
     if (privileges.empty()) return;
     all.needs.push_back(

@@ -12,6 +12,7 @@ namespace cluster::operators {
 void apply_confinement(JobSpec&, const Request&, const ClusterState&);
 
 // Adds the right `host` if the request starts tasks that have host privileges.
-void add_host_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&);
+void add_host_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&,
+                    const RequestTable&);
 
 }  // namespace cluster::operators

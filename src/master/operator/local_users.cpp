@@ -3,7 +3,7 @@
 #include <sstream>
 
 #include "api/model/session_tokens.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 #include "master/operator/requests/call.hpp"
 
 namespace cluster::operators {

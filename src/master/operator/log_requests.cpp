@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/wire/file_messages.hpp"
-#include "master/controllers/backups/backup_schedule.hpp"
+#include "master/authority/secrets_keys.hpp"
 #include "registry/digests/digest_watch.hpp"
 #include "replog/open.hpp"
 

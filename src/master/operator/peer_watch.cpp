@@ -54,6 +54,12 @@ bool PeerWatch::is_reachable(NodeId id) const {
   return peer != peers_.end() && peer->second.answered > host_.now() - 3 * interval_;
 }
 
+const wire::MasterStatus* PeerWatch::status_of(NodeId id) const {
+  const auto peer = peers_.find(id);
+  const bool is_known = peer != peers_.end() && peer->second.status && is_reachable(id);
+  return is_known ? &*peer->second.status : nullptr;
+}
+
 std::optional<CertificateExpiry> PeerWatch::certificate_of(NodeId id) const {
   if (id == self_) return host_.transport().certificate_expiry(host_.wall_now());
   const auto peer = peers_.find(id);
@@ -102,6 +108,7 @@ void PeerWatch::on_message(runtime::SessionId session, Bytes bytes) {
   for (const wire::MasterRow& member : status->members) {
     if (member.id == status->self) peer->certificate = member.certificate;
   }
+  peer->status = *status;
   set_http(*peer, std::move(status->http));
 }
 
@@ -110,6 +117,7 @@ void PeerWatch::on_close(runtime::SessionId session, const Error&) {
   if (!peer) return;
   peer->session = runtime::SessionId();
   peer->open = false;
+  peer->status.reset();
   set_http(*peer, "");
 }
 

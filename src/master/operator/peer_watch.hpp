@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "api/wire/member_messages.hpp"
 #include "cluster/client/certificate_expiry.hpp"
 #include "cluster/log.hpp"
 #include "runtime/host.hpp"
@@ -30,6 +31,8 @@ class PeerWatch final : private runtime::SessionHandler {
   // True if the member responded within the last three intervals; always true for `self`.
   bool is_reachable(NodeId) const;
 
+  // Returns the last status of another member that is connected and reachable, or null.
+  const wire::MasterStatus* status_of(NodeId) const;
   // Returns what a member has last reported, or the certificate of this master.
   std::optional<CertificateExpiry> certificate_of(NodeId) const;
   // Returns where another member serves HTTP, or "" if it does not, or is not connected.
@@ -45,6 +48,7 @@ class PeerWatch final : private runtime::SessionHandler {
     Time answered = Time::min();
     std::string http{};  // Empty while the session is closed.
     std::optional<CertificateExpiry> certificate{};
+    std::optional<wire::MasterStatus> status{};  // None while the session is closed.
   };
 
   void on_open(runtime::SessionId, const Endpoint& peer) override;

@@ -21,9 +21,10 @@ struct WantedPorts {
   std::vector<std::uint16_t> routed;  // Ingresses open these.
 };
 
-WantedPorts ports_to_open(const Request& request, const ClusterState& state) {
+WantedPorts ports_to_open(const Request& request, const ClusterState& state,
+                          const RequestTable& table) {
   WantedPorts ports;
-  for_each_started_job(request.body, state, [&](const StartedJob& started) {
+  for_each_started_job(request.body, state, table, [&](const StartedJob& started) {
     using enum StartedJob::Origin;
     if (started.origin != given && started.origin != restored) return;
     for (const StageSpec& stage : started.job.stages) {
@@ -70,8 +71,9 @@ Error reserved_port_error(const std::string& subject, std::uint16_t port, const 
 }  // namespace
 
 Result<void> check_published_ports(const Request& request, const ClusterState& state,
-                                   const std::function<OwnListeners()>& listeners) {
-  const WantedPorts ports = ports_to_open(request, state);
+                                   const std::function<OwnListeners()>& listeners,
+                                   const RequestTable& table) {
+  const WantedPorts ports = ports_to_open(request, state, table);
   if (ports.published.empty() && ports.routed.empty()) return {};
   const OwnListeners own = listeners();
   for (const std::uint16_t port : ports.routed) {

@@ -24,6 +24,7 @@ struct OwnListeners {
 // Fails with `invalid_argument` for a reserved port, and with `permission` for a privileged one
 // that the identified caller may not publish.
 Result<void> check_published_ports(const Request&, const ClusterState&,
-                                   const std::function<OwnListeners()>& listeners);
+                                   const std::function<OwnListeners()>& listeners,
+                                   const RequestTable& = complete_requests());
 
 }  // namespace cluster::operators

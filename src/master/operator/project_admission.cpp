@@ -87,9 +87,10 @@ void complete_job(JobSpec& job, const Request& request, const ClusterState& stat
   apply_confinement(job, request, state);
 }
 
-std::string problem_of_given_role(const Request& request, const ClusterState& state) {
+std::string problem_of_given_role(const Request& request, const ClusterState& state,
+                                  const RequestTable& table) {
   std::string problem;
-  for_each_started_job(request.body, state, [&](const StartedJob& started) {
+  for_each_started_job(request.body, state, table, [&](const StartedJob& started) {
     const std::string project(project_of_name(started.name));
     const std::string role = role_of_project(state, project);
     const AccessObject own{.role = role, .job = started.name, .is_job = true};
@@ -118,12 +119,13 @@ void add_project_needs(RequestNeeds& all, const ClusterState& state) {
   all.needs.insert(all.needs.end(), more.begin(), more.end());
 }
 
-Result<void> check_project(const wire::AdminBody& body, const ClusterState& state) {
+Result<void> check_project(const wire::AdminBody& body, const ClusterState& state,
+                           const RequestTable& table) {
   if (auto open = check_project_gate(body, state); !open) return open;
   const wire::RequestEffect effect = wire::describe_request(body).effect;
   if (effect.change == wire::ProjectEffect::none) return {};
   Result<void> fits;
-  for_each_started_job(body, state, [&](const StartedJob& started) {
+  for_each_started_job(body, state, table, [&](const StartedJob& started) {
     using enum StartedJob::Origin;
     if (fits && (started.origin == given || started.origin == retried))
       fits = check_job(state, started.job, started.name);

@@ -38,10 +38,10 @@ void add_references_of(RequestNeeds& all, const StartedJob& started, const Clust
 
 }  // namespace
 
-void add_reference_needs(RequestNeeds& all, const wire::AdminBody& body,
-                         const ClusterState& state) {
+void add_reference_needs(RequestNeeds& all, const wire::AdminBody& body, const ClusterState& state,
+                         const RequestTable& table) {
   if (!registry::enforces_host_privileges(state.tables())) return;
-  for_each_started_job(body, state, [&](const StartedJob& started) {
+  for_each_started_job(body, state, table, [&](const StartedJob& started) {
     if (started.origin == StartedJob::Origin::given) add_references_of(all, started, state);
   });
 }

@@ -8,6 +8,7 @@ namespace cluster::operators {
 
 // Requires `view` for such services, unless their project allows connections from the job's. It
 // does so only while host privileges are enforced, so an upgrade rejects no existing job file.
-void add_reference_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&);
+void add_reference_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&,
+                         const RequestTable&);
 
 }  // namespace cluster::operators

@@ -15,6 +15,11 @@
 
 namespace cluster::operators {
 
+struct RequestTable;
+// Returns the handlers of all features. Only cluster::operator defines it, so the core's code must
+// pass the table of its own master.
+const RequestTable& complete_requests();
+
 struct Request {
   wire::AdminBody body;
   std::string who;         // The user, for the audit trail.

@@ -9,10 +9,10 @@
 #include "api/model/format.hpp"
 #include "api/pki/signer.hpp"
 #include "base/metrics/metrics.hpp"
-#include "master/controllers/images/image_resolver.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
+#include "master/control/controller_roles.hpp"
 #include "master/operator/access.hpp"
-#include "master/operator/authority_checks.hpp"
+#include "master/operator/features/composition.hpp"
 #include "master/operator/port_admission.hpp"
 #include "master/operator/queries/state_metrics.hpp"
 #include "master/operator/queries/visible_counts.hpp"
@@ -93,7 +93,7 @@ Reply checked_after_wait(runtime::Host& host, const ServiceParts& parts,
     if (caller && registry::AccessControl(state).rights_of(*caller).has_same_grants(before))
       return reply(std::move(news));
     Request again = request;
-    const auto admitted = admit(again, caller, state);
+    const auto admitted = admit(again, caller, state, parts.features.requests);
     reply(admitted ? std::move(news) : wire::Failure{admitted.error()});
   });
   return [&host, reply, conclude](wire::AdminBody response) {
@@ -108,11 +108,13 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
                  ServiceOptions options)
     : host_(host),
       parts_(std::move(parts)),
+      table_(parts_.features.requests),
       options_(std::move(options)),
       gate_(host, parts_.log),
       log_requests_(parts_.log, parts_.registry, parts_.read_state),
-      audit_(host, parts_.log, parts_.registry.state()),
+      audit_(host, parts_.log, parts_.registry.state(), table_),
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
+      handover_(host, parts_.log, parts_.master, parts_.registry.state(), peers_, table_.missing),
       changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),
       instances_(host, parts_.registry, parts_.master),
       listener_(
@@ -144,8 +146,9 @@ void Service::lead(bool leading) {
     last->stop(parts_.master.leader());
   }
   if (leading) {
-    requests_ = std::make_unique<Requests>(parts_.registry.state(), options_.limits, parts_.secrets,
-                                           [&host = host_] { return host.random_seed(); });
+    requests_ = std::make_unique<Requests>(
+        parts_.registry.state(), options_.limits, parts_.secrets,
+        [&host = host_] { return host.random_seed(); }, table_);
   } else {
     for (const auto& read : std::exchange(readers_, {})) read(nullptr);
   }
@@ -168,50 +171,53 @@ void Service::handle(Request request, Reply reply) {
     return reply(status_for(request.caller));
   }
   const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
-  const AnsweredBy part = request_kind_of(body).answered_by;
+  const AnsweredBy part = request_kind_of(body, table_).answered_by;
   const bool is_about_log = part == AnsweredBy::log || part == AnsweredBy::audited_log;
   if (is_about_keys || is_about_log || body.is<wire::GetMetrics>()) {
     return answer_after_catch_up(std::move(request), std::move(reply));
   }
-  parts_.master.act(lifeline_.guard(
-      [this, request = std::move(request), reply = std::move(reply)](
-          master::Timestamp at, master::Core* core, master::Effects& effects) mutable {
-        if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
-        const Caller sender = request.caller;
-        const auto caller = parts_.master.identify(sender);
-        if (caller && requests_->replay(request, *caller, reply)) return;
-        const auto admitted = admit(request, caller, parts_.registry.state());
-        if (!admitted) return refuse(request, admitted.error(), reply);
-        if (auto fits = check_own_certificates(host_, request.body); !fits)
-          return reply(wire::Failure{fits.error()});
-        const auto ports = check_published_ports(request, parts_.registry.state(), [this] {
-          return OwnListeners{
-              .masters = master_listeners(*this, parts_.master.members(),
-                                          apis_ ? apis_() : std::vector<wire::ApiListener>()),
-              .ingress_ports = instances_.ingresses().reserved_ports(host_.now())};
-        });
-        if (!ports && ports.error().code == Errc::permission)
-          return refuse(request, ports.error(), reply);
-        if (!ports) return reply(wire::Failure{ports.error()});
-        if (auto* images = parts_.images(); images != nullptr && images->is_needed(request.body)) {
-          request.caller = sender;  // The request is admitted again after the wait.
-          return images->resolve(
-              request.body, *core,
-              lifeline_.guard([this, request, reply](wire::AdminBody resolved) mutable {
-                request.body = std::move(resolved);
-                handle(std::move(request), reply);
-              }));
-        }
-        reply = checked_after_wait(host_, parts_, lifeline_, sender, request, std::move(reply));
-        if (request.body.is<wire::GetChanges>()) {
-          return changes_.on(std::move(request), std::move(reply));
-        }
-        if (request.body.is<wire::GetInstances>()) {
-          return instances_.on(std::move(request), std::move(reply));
-        }
-        requests_->on(at, *core, request, reply, effects);
-        answer_queries();
-      }));
+  parts_.master.act(lifeline_.guard([this, request = std::move(request), reply = std::move(reply)](
+                                        master::Timestamp at, master::Core* core,
+                                        master::Effects& effects) mutable {
+    if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
+    if (handover_.is_expected()) return reply(wire::AdminRedirect{});
+    const Caller sender = request.caller;
+    const auto caller = parts_.master.identify(sender);
+    if (caller && requests_->replay(request, *caller, reply)) return;
+    const auto admitted = admit(request, caller, parts_.registry.state(), table_);
+    if (!admitted) return refuse(request, admitted.error(), reply);
+    if (const auto check = parts_.features.check_certificates) {
+      if (auto fits = check(host_, request.body); !fits) return reply(wire::Failure{fits.error()});
+    }
+    const auto listeners = [this] {
+      return OwnListeners{
+          .masters = master_listeners(*this, parts_.master.members(),
+                                      apis_ ? apis_() : std::vector<wire::ApiListener>()),
+          .ingress_ports = instances_.ingresses().reserved_ports(host_.now())};
+    };
+    const auto ports = check_published_ports(request, parts_.registry.state(), listeners, table_);
+    if (!ports && ports.error().code == Errc::permission)
+      return refuse(request, ports.error(), reply);
+    if (!ports) return reply(wire::Failure{ports.error()});
+    if (auto* images = parts_.images(); images != nullptr && images->is_needed(request.body)) {
+      request.caller = sender;  // The request is admitted again after the wait.
+      return images->resolve(
+          request.body, *core,
+          lifeline_.guard([this, request, reply](wire::AdminBody resolved) mutable {
+            request.body = std::move(resolved);
+            handle(std::move(request), reply);
+          }));
+    }
+    reply = checked_after_wait(host_, parts_, lifeline_, sender, request, std::move(reply));
+    if (request.body.is<wire::GetChanges>()) {
+      return changes_.on(std::move(request), std::move(reply));
+    }
+    if (request.body.is<wire::GetInstances>()) {
+      return instances_.on(std::move(request), std::move(reply));
+    }
+    requests_->on(at, *core, request, reply, effects);
+    answer_queries();
+  }));
 }
 
 void Service::answer_after_catch_up(Request request, Reply reply) {
@@ -236,7 +242,7 @@ void Service::answer_after_catch_up(Request request, Reply reply) {
 void Service::answer_here(Request request, Reply reply, bool is_current) {
   const Caller sender = request.caller;
   const auto admitted =
-      admit(request, parts_.master.identify(request.caller), parts_.registry.state());
+      admit(request, parts_.master.identify(request.caller), parts_.registry.state(), table_);
   if (!admitted) {
     if (is_current) return refuse(request, admitted.error(), reply);
     request.caller = sender;  // Its token is examined again.
@@ -257,7 +263,7 @@ void Service::answer_here(Request request, Reply reply, bool is_current) {
       reply(result ? *std::move(result) : wire::Failure{std::move(result).error()});
     });
   }
-  if (request_kind_of(body).answered_by != AnsweredBy::audited_log) {
+  if (request_kind_of(body, table_).answered_by != AnsweredBy::audited_log) {
     log_requests_.on(body, reply);
     return;
   }
@@ -309,9 +315,11 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
   status.knows_await_reader = true;
   status.has_receipts = state.format() >= registry::format_of_receipts;
   status.is_https = is_https_;
+  status.missing_features = handover_.missing();
   if (apis_) status.apis = apis_();
   if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {
     status.missing_keys = missing_keys_of(state, std::to_address(parts_.secrets));
+    status.needed_features = handover_.needed();
   }
   const std::vector<Peer>& members = parts_.master.members();
   peers_.watch(members);
@@ -331,28 +339,30 @@ bool Service::has_readers() const {
 void Service::answer_queries() {
   set_alarm();
   if (is_answering_ || !requests_ || !has_readers()) return;
-  parts_.master.act(lifeline_.guard([this](master::Timestamp at, master::Core* core,
-                                           master::Effects&) {
-    if (is_answering_ || !core || !requests_ || !has_readers()) return;
-    is_answering_ = true;
-    std::vector<Query> queries = requests_->take_queries();
-    View view = view_for(queries, at, *core);
-    detail_ = ViewDetail::basic;
-    auto done = lifeline_.guard([this] {
-      is_answering_ = false;
-      answer_queries();
-    });
-    thread_.run([&host = host_, queries = std::move(queries), readers = std::exchange(readers_, {}),
-                 view = std::move(view), done = std::move(done)]() mutable {
-      for (const Query& query : queries) query.reply(answer(query.body, view, query.rights));
-      for (const auto& read : readers) read(&view);
-      // This may free much memory, for which the node thread need not wait.
-      queries.clear();
-      readers.clear();
-      view = View();
-      host.post(std::move(done));
-    });
-  }));
+  parts_.master.act(
+      lifeline_.guard([this](master::Timestamp at, master::Core* core, master::Effects&) {
+        if (is_answering_ || !core || !requests_ || !has_readers()) return;
+        is_answering_ = true;
+        std::vector<Query> queries = requests_->take_queries();
+        View view = view_for(queries, at, *core);
+        detail_ = ViewDetail::basic;
+        auto done = lifeline_.guard([this] {
+          is_answering_ = false;
+          answer_queries();
+        });
+        thread_.run([&host = host_, &table = table_, queries = std::move(queries),
+                     readers = std::exchange(readers_, {}), view = std::move(view),
+                     done = std::move(done)]() mutable {
+          for (const Query& query : queries)
+            query.reply(answer(query.body, view, query.rights, table));
+          for (const auto& read : readers) read(&view);
+          // This may free much memory, for which the node thread need not wait.
+          queries.clear();
+          readers.clear();
+          view = View();
+          host.post(std::move(done));
+        });
+      }));
 }
 
 View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,

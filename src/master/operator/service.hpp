@@ -27,6 +27,7 @@
 #include "master/operator/catch_up_gate.hpp"
 #include "master/operator/changes/changes.hpp"
 #include "master/operator/changes/instances.hpp"
+#include "master/operator/features/feature_handover.hpp"
 #include "master/operator/log_requests.hpp"
 #include "master/operator/peer_watch.hpp"
 #include "master/operator/queries/queries.hpp"
@@ -40,12 +41,13 @@ namespace cluster::registry {
 class KeyService;
 }
 
-namespace cluster::services {
-class ImageResolver;
+namespace cluster::master {
+class RequestResolver;
 }
 
 namespace cluster::operators {
 
+struct Composition;
 class Requests;
 struct Query;
 
@@ -54,6 +56,7 @@ struct ServiceParts {
   Log& log;
   registry::RegistryDriver& registry;
   master::MasterDriver& master;
+  const Composition& features;
   registry::KeyService* keys = nullptr;  // Null: requests about users' keys fail.
   // See `LogRequests`.
   LogRequests::ReadState read_state = {};
@@ -65,7 +68,7 @@ struct ServiceParts {
   std::function<Metrics()> metrics = {};         // Returns the metrics of the process.
   std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
   // Returns null if deployments do not wait for the digests of their images.
-  std::function<services::ImageResolver*()> images = [] { return nullptr; };
+  std::function<master::RequestResolver*()> images = [] { return nullptr; };
 };
 
 struct ServiceOptions {
@@ -129,6 +132,9 @@ class Service {
   // if this number or the log's position has changed.
   std::uint64_t live_changes() const { return changes_.live_changes(); }
 
+  // Returns the features that stored objects use and this master lacks.
+  std::vector<std::string> needed_features() const { return handover_.needed(); }
+
   // Adds the sessions and requests of tools to the master's metrics.
   void add_to(Metrics& of_master) const;
 
@@ -148,12 +154,14 @@ class Service {
 
   runtime::Host& host_;
   const ServiceParts parts_;
+  const RequestTable& table_;
   const ServiceOptions options_;
   CatchUpGate gate_;
   LogRequests log_requests_;
   AuditWriter audit_;
   std::uint64_t denied_ = 0;  // Requests whose senders lacked a right.
   PeerWatch peers_;
+  FeatureHandover handover_;
   Changes changes_;
   Instances instances_;
   std::string http_;

@@ -30,7 +30,8 @@ struct StartedJob {
 using OnStartedJob = std::function<void(const StartedJob&)>;
 
 // Calls the function that the request's handler has passed to `starts`.
-void for_each_started_job(const wire::AdminBody&, const ClusterState&, const OnStartedJob&);
+void for_each_started_job(const wire::AdminBody&, const ClusterState&, const RequestTable&,
+                          const OnStartedJob&);
 
 // Fills in a job's role, submitter, default resources and confinement. It may be repeated.
 void complete_job(JobSpec&, const Request&, const ClusterState&);

@@ -1,1 +1,1 @@
-cluster_layer(planner COLD LINK cluster_jobs cluster_services)
+cluster_layer(explanation COLD LINK cluster_service_rules)

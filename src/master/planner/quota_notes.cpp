@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/task/spec_rules.hpp"
-#include "master/controllers/services/instances.hpp"
-#include "master/controllers/services/rollout.hpp"
+#include "master/service_rules/instances.hpp"
+#include "master/service_rules/rollout.hpp"
 #include "master/state/disk_quota.hpp"
 
 namespace cluster::planner {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "master/controllers/services/changes.hpp"
+#include "master/service_rules/changes.hpp"
 
 namespace cluster::sim {
 

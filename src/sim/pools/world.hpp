@@ -16,7 +16,7 @@
 
 #include "base/random.hpp"
 #include "master/controllers/pools/core.hpp"
-#include "master/planner/simulation.hpp"
+#include "master/controllers/services/plans/simulation.hpp"
 
 namespace cluster::sim {
 

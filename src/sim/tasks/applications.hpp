@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "master/controllers/services/changes.hpp"
+#include "master/service_rules/changes.hpp"
 #include "sim/tasks/service_workload.hpp"
 #include "sim/volumes/disks.hpp"
 

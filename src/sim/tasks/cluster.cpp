@@ -5,8 +5,8 @@
 
 #include "api/model/format.hpp"
 #include "base/check.hpp"
-#include "master/controllers/list.hpp"
 #include "master/invariants.hpp"
+#include "master/operator/features/composition.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::sim {
@@ -131,7 +131,7 @@ void TaskCluster::start(SimMaster& master) {
   });
   master.controllers = std::make_unique<master::ControllerHost>(
       master::ControllerParts{host, *master.log, *master.registry, *master.driver},
-      surroundings_of(master), master::all_controllers());
+      surroundings_of(master), operators::complete_composition().controllers());
   master.driver->on_leading([this, &master](bool is_leading) { lead(master, is_leading); });
 }
 

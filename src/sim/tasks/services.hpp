@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "master/controllers/services/changes.hpp"
+#include "master/service_rules/changes.hpp"
 #include "sim/coverage.hpp"
 #include "sim/tasks/service_workload.hpp"
 

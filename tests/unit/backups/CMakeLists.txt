@@ -1,1 +1,1 @@
-cluster_test(unit_backups SOURCES *.cpp LINK cluster::backups cluster::planner cluster_controllers)
+cluster_test(unit_backups SOURCES *.cpp LINK cluster::backups cluster::planner cluster_master_volumes)

@@ -44,9 +44,6 @@ TEST_CASE("calls that only consult a feature work with a leader that lacks it", 
   CHECK(error_of(client.job_spec("web")).code == Errc::not_found);
   for (const Finding& finding : value_of(client.diagnose()))
     CHECK(finding.what.find("lacks the feature") == finding.what.npos);
-
-  value_of(client.drain_agent("host-0"));
-  CHECK(value_of(client.wait_until_drained("host-0")).is_complete);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include "adapters/marathon/events.hpp"
 #include "adapters/marathon/pages.hpp"
 #include "api/model/format.hpp"
-#include "master/controllers/services/changes.hpp"
+#include "master/service_rules/changes.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::marathon {

@@ -104,7 +104,8 @@ class Masters {
     options.log.heartbeat_interval = milliseconds(50);
     options.digest_interval = milliseconds(100);
     states_[i] = std::make_unique<registry::RegistryDriver>(runtimes_[i].host(), limits);
-    auto started = node::MasterNode::start(runtimes_[i].host(), *states_[i], options);
+    auto started = node::MasterNode::start(runtimes_[i].host(), *states_[i], options,
+                                           NodeComposition(NodeFeature::all()));
     if (!started) FAIL(started.error().message());
     nodes_[i] = *std::move(started);
     auto said = std::make_shared<std::promise<Error>>();

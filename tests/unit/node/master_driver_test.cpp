@@ -16,6 +16,7 @@
 #include "cluster/node.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/scheduler.hpp"
+#include "master/operator/features/composition.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "node/master_node.hpp"
@@ -133,7 +134,10 @@ class Member {
                                 .ping_interval = milliseconds(200)});
       operators_ = std::make_unique<operators::Service>(
           host_, listener_,
-          operators::ServiceParts{.log = *log, .registry = *registry_, .master = *master_},
+          operators::ServiceParts{.log = *log,
+                                  .registry = *registry_,
+                                  .master = *master_,
+                                  .features = operators::complete_composition()},
           operators::ServiceOptions{.self = self, .cluster = driver_cluster, .version = "test"});
       master_->on_leading([&diary, number](bool leading) { diary.leads(number, leading); });
     });

@@ -76,7 +76,8 @@ class ThreeMasters {
     options.log.election_timeout = std::chrono::seconds(2);
     options.log.heartbeat_interval = std::chrono::milliseconds(50);
     states_[i] = std::make_unique<registry::RegistryDriver>(runtimes_[i].host());
-    auto started = node::MasterNode::start(runtimes_[i].host(), *states_[i], options);
+    auto started = node::MasterNode::start(runtimes_[i].host(), *states_[i], options,
+                                           NodeComposition(NodeFeature::all()));
     if (!started) FAIL(started.error().message());
     nodes_[i] = *std::move(started);
   }

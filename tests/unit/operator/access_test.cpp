@@ -5,7 +5,7 @@
 
 #include "api/model/caller.hpp"
 #include "api/model/group_names.hpp"
-#include "master/operator/queries/demand.hpp"
+#include "master/operator/complete/demand.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/operator/queries/visible_counts.hpp"
 #include "tests/unit/operator/request_table.hpp"

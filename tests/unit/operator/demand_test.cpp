@@ -1,4 +1,4 @@
-#include "master/operator/queries/demand.hpp"
+#include "master/operator/complete/demand.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,6 +1,6 @@
 #include "api/jobfile/spec_diff.hpp"
 #include "cluster/client/listings.hpp"
-#include "master/operator/queries/diff_query.hpp"
+#include "master/controllers/services/requests/diff_query.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/services/world.hpp"
 

@@ -8,7 +8,7 @@
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/base64.hpp"
-#include "master/operator/migration/installation.hpp"
+#include "master/controllers/migration/requests/installation.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"
 #include "tests/catch.hpp"

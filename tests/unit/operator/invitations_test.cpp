@@ -1,7 +1,7 @@
 // Invitations with a scope, while masters of two versions run.
 #include "api/model/format.hpp"
 #include "api/wire/identity_messages.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 
 namespace cluster::operators::test {

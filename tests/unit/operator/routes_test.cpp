@@ -1,7 +1,7 @@
 // Tests who gets the hosts and ports of ingress routes, and what ingresses are told.
 #include "api/model/password_cost.hpp"
-#include "master/controllers/services/route_claims.hpp"
 #include "master/operator/queries/instance_rows.hpp"
+#include "master/service_rules/route_claims.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/services/world.hpp"
 

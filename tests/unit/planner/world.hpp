@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "master/controllers/services/plans/plan.hpp"
+#include "master/controllers/services/plans/simulation.hpp"
 #include "master/planner/explanation.hpp"
-#include "master/planner/plan.hpp"
-#include "master/planner/simulation.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::planner {

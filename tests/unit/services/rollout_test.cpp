@@ -1,4 +1,4 @@
-#include "master/controllers/services/rollout.hpp"
+#include "master/service_rules/rollout.hpp"
 
 #include <algorithm>
 

@@ -19,9 +19,9 @@
 
 #include "base/random.hpp"
 #include "master/controllers/services/core.hpp"
-#include "master/controllers/services/rollout.hpp"
 #include "master/jobs/homes.hpp"
 #include "master/jobs/instance_places.hpp"
+#include "master/service_rules/rollout.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::services {

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "api/calendar/times.hpp"
 #include "base/field_json.hpp"
 #include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -108,13 +106,6 @@ Result<S3Variables> open_s3_credentials(const ClusterState& state, SecretBox* bo
   auto variables = parse_s3_credentials(value->view());
   if (variables) return variables;
   return Error{Errc::invalid_argument, "the secret " + secret + ": " + variables.error().context};
-}
-
-std::vector<std::string> secrets_keys_of(const ClusterState& state) {
-  std::set<std::string> keys;
-  for (const auto& [name, secret] : state.secrets()) keys.insert(secret.value.key);
-  for (const pki::SealedKey& sealed : pki::signing_keys_of(state)) keys.insert(sealed.key);
-  return {keys.begin(), keys.end()};
 }
 
 }  // namespace cluster::operators

@@ -15,8 +15,6 @@
 
 namespace cluster::operators {
 
-inline constexpr const char* backup_schedule_document = "settings/master-backups";
-
 std::string encode_backup_schedule(const BackupSchedule&);
 Result<BackupSchedule> decode_backup_schedule(std::string_view json);
 
@@ -30,9 +28,6 @@ using S3Variables = std::map<std::string, std::string>;
 Result<S3Variables> parse_s3_credentials(std::string_view text);
 // Returns no variables for an empty name. The box may be null.
 Result<S3Variables> open_s3_credentials(const ClusterState&, SecretBox*, const std::string& secret);
-
-// Returns the ids of the keys that encrypt something in this state, sorted.
-std::vector<std::string> secrets_keys_of(const ClusterState&);
 
 }  // namespace cluster::operators
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
+#include "master/authority/secrets_keys.hpp"
 #include "master/controllers/backups/backup_schedule.hpp"
 
 namespace cluster::master {

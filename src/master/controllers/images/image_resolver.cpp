@@ -7,9 +7,9 @@
 #include "api/model/format.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
-#include "master/controllers/services/changes.hpp"
 #include "master/core.hpp"
 #include "master/parts/secrets.hpp"
+#include "master/service_rules/changes.hpp"
 
 namespace cluster::services {
 namespace {

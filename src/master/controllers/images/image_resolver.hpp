@@ -13,21 +13,20 @@
 #include <vector>
 
 #include "api/admin/client.hpp"
-#include "master/control/controller.hpp"
-#include "master/controllers/services/version_images.hpp"
+#include "master/control/controller_roles.hpp"
+#include "master/service_rules/version_images.hpp"
 
 namespace cluster::services {
 
-class ImageResolver final : public master::Controller {
+class ImageResolver final : public master::RequestResolver {
  public:
   explicit ImageResolver(master::ControllerContext&);
   ~ImageResolver() override;
 
   // True if the request deploys, plans or submits a service with images that must be looked up.
-  bool is_needed(const wire::AdminBody&) const;
-  // Calls `done` later with a request for which `is_needed` is false, or with the same request if
-  // the term ends first.
-  void resolve(wire::AdminBody, const master::Core&, std::function<void(wire::AdminBody)> done);
+  bool is_needed(const wire::AdminBody&) const override;
+  void resolve(wire::AdminBody, const master::Core&,
+               std::function<void(wire::AdminBody)> done) override;
 
   void reconcile(const std::string& service, const master::ControllerTurn&) override;
 

@@ -1,1 +1,1 @@
-cluster_layer(notices COLD LINK cluster_services cluster_schedules cluster_master)
+cluster_layer(notices COLD LINK cluster_master cluster_calendar)

@@ -1,1 +1,2 @@
-cluster_layer(pki COLD LINK cluster_master cluster_credentials cluster_admin cluster_forming cluster_net NEEDS fmt json)
+add_subdirectory(requests)
+cluster_layer(pki COLD LINK cluster_master cluster_authority_documents cluster_credentials cluster_admin cluster_forming cluster_net NEEDS fmt json)

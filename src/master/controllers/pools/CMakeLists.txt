@@ -1,1 +1,2 @@
+add_subdirectory(requests)
 cluster_layer(pools COLD LINK cluster_planner cluster_pki)

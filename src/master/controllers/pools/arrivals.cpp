@@ -12,8 +12,8 @@
 #include "api/wire/spec_codec.hpp"
 #include "base/text/base64.hpp"
 #include "cluster/project_names.hpp"
-#include "master/controllers/services/changes.hpp"
 #include "master/jobs/task.hpp"
+#include "master/service_rules/changes.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::pools {

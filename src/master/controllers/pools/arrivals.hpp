@@ -4,8 +4,8 @@
 
 #include <vector>
 
+#include "master/controllers/services/plans/simulation.hpp"
 #include "master/jobs/evacuations.hpp"
-#include "master/planner/simulation.hpp"
 
 namespace cluster::pools {
 

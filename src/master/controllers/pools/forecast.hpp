@@ -10,7 +10,7 @@
 
 #include "master/controllers/pools/packer.hpp"
 #include "master/controllers/pools/workload.hpp"
-#include "master/planner/simulation.hpp"
+#include "master/controllers/services/plans/simulation.hpp"
 
 namespace cluster::pools {
 

@@ -10,7 +10,7 @@
 #include "api/pki/token.hpp"
 #include "base/metrics/metrics.hpp"
 #include "base/text/hex.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 #include "master/controllers/pki/authority/signer.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/copy.hpp"

@@ -1,1 +1,3 @@
-cluster_layer(services LINK cluster_master cluster_jobs cluster_admin NEEDS fmt)
+add_subdirectory(requests)
+add_subdirectory(plans)
+cluster_layer(services LINK cluster_service_rules cluster_admin NEEDS fmt)

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/task/task_needs.hpp"
-#include "master/controllers/services/instances.hpp"
 #include "master/jobs/bookings/bookings.hpp"
+#include "master/service_rules/instances.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::services {

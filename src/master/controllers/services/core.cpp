@@ -7,9 +7,9 @@
 #include "base/metrics/metrics.hpp"
 #include "master/controllers/services/departures.hpp"
 #include "master/controllers/services/evacuation/facts.hpp"
-#include "master/controllers/services/rollout.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/jobs/kept_files.hpp"
+#include "master/service_rules/rollout.hpp"
 #include "master/state/project_gate.hpp"
 
 namespace cluster::services {

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "master/controllers/services/instances.hpp"
+#include "master/service_rules/instances.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::services {

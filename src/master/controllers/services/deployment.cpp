@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "cluster/text.hpp"
-#include "master/controllers/services/rollout.hpp"
 #include "master/controllers/services/round.hpp"
+#include "master/service_rules/rollout.hpp"
 
 namespace cluster::services {
 namespace {

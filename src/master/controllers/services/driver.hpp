@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "master/control/controller.hpp"
+#include "master/control/controller_roles.hpp"
 #include "master/controllers/services/core.hpp"
 
 namespace cluster::services {
 
-class ServiceManager final : public master::Controller {
+class ServiceManager final : public master::InstanceCounter {
  public:
   explicit ServiceManager(master::ControllerContext&);
 
@@ -20,7 +20,7 @@ class ServiceManager final : public master::Controller {
   Metrics metrics() const override { return core_.metrics(); }
 
   // See `ServiceCore`.
-  std::vector<wire::VersionCount> counts(const std::string& service) const {
+  std::vector<wire::VersionCount> counts(const std::string& service) const override {
     return core_.counts(service);
   }
   std::string broken_invariant() const override { return core_.broken_invariant(); }

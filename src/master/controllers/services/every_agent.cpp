@@ -8,9 +8,9 @@
 #include <set>
 
 #include "base/task/spec_rules.hpp"
-#include "master/controllers/services/record.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/jobs/stage_agents.hpp"
+#include "master/service_rules/record.hpp"
 
 namespace cluster::services {
 

@@ -12,8 +12,8 @@
 
 #include "api/admin/moves/move_machine.hpp"
 #include "master/controllers/services/balance.hpp"
-#include "master/controllers/services/changes.hpp"
-#include "master/controllers/services/instances.hpp"
+#include "master/service_rules/changes.hpp"
+#include "master/service_rules/instances.hpp"
 
 namespace cluster::services {
 

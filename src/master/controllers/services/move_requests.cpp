@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "master/controllers/services/changes.hpp"
+#include "master/service_rules/changes.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::services {

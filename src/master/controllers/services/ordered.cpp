@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <ranges>
 
-#include "master/controllers/services/rollout.hpp"
 #include "master/controllers/services/round.hpp"
+#include "master/service_rules/rollout.hpp"
 
 namespace cluster::services {
 

@@ -5,8 +5,8 @@
 
 #include "base/task/task_ports.hpp"
 #include "master/agent_token.hpp"
-#include "master/controllers/services/changes.hpp"
-#include "master/controllers/services/instances.hpp"
+#include "master/service_rules/changes.hpp"
+#include "master/service_rules/instances.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/size_rules.hpp"
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/volume_copy_support.hpp"
 #include "master/controllers/services/evacuation/survey.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/controllers/services/round.hpp"
@@ -129,7 +130,11 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
     }
   }
   for (const auto& [agent, features] : search.features) {
-    std::string why = homes_.why_inaccessible(version->job->spec, move.instance, features.get());
+    std::string why = why_no_volume_copies(features.get());
+    if (!why.empty() && agent == search.from)
+      return Error{Errc::unsupported, "agent " + move.from + " cannot send volumes: " + why};
+    if (why.empty())
+      why = homes_.why_inaccessible(version->job->spec, move.instance, features.get());
     if (!why.empty() && agent != search.from) search.excluded.emplace(agent, std::move(why));
   }
   return find_new_home(state_, *version, bookings_, round.at.wall, search);

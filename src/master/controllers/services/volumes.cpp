@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "api/model/image_volumes.hpp"
 #include "base/check.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/controllers/services/volume_reconciliation.hpp"
@@ -181,6 +182,32 @@ bool ServiceCore::save(Round& round, const ServiceVolumes& changed) {
                              .value = Bytes(to_json(changed)),
                              .replaces = homes_.of(round.name).revision,
                              .jobs = {},
+                             .at = round.at.wall});
+  return true;
+}
+
+// Replaces a version whose task an agent has refused because it lacks volumes of its image.
+bool ServiceCore::add_image_mounts(Round& round) {
+  const auto [number, paths] = std::exchange(round.live.missing_volumes, {});
+  const Instances* now = round.find(number);
+  if (now == nullptr || number != round.goals.front().version) return false;
+  wire::DeployRequest request{.job = now->job->spec,
+                              .settings = round.settings(),
+                              .images = find_version(round.service, number)->images,
+                              .image_volumes = paths};
+  request.job.stages.front().instances = round.service.instances;
+  auto changed = deploy(state_, &round.service, request,
+                        {.by = std::string(image_volumes_author), .at = round.at.wall});
+  if (!changed)
+    logger_.warning("cannot add the image's volumes", "service", round.name, "why",
+                    changed.error().context);
+  if (!changed || changed->jobs.empty()) return false;
+  const auto& mounts = changed->jobs.front().stages.front().settings.volumes;
+  if (mounts == request.job.stages.front().settings.volumes) return false;
+  propose(round, SetDocument{.name = document_of_service(round.name),
+                             .value = Bytes(to_json(changed->record)),
+                             .replaces = round.live.revision,
+                             .jobs = std::move(changed->jobs),
                              .at = round.at.wall});
   return true;
 }

@@ -179,7 +179,8 @@ Result<AgentId> choose_holder(const BackupFacts& facts, const LiveVolume& volume
   return Error{
       Errc::not_found,
       wanted.empty()
-          ? "no other agent of this version is in service; add one, or back up to S3"
+          ? "no other agent of this version is in service with the feature \"volumes\"; add one, "
+            "or back up to S3"
           : "agent " + wanted + " is not connected, needs an upgrade, or has the volume itself"};
 }
 

@@ -238,7 +238,8 @@ class RecoveryPlanner {
     if (registry::project_gate(state_.tables(), project) != ProjectGate::open)
       return registry::migration_error(project);
     if (!facts_.can_serve(AgentId(plan_.to)))
-      return Error{Errc::unsupported, "agent " + plan_.to + " needs an upgrade"};
+      return Error{Errc::unsupported,
+                   "agent " + plan_.to + " needs an upgrade, or cluster::node_volumes"};
     bool is_moving = cluster_.homes.evacuations().find_holding({.volumes = set_.volumes},
                                                                AgentId(plan_.from)) != nullptr;
     for (const auto& [service, instance] : plan_.instances)

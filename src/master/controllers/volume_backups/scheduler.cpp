@@ -304,7 +304,8 @@ bool VolumeBackupScheduler::back_up(const BackupFacts& facts, const LiveVolume& 
   Result<AgentId> holder =
       backs_up_to_s3(policy) ? AgentId() : choose_holder(facts, live, present, retry.failed);
   if (!facts.can_serve(live.agent))
-    holder = Error{Errc::unsupported, "agent " + live.agent.value() + " needs an upgrade"};
+    holder = Error{Errc::unsupported,
+                   "agent " + live.agent.value() + " needs an upgrade, or cluster::node_volumes"};
   if (!holder) {
     wait_until(now + policy.every);
     return update(live.name, live.key(),

@@ -7,7 +7,7 @@
 #include "base/bytes/row_hash.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_network.hpp"
 

@@ -1,10 +1,15 @@
 #include "master/operator/migration/admission.hpp"
 
-#include "master/operator/migration/contents.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {
+
+Result<wire::MigrationRow> find_migration(const ClusterState& state, const std::string& project) {
+  const auto stored = documents::migrations.find(state, project);
+  if (stored.exists() && !stored) return stored.result().error();
+  return wire::MigrationRow{.record = stored.or_empty(), .revision = stored.revision()};
+}
 
 Result<void> check_project_gate(const wire::AdminBody& body, const ClusterState& state) {
   using enum MigrationState;

@@ -8,7 +8,7 @@
 #include "api/model/api_setting.hpp"
 #include "api/model/job.hpp"
 #include "cluster/project_names.hpp"
-#include "master/operator/migration/contents.hpp"
+#include "master/operator/migration/admission.hpp"
 #include "master/state/projects.hpp"
 #include "registry/keys/keys_command.hpp"
 #include "registry/keys/keys_state.hpp"

@@ -168,8 +168,9 @@ wire::AccessRows access_rows(const View& view, const CallerRights& rights) {
 
 }  // namespace
 
-wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights) {
-  const auto rows = request_kind_of(query).answer;
+wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights,
+                       const RequestTable& table) {
+  const auto rows = request_kind_of(query, table).answer;
   if (rows == nullptr) return failure(Errc::invalid_argument, "this is no query");
   return rows(query, view, rights);
 }

@@ -10,6 +10,7 @@
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "master/live_view.hpp"
+#include "master/operator/request.hpp"
 #include "master/parts/offer_book.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
@@ -35,6 +36,7 @@ struct View {
 // Returns the response, which is a `Failure` if the requested object does not exist. Lists have
 // only the rows that the caller may see.
 wire::AdminBody answer(const wire::AdminBody& query, const View&,
-                       const registry::CallerRights& rights = registry::CallerRights::everything());
+                       const registry::CallerRights& rights = registry::CallerRights::everything(),
+                       const RequestTable& = complete_requests());
 
 }  // namespace cluster::operators

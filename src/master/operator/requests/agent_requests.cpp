@@ -8,7 +8,9 @@
 #include "base/bytes/crc32c.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
+#include "master/operator/features/feature_use.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/operator/requests/request_table.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -83,6 +85,17 @@ std::string problem_of_labels(const AgentLabelChange& change) {
   return {};
 }
 
+bool is_drain(const Change& change) {
+  const auto* wanted = std::get_if<ServiceState>(&change.to);
+  return wanted != nullptr && *wanted == ServiceState::draining;
+}
+
+// If this returns false, it has failed the request.
+bool can_move_instances(const Call& call) {
+  return call.table.missing.empty() || !features_in_use(call.state).contains(FeatureId::services) ||
+         call.has_feature(FeatureId::services);
+}
+
 void change_agent(const Call& call, const Change& change) {
   const AgentRecord* agent = call.state.find(change.agent);
   if (agent == nullptr) return call.fail(reasons::not_found("agent", change.agent.value()));
@@ -90,6 +103,7 @@ void change_agent(const Call& call, const Change& change) {
     if (!call.is_valid(problem_of_labels(*labels))) return;
   }
   if (!call.is_valid(wire::problem_of_drain_seconds(change.drain_seconds))) return;
+  if (is_drain(change) && !can_move_instances(call)) return;
   if (is_done(agent, change)) return call.reply(wire::Done{});
   call.propose(text_of(change), command_of(change, call.at.wall),
                [&state = call.state, change](const std::string& why) -> wire::AdminBody {

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "api/model/importance.hpp"
+#include "master/operator/features/feature_use.hpp"
+#include "master/operator/requests/request_table.hpp"
 #include "master/saturating.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/revisions.hpp"
@@ -85,6 +87,14 @@ bool Call::has_room() const {
   if (backlog.pending() < backlog.limits.pending_max) return true;
   ++backlog.refused;
   fail(Errc::overloaded, "too many requests wait for an answer; try again later");
+  return false;
+}
+
+bool Call::has_feature(FeatureId feature) const {
+  if (!table.missing.contains(feature)) return true;
+  Error error = missing_feature_error("the leading master", feature);
+  error.reason.values["in_use"] = features_in_use(state).contains(feature) ? "true" : "false";
+  fail(std::move(error));
   return false;
 }
 

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "api/model/feature_set.hpp"
 #include "base/bytes/secret_box.hpp"
 #include "master/core.hpp"
 #include "master/operator/requests/backlog.hpp"
@@ -39,6 +40,7 @@ struct Call {
   // If one of these returns false, it has failed the request.
   bool is_valid(std::string problem) const;                  // True if there is no problem.
   bool has_room() const;                                     // Not too many requests wait.
+  bool has_feature(FeatureId) const;                         // This master was built with it.
   bool is_allowed(const JobSpec&) const;                     // The roles' limits allow this job.
   bool may_grow(const registry::ClusterSize& growth) const;  // The size limits allow it.
 
@@ -52,6 +54,7 @@ struct Call {
   SecretBox* secrets;          // Null: no secret can be stored.
   const RandomSource& random;  // Empty: no token can be made.
   const Guard& guard;
+  const RequestTable& table;
 };
 
 }  // namespace cluster::operators

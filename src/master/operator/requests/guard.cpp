@@ -52,7 +52,8 @@ Bytes stored_response(const wire::AdminBody& response) {
 }
 
 // A receipt must show no more than the lists do.
-bool may_view_changed_row(const Request& request, const ClusterState& state) {
+bool may_view_changed_row(const Request& request, const ClusterState& state,
+                          const RequestTable& table) {
   using wire::RowTable;
   const wire::GuardedRow row = wire::describe_request(request.body).row;
   // The right that changes these also lists them.
@@ -61,7 +62,7 @@ bool may_view_changed_row(const Request& request, const ClusterState& state) {
   if (rights.allows(Right::view, {})) return true;
   if (row.table == RowTable::agents) return rights.allows_some(Right::view);
   if (row.table == RowTable::roles) return rights.allows(Right::view, {.role = row.name});
-  const auto needed = needs_of(request, state).needs;
+  const auto needed = needs_of(request, state, table).needs;
   return !needed.empty() && rights.allows(Right::view, needed.front().object);
 }
 
@@ -71,7 +72,8 @@ bool is_retry_key(const wire::ChangeGuard& guard) {
 }
 
 // The audit trail is enough for a client's own retries, unless they want a row.
-std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const ClusterState& state) {
+std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const ClusterState& state,
+                                             const RequestTable& table) {
   const bool is_users_key = request.guard.is_users_key;
   const wire::ReceiptWish wish = request.guard.wish.value_or(wire::ReceiptWish());
   if (state.format() < registry::format_of_receipts || (!is_users_key && !wish.wants_row))
@@ -82,7 +84,7 @@ std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const Clust
       .expires_at = WallTime(is_brief ? retry_key_lifetime : users_key_lifetime),
       .call = wish.call,
       .note = wish.note};
-  if (wish.wants_row && may_view_changed_row(request, state))
+  if (wish.wants_row && may_view_changed_row(request, state, table))
     terms.subject = changed_row(request.body, state);
   return terms;
 }
@@ -131,7 +133,8 @@ std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& ca
       .request = request.fingerprint ? *request.fingerprint : fingerprint_of(request.body)};
 }
 
-Result<Guard> guard_of(const Request& request, const ClusterState& state) {
+Result<Guard> guard_of(const Request& request, const ClusterState& state,
+                       const RequestTable& table) {
   const wire::ChangeGuard& wanted = request.guard;
   if (wire::is_read_only(request.body)) return Guard();
   if (state.format() < registry::format_of_guards) {
@@ -141,7 +144,7 @@ Result<Guard> guard_of(const Request& request, const ClusterState& state) {
   if (wanted.wish && wanted.wish->note.size() > wire::receipt_note_size_max)
     return Error{Errc::too_large, "the note of a receipt has at most 256 KiB"};
   Guard guard{.receipt = receipt_of(request, request.caller), .is_users_key = wanted.is_users_key};
-  if (guard.receipt) guard.terms = receipt_terms_of(request, state);
+  if (guard.receipt) guard.terms = receipt_terms_of(request, state, table);
   if (!wanted.has_revision) return guard;
   guard.expected = changed_row(request.body, state);
   if (!guard.expected) {

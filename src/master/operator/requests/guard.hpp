@@ -29,6 +29,6 @@ std::optional<std::uint64_t> receipt_key_of(const Request&, const Caller& caller
 // Also encodes and hashes the whole request. `caller` must be authenticated.
 std::optional<ChangeReceipt> receipt_of(const Request&, const Caller& caller);
 // Fails if the request cannot have its guard, or if the revision differs already.
-Result<Guard> guard_of(const Request&, const ClusterState&);
+Result<Guard> guard_of(const Request&, const ClusterState&, const RequestTable&);
 
 }  // namespace cluster::operators

@@ -7,10 +7,11 @@
 #include "api/model/job_settings.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "api/wire/task_messages.hpp"
-#include "master/controllers/services/image_mounts.hpp"
-#include "master/controllers/services/requests/service_requests.hpp"
-#include "master/controllers/services/route_claims.hpp"
+#include "master/operator/requests/deploy_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/operator/requests/request_table.hpp"
+#include "master/service_rules/image_mounts.hpp"
+#include "master/service_rules/route_claims.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/task_inputs.hpp"
 #include "master/state/task_volumes.hpp"
@@ -103,12 +104,15 @@ RequestNeeds needs_for(const Context& context, const wire::StopJobRequest& stop)
 void stop_job(const Call& call, const wire::StopJobRequest& stop) {
   const JobRecord* job = call.state.find(stop.job);
   if (!job && call.state.documents().contains(document_of_service(stop.job.value()))) {
-    return change_service(call, wire::ChangeServiceRequest{.name = stop.job.value(),
-                                                           .action = wire::ServiceAction::remove});
+    if (!call.has_feature(FeatureId::services)) return;
+    return call.table.change_service(
+        call, wire::ChangeServiceRequest{.name = stop.job.value(),
+                                         .action = wire::ServiceAction::remove});
   }
   if (!job) return call.reply(no_job(stop.job));
   if (!job->spec.service.empty() &&
       call.state.documents().contains(document_of_service(job->spec.service))) {
+    if (!call.has_feature(FeatureId::services)) return;
     return call.fail(Errc::invalid_argument, "job " + stop.job.value() +
                                                  " is a version of service " + job->spec.service +
                                                  "; stop or roll back the service");

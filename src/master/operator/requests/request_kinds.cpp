@@ -1,19 +1,17 @@
 #include "master/operator/requests/request_kinds.hpp"
 
-#include "api/wire/admin_messages.hpp"
+#include "master/operator/requests/feature_requests.hpp"
+#include "master/operator/requests/request_table.hpp"
 
 namespace cluster::operators {
 
-// This is outside an unnamed namespace, so that it declares the functions of the other files.
-template <class Body>
-RequestKind declared_request_kind() {
-  RequestKind handle_with(Handler<Body>);
-  return handle_with(Handler<Body>());
-}
-
-RequestKind request_kind_of(const wire::AdminBody& body) {
+RequestKind request_kind_of(const wire::AdminBody& body, const RequestTable& table) {
+  if (const auto added = table.kinds.find(body.index()); added != table.kinds.end())
+    return added->second;
   return body.visit([]<class Body>(const Body&) -> RequestKind {
-    if constexpr (In<Body, wire::MasterRequests>) {
+    if constexpr (feature_of_request<Body>().has_value()) {
+      return {.missing = feature_of_request<Body>()};
+    } else if constexpr (In<Body, wire::MasterRequests>) {
       return declared_request_kind<Body>();
     } else {
       return {In<Body, wire::AgentRequests> ? AnsweredBy::agent : AnsweredBy::nobody};
@@ -22,8 +20,8 @@ RequestKind request_kind_of(const wire::AdminBody& body) {
 }
 
 void for_each_started_job(const wire::AdminBody& body, const ClusterState& state,
-                          const OnStartedJob& each) {
-  if (const auto starts = request_kind_of(body).starts) starts(body, state, each);
+                          const RequestTable& table, const OnStartedJob& each) {
+  if (const auto starts = request_kind_of(body, table).starts) starts(body, state, each);
 }
 
 }  // namespace cluster::operators

@@ -7,8 +7,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <type_traits>
 
+#include "api/model/feature_set.hpp"
 #include "master/operator/access.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/operator/requests/call.hpp"
@@ -40,6 +42,7 @@ struct RequestKind {
   // Runs on another thread, after `Call::query`.
   wire::AdminBody (*answer)(const wire::AdminBody&, const View&,
                             const registry::CallerRights&) = nullptr;
+  std::optional<FeatureId> missing{};  // The request belongs to a feature that this master lacks.
 };
 
 // Makes a `RequestKind` from functions that take the request's own type.
@@ -100,6 +103,6 @@ class Handler {
   RequestKind kind_;
 };
 
-RequestKind request_kind_of(const wire::AdminBody&);
+RequestKind request_kind_of(const wire::AdminBody&, const RequestTable& = complete_requests());
 
 }  // namespace cluster::operators

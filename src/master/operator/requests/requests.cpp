@@ -4,22 +4,36 @@
 
 #include "api/wire/receipt_messages.hpp"
 #include "master/operator/access.hpp"
+#include "master/operator/features/feature_use.hpp"
 #include "master/operator/project_admission.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/operator/requests/request_table.hpp"
 
 namespace cluster::operators {
 namespace {
 
+// If this returns false, it has failed the request.
+bool has_features_for(const Call& call, const RequestKind& kind) {
+  if (call.table.missing.empty()) return true;
+  if (kind.missing) return call.has_feature(*kind.missing);
+  FeatureSet used;
+  for_each_started_job(call.request.body, call.state, call.table, [&](const StartedJob& started) {
+    used.merge(features_used_by(started.job, started.settings));
+  });
+  return std::ranges::all_of(used, [&](FeatureId one) { return call.has_feature(one); });
+}
+
 void perform_request(const Call& call) {
   const Request& request = call.request;
-  if (auto fits = check_project(request.body, call.state); !fits)
+  const RequestKind kind = request_kind_of(request.body, call.table);
+  if (!has_features_for(call, kind)) return;
+  if (auto fits = check_project(request.body, call.state, call.table); !fits)
     return call.reply(wire::Failure{fits.error()});
   const wire::RequestDescriptor descriptor = wire::describe_request(request.body);
   const std::uint32_t format = call.state.format();
   if (format < descriptor.leader_format ||
       (!descriptor.effect.is_read_only && format < descriptor.format))
     return call.fail(wire::old_format_error());
-  const RequestKind kind = request_kind_of(request.body);
   if (kind.perform != nullptr) return kind.perform(call);
   if (kind.answer != nullptr) return call.query();
   if (kind.answered_by == AnsweredBy::agent) {
@@ -35,11 +49,11 @@ void Requests::on(master::Timestamp at, master::Core& core, const Request& reque
   if (replay(request, request.caller, reply)) return;
   if (const auto* get = request.body.get_if<wire::GetReceipt>())
     return reply(receipts_.look_up(*get, request.caller));
-  const auto guard = guard_of(request, state_);
+  const auto guard = guard_of(request, state_, table_);
   if (!guard) return reply(wire::Failure{guard.error()});
   const auto call_with = [&](const Reply& respond) {
-    return Call{request,  respond,        at,      state_, core, effects,
-                backlog_, secrets_.get(), random_, *guard};
+    return Call{request,  respond,        at,      state_, core,  effects,
+                backlog_, secrets_.get(), random_, *guard, table_};
   };
   if (!guard->receipt) return perform_request(call_with(reply));
   const Reply reply_to_all = receipts_.begin(request, *guard->receipt, guard->terms, reply);
@@ -56,8 +70,8 @@ void Requests::on(master::Timestamp at, master::Core& core, const Request& reque
       }));
   if (*immediate) {
     call_with(reply_to_all)
-        .propose(needs_of(request, state_).what + " (no change)", NoChange(), refusal_is_failure,
-                 **immediate);
+        .propose(needs_of(request, state_, table_).what + " (no change)", NoChange(),
+                 refusal_is_failure, **immediate);
   }
 }
 

@@ -24,8 +24,10 @@ class Requests {
   // `state` must outlive this object and all results of its proposals. Without `secrets`, no secret
   // can be stored, and without `random` no token made.
   explicit Requests(const ClusterState& state, RequestLimits limits = {},
-                    std::shared_ptr<SecretBox> secrets = nullptr, RandomSource random = {})
+                    std::shared_ptr<SecretBox> secrets = nullptr, RandomSource random = {},
+                    const RequestTable& table = complete_requests())
       : state_(state),
+        table_(table),
         secrets_(std::move(secrets)),
         random_(std::move(random)),
         backlog_{limits},
@@ -54,6 +56,7 @@ class Requests {
   void end_waits(const std::function<bool(const WaitingQuery&)>& is_due);
 
   const ClusterState& state_;
+  const RequestTable& table_;
   const std::shared_ptr<SecretBox> secrets_;
   const RandomSource random_;
   Backlog backlog_;

@@ -1,9 +1,11 @@
 // Requests about single tasks and frameworks.
 #include <utility>
 
+#include "api/model/caller.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
+#include "master/operator/changes/instance_waits.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
@@ -117,6 +119,19 @@ wire::AdminBody answer_task_query(const View& view, const wire::GetTask& request
   return answer(request, view, rights);
 }
 
+RequestNeeds needs_for(const Context& context, const wire::GetInstances& get) {
+  if (is_for_agent(context.request.caller, get) ||
+      is_for_ingress(context.state, context.request.caller, get))
+    return {};
+  // The denial advises the narrower of the two rights that would do.
+  if (get.exposed && get.routes && !get.addressed && is_agent(context.request.caller) &&
+      !registry::AccessControl(context.state)
+           .rights_of(context.request.caller)
+           .allows_some(Right::view))
+    return needs("see routes", Right::ingress);
+  return needs_some("see services", Right::view);
+}
+
 }  // namespace
 
 RequestKind handle_with(Handler<wire::GetTask> handler) {
@@ -130,6 +145,9 @@ RequestKind handle_with(Handler<wire::RemoveFrameworkRequest> handler) {
 }
 RequestKind handle_with(Handler<wire::GetChanges> handler) {
   return handler.by(AnsweredBy::service);
+}
+RequestKind handle_with(Handler<wire::GetInstances> handler) {
+  return handler.needs<needs_for>().by(AnsweredBy::service);
 }
 
 }  // namespace cluster::operators

@@ -9,7 +9,7 @@
 #include "base/reasons/reasons.hpp"
 #include "cluster/gateway.hpp"
 #include "master/driver.hpp"
-#include "master/operator/queries/demand.hpp"
+#include "master/operator/complete/demand.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"

@@ -9,12 +9,14 @@
 #include "agentlib/complete_agent.hpp"
 #include "agentlib/core.hpp"
 #include "agentlib/images/module.hpp"
+#include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/network/module.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/storage/unmanaged_volumes.hpp"
 #include "agentlib/storage/volume_record.hpp"
 #include "agentlib/volumes/module.hpp"
 #include "api/wire/image_messages.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "api/wire/volume_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "tests/unit/agentlib/support.hpp"
@@ -23,8 +25,8 @@ using namespace agent_test;
 
 namespace {
 
-std::string lacks(const std::string& feature) {
-  return "this agent lacks the feature \"" + feature + "\" (library cluster::node_" + feature + ")";
+std::string lacks(const std::string& feature, const std::string& who = "this agent") {
+  return who + " lacks the feature \"" + feature + "\" (library cluster::node_" + feature + ")";
 }
 
 template <class T>
@@ -66,6 +68,7 @@ struct World {
     agent = std::make_unique<Agent>(*std::move(started));
     agent->on_task([this](const TaskStatus& status) {
       events.add(status.task.value() + " " + std::string(to_string(status.state)));
+      if (is_terminal(status.state)) events.add("stopped: " + status.message);
     });
   }
   CoreOptions reported() {
@@ -130,16 +133,17 @@ TEST_CASE("an agent reports the needs of exactly its missing modules", "[agentli
 TEST_CASE("the core refuses the tasks and requests of modules", "[agentlib][modules]") {
   World world;
   world.start({});
+  const std::string self = "agent " + world.agent->id().value();
   TaskSpec task = shell_task("one", "true");
   task.settings.image = "oci:" + world.path("image");
 
   CHECK(refusal_of(world.agent->launch(task).get()).ends_with(lacks("images")));
   CHECK(refusal_of(world.ask(wire::ResolveImage{})) == lacks("images"));
   CHECK(refusal_of(world.ask(wire::ReadImageBlob{})) == lacks("images"));
-  CHECK(refusal_of(world.ask(wire::StartVolumeOperation{})) == lacks("volumes"));
-  CHECK(refusal_of(world.ask(wire::ChangeVolume{})) == lacks("volumes"));
+  CHECK(refusal_of(world.ask(wire::StartVolumeOperation{})) == lacks("volumes", self));
+  CHECK(refusal_of(world.ask(wire::ChangeVolume{})) == lacks("volumes", self));
   CHECK(refusal_of(world.ask(wire::StartExec{.kind = wire::ExecKind::read_volume})) ==
-        lacks("volumes"));
+        lacks("volumes", self));
   CHECK(refusal_of(world.ask(wire::GetNames{})) == lacks("network"));
 }
 
@@ -150,7 +154,8 @@ TEST_CASE("the core refuses the options of modules", "[agentlib][modules]") {
   if (feature == "volumes") world.options.csi_plugins = {world.path("plugin.sock")};
   if (feature == "network") world.options.network.site = "east";
 
-  CHECK(refusal_of(AgentParts::start(world.runtime, world.options, {})) == lacks(feature));
+  CHECK(refusal_of(AgentParts::start(world.runtime, world.options, {}))
+            .ends_with(" is set, but " + lacks(feature)));
 }
 
 TEST_CASE("a task outlives a change of its agent's modules", "[agentlib][modules]") {
@@ -241,4 +246,25 @@ TEST_CASE("the core starts no inherited task that needs a module", "[agentlib][m
   CHECK(world.events.await("cannot end before its external volume is released"));
   CHECK(world.events.count("attached ended") == 0);
   runtime::run_on_node(host, [&] { launcher.reset(); });
+}
+
+TEST_CASE("the core stops an inherited task that it cannot keep isolated", "[agentlib][modules]") {
+  World world;
+  world.start({});
+  TaskSpec task = shell_task("guarded", "timeout 100 tail -f /dev/null");
+  REQUIRE(world.agent->launch(task).get());
+  REQUIRE(world.events.await("guarded running"));
+  world.agent.reset();
+  SECTION("on the task network") { task.settings.network.mode = NetworkMode::cluster; }
+  SECTION("with allow_from") { task.settings.allow_from = {"web"}; }
+  {  // A real launch with these settings would change the machine's firewall.
+    const auto opened = open_lmdb_checkpoint(world.directory.path(), {}).value();
+    TaskRow row = opened.saved.tasks.at(0);
+    row.spec = wire::encode(task);
+    REQUIRE(opened.checkpoint->commit({RemoveTask{row.key}, PutTask{row}}));
+  }
+
+  world.start({});
+
+  CHECK(world.events.await("stopped: " + lacks("network")));
 }

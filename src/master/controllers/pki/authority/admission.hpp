@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "cluster/members.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 
 namespace cluster::pki {
 

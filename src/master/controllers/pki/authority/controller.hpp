@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/pki/signer.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 
 namespace cluster::pki {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/log.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 
 namespace cluster::pki {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 #include "runtime/net/tls/certificates.hpp"
 #include "runtime/net/tls/signing.hpp"
 

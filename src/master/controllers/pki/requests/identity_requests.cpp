@@ -8,7 +8,7 @@
 #include "api/pki/token.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/text/hex.hpp"
-#include "master/controllers/pki/authority/documents.hpp"
+#include "master/authority/documents.hpp"
 #include "master/controllers/pki/requests/authority_query.hpp"
 #include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"

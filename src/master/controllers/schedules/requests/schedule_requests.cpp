@@ -1,5 +1,7 @@
 // Changes of schedules: operators change a schedule's record, and the engine
 // (src/master/controllers/schedules) follows.
+#include "master/controllers/schedules/requests/schedule_requests.hpp"
+
 #include <utility>
 
 #include "api/calendar/times.hpp"
@@ -9,7 +11,6 @@
 #include "master/controllers/schedules/changes.hpp"
 #include "master/controllers/schedules/followers.hpp"
 #include "master/controllers/schedules/requests/schedule_queries.hpp"
-#include "master/controllers/services/requests/service_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"

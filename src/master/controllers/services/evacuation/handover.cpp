@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "master/controllers/services/rollout.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/service_rules/rollout.hpp"
 
 namespace cluster::services {
 namespace {

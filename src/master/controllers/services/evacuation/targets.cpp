@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/volume_copy_support.hpp"
 #include "master/jobs/instance_places.hpp"
 #include "master/jobs/volume_reservations.hpp"
 
@@ -19,6 +20,8 @@ class MemberRules {
               const std::vector<SetMember>& members)
       : facts_(facts), set_(set), members_(members), stand_in_(jobs::stand_in_for(set)) {
     if (facts.news.features) features_ = facts.news.features();
+    if (const auto source = features_.find(from); source != features_.end())
+      source_problem_ = why_no_volume_copies(source->second.get());
     for (const TaskRecord* task : tasks_of_set(facts.state, from, set))
       runs_[task->job->job] = from;
     for (const SetMember& member : members) {
@@ -35,6 +38,8 @@ class MemberRules {
   // Returns the weight of the preferences that the agent misses, or why it does not suit.
   Result<std::uint64_t> judge(const AgentRecord& agent, const Resources& free) {
     const auto no = [](std::string why) { return Error{Errc::not_found, std::move(why)}; };
+    if (!source_problem_.empty())
+      return no("the volumes cannot leave their agent: " + source_problem_);
     if (auto why = jobs::PlacementRules::why_never(stand_in_, 0, agent); !why.empty())
       return no("a placement rule forbids it: " + why);
     if (auto why = missing_feature(agent.id); !why.empty()) return no(std::move(why));
@@ -61,6 +66,7 @@ class MemberRules {
     const auto known = features_.find(agent);
     if (known == features_.end()) return {};
     std::string why = unmet_need(set_.demand.features, known->second.get());
+    if (why.empty()) why = why_no_volume_copies(known->second.get());
     for (const SetMember& member : members_) {
       if (!why.empty() || set_.external.empty()) break;
       why = why_inaccessible(facts_.homes.of(member.job->service).volumes, *member.job,
@@ -74,6 +80,7 @@ class MemberRules {
   const std::vector<SetMember>& members_;
   const JobSpec stand_in_;
   FeaturesByAgent features_;
+  std::string source_problem_;
   std::map<JobId, jobs::InstancePlaces> places_;
   std::map<JobId, AgentId> runs_;  // Has the source for jobs that have a task there.
 };

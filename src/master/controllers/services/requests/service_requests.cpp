@@ -6,20 +6,17 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/calendar/times.hpp"
-#include "api/model/caller.hpp"
 #include "base/reasons/reasons.hpp"
-#include "master/controllers/services/capacity_check.hpp"
-#include "master/controllers/services/changes.hpp"
 #include "master/controllers/services/move_requests.hpp"
+#include "master/controllers/services/plans/plan.hpp"
+#include "master/controllers/services/requests/diff_query.hpp"
 #include "master/controllers/services/requests/service_queries.hpp"
-#include "master/operator/changes/instance_waits.hpp"
-#include "master/operator/queries/diff_query.hpp"
+#include "master/operator/requests/deploy_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
-#include "master/planner/plan.hpp"
+#include "master/service_rules/capacity_check.hpp"
+#include "master/service_rules/changes.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/quota_rules.hpp"
-#include "master/state/task_inputs.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/state/volume_access.hpp"
 
@@ -138,46 +135,6 @@ std::string audit_text(const wire::ChangeServiceRequest& change) {
   return "remove service " + name;
 }
 
-// A new version may name another role, but only those who may change the service can deploy it.
-RequestNeeds needs_to_deploy(const Context& context, std::string what,
-                             const wire::DeployRequest& deploy) {
-  const ClusterState& state = context.state;
-  const std::string& name = deploy.job.name;
-  RequestNeeds all = needs_to_run(std::move(what), deploy.job, name);
-  const bool is_service = deploy.schedule.times.empty();
-  const std::string document = is_service ? document_of_service(name) : document_of_schedule(name);
-  // The runs of a schedule show when those of the schedules that it follows have succeeded.
-  if (const auto times = schedules::Times::parse(deploy.schedule)) {
-    for (const std::string& other : times->followed()) {
-      all.needs.push_back({Right::view, registry::object_of_schedule(state, other)});
-    }
-  }
-  if (!state.documents().contains(document)) return all;
-  all.needs.push_back({Right::run, is_service ? registry::object_of_service(state, name)
-                                              : registry::object_of_schedule(state, name)});
-  return all;
-}
-
-RequestNeeds needs_for(const Context& context, const wire::DeployRequest& deploy) {
-  return needs_to_deploy(context, "deploy " + deploy.job.name, deploy);
-}
-
-void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
-  if (!call.has_room()) return;
-  if (!call.is_allowed(deploy.job)) return;
-  if (auto stored = registry::check_uploads(call.state, deploy.job); !stored) {
-    return call.reply(wire::Failure{std::move(stored).error()});
-  }
-  if (!deploy.schedule.times.empty()) return create_schedule(call, deploy);
-  const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
-  call.change_document(
-      document_of_service(deploy.job.name), "deploy " + deploy.job.name,
-      make_document(call, deploy, deploy.job.name,
-                    [&state = call.state, deploy, origin](const ServiceRecord* known) {
-                      return services::deploy(state, known, deploy, origin);
-                    }));
-}
-
 RequestNeeds needs_for(const Context& context, const wire::PlanRequest& plan) {
   if (!plan.deploy) return needs("plan changes", Right::view);
   return needs_to_deploy(context, "plan " + plan.deploy->job.name, *plan.deploy);
@@ -246,28 +203,6 @@ wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
   return *std::move(planned);
 }
 
-RequestNeeds needs_for(const Context& context, const wire::GetInstances& get) {
-  if (is_for_agent(context.request.caller, get) ||
-      is_for_ingress(context.state, context.request.caller, get))
-    return {};
-  // The denial advises the narrower of the two rights that would do.
-  if (get.exposed && get.routes && !get.addressed && is_agent(context.request.caller) &&
-      !registry::AccessControl(context.state)
-           .rights_of(context.request.caller)
-           .allows_some(Right::view))
-    return needs("see routes", Right::ingress);
-  return needs_some("see services", Right::view);
-}
-
-void add_defaults(const Context& context, wire::DeployRequest& request) {
-  complete_job(request.job, context.request, context.state);
-}
-
-void started_jobs(const ClusterState&, const wire::DeployRequest& request,
-                  const OnStartedJob& each) {
-  each({request.job, request.job.name, StartedJob::Origin::given, &request.settings});
-}
-
 void add_defaults(const Context& context, wire::PlanRequest& request) {
   if (request.deploy) complete_job(request.deploy->job, context.request, context.state);
 }
@@ -309,8 +244,19 @@ void started_jobs(const ClusterState& state, const wire::ChangeServiceRequest& r
 
 }  // namespace
 
+void deploy_service(const Call& call, const wire::DeployRequest& deploy) {
+  const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
+  call.change_document(
+      document_of_service(deploy.job.name), "deploy " + deploy.job.name,
+      make_document(call, deploy, deploy.job.name,
+                    [&state = call.state, deploy, origin](const ServiceRecord* known) {
+                      return services::deploy(state, known, deploy, origin);
+                    }));
+}
+
 void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
   if (!call.has_room()) return;
+  if (services::changes_volumes(change.action) && !call.has_feature(FeatureId::volumes)) return;
   if (is_about_group_volume(change)) return release_group_volume(call, change.volume);
   if (services::changes_volumes(change.action)) {
     return call.change_document(document_of_volumes(change.name), audit_text(change),
@@ -339,12 +285,6 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
                                      }));
 }
 
-RequestKind handle_with(Handler<wire::DeployRequest> handler) {
-  return handler.completes<add_defaults>()
-      .starts<started_jobs>()
-      .needs<needs_for>()
-      .performs<deploy_job>();
-}
 RequestKind handle_with(Handler<wire::PlanRequest> handler) {
   return handler.completes<add_defaults>()
       .starts<started_jobs>()
@@ -359,9 +299,6 @@ RequestKind handle_with(Handler<wire::GetServices> handler) {
 }
 RequestKind handle_with(Handler<wire::GetVersionDiff> handler) {
   return handler.answers<version_diff>();
-}
-RequestKind handle_with(Handler<wire::GetInstances> handler) {
-  return handler.needs<needs_for>().by(AnsweredBy::service);
 }
 
 }  // namespace cluster::operators

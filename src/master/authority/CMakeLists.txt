@@ -1,0 +1,1 @@
+cluster_layer(authority_documents COLD LINK cluster_master_state cluster_pki_records)

@@ -1,0 +1,1 @@
+cluster_layer(master_migration COLD LINK cluster_operator_core cluster_pools cluster_schedules NEEDS fmt json)

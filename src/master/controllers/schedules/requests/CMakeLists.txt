@@ -1,0 +1,1 @@
+cluster_layer(master_schedules COLD LINK cluster_operator_core cluster_schedules NEEDS fmt)

@@ -1,0 +1,1 @@
+cluster_layer(planner COLD LINK cluster_explanation cluster_services)

@@ -1,0 +1,1 @@
+cluster_layer(master_services COLD LINK cluster_operator_core cluster_planner cluster_jobfile NEEDS fmt)

@@ -1,0 +1,1 @@
+cluster_layer(master_volumes COLD LINK cluster_operator_core cluster_master_backups cluster_services NEEDS fmt json)

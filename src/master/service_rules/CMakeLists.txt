@@ -1,0 +1,1 @@
+cluster_layer(service_rules LINK cluster_jobs NEEDS fmt)

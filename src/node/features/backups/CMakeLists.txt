@@ -1,0 +1,1 @@
+cluster_layer(node_backups COLD LINK cluster_node_core cluster_master_backups cluster_client_backups)

@@ -1,0 +1,199 @@
+#include "node/features/ca/enrolled_node.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/caller.hpp"
+#include "api/pki/holder/holder.hpp"
+#include "client/ca/enroll.hpp"
+#include "cluster/credentials.hpp"
+#include "cluster/node_setup.hpp"
+#include "cluster/text.hpp"
+#include "runtime/net/socket.hpp"
+#include "runtime/net/threads/thread.hpp"
+
+namespace cluster::node {
+namespace {
+
+constexpr Duration identity_check_interval = std::chrono::milliseconds(500);
+constexpr Duration absent_member_interval = std::chrono::seconds(2);
+constexpr Duration absent_member_timeout = std::chrono::seconds(1);
+constexpr Duration first_warning_delay = std::chrono::seconds(10);
+constexpr Duration warning_interval = std::chrono::minutes(10);
+
+Result<void> check_kind(IdentityKind kind, const NodeOptions& options) {
+  if (kind == IdentityKind::user)
+    return Error{
+        Errc::invalid_argument,
+        "this token or directory is a user's, and a node needs that of an agent or a master"};
+  if (kind == IdentityKind::master && !options.is_member)
+    return Error{Errc::invalid_argument,
+                 "this token or directory is a master's, but the node is to be only an agent"};
+  return {};
+}
+
+Result<void> enroll_node(const NodeOptions& options, const Logger& logger) {
+  Enrollment how = options.enrollment;
+  if (how.advertise.host.empty()) how.advertise.host = options.listen.host;
+  if (how.advertise.port == 0) how.advertise.port = options.listen.port;
+  if (how.secrets_key_file.empty()) how.secrets_key_file = options.secrets_key_file;
+  if (how.masters.empty() && options.agent) how.masters = options.agent->masters;
+  const bool is_enrolled = Credentials::exist_in(options.directory);
+  bool is_master = how.create;
+  if (!how.token.empty()) {
+    const auto token = JoinTokenContents::parse(how.token);
+    if (!token) return token.error();
+    if (auto fits = check_kind(token->kind, options); !fits) return fits;
+    is_master = token->kind == IdentityKind::master;
+  }
+  // A master that cannot listen must not become a member.
+  if (is_master && !is_enrolled && !options.listen.host.empty()) {
+    const bool is_wildcard = is_wildcard_host(options.listen.host);
+    if (!how.create && !is_wildcard && how.advertise.host != options.listen.host) {
+      return Error{Errc::invalid_argument,
+                   "a joining master announces the host of `listen`; listen on 0.0.0.0 to "
+                   "advertise another one"};
+    }
+    if (const auto socket = net::open_listener(options.listen); !socket) return socket.error();
+  }
+  auto done = pki::enroll(options.directory, how);
+  if (done || !is_enrolled || how.token.empty() || done.error().code == Errc::wrong_cluster ||
+      done.error().code == Errc::already_exists)
+    return done;
+  logger.warning("continuing with the stored identity, without the new token", "why",
+                 done.error().context);
+  return {};
+}
+
+void complete_options(NodeOptions& options, const pki::Holder& holder) {
+  const auto state = holder.state();
+  options.is_member = state->identity.kind == IdentityKind::master;
+  if (!options.is_member && !options.agent) options.agent.emplace();
+  // A master's agent can take a new id after it was declared gone.
+  if (!options.is_member && !state->agent.empty())
+    options.agent->initial_id = AgentId(state->agent);
+  if (!options.is_member) {
+    for (const Endpoint& master : state->masters()) {
+      if (std::ranges::count(options.agent->masters, master) == 0)
+        options.agent->masters.push_back(master);
+    }
+    return;
+  }
+  options.secrets_key_file = holder.folder().path_of(pki::secrets_file);
+  if (state->is_founding) options.formation = Formation::single();
+  const auto directory = NodeDirectory::inspect(options.directory);
+  if (!directory || !directory->is_new) return;
+  if (!state->member_token.empty()) {
+    options.formation = Formation::join(state->member_token);
+  }
+  if (const auto own = parse_endpoint(state->endpoint); own && options.listen.host.empty())
+    options.listen = *own;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<NodeIdentity>> EnrolledNode::open(runtime::Host& host,
+                                                         NodeOptions& options) {
+  if (!options.enrollment && (host.disks() != nullptr || !Credentials::exist_in(options.directory)))
+    return std::unique_ptr<NodeIdentity>();
+  const pki::Folder folder(options.directory);
+  std::shared_ptr<pki::Holder> holder;
+  bool is_free = false;
+  runtime::run_on_node(host, [&] {
+    holder = pki::Holder::of(host);
+    is_free = host.transport().use_certificates(nullptr);
+  });
+  const Error is_taken{Errc::invalid_argument,
+                       "the certificates of " + options.directory +
+                           " are managed by its cluster, so its node needs a runtime of its own, "
+                           "without other `security` (--certs, --insecure)"};
+  if (holder ? holder->folder().path() != folder.path() : !is_free) return is_taken;
+  if (options.enrollment) {
+    if (auto done = enroll_node(options, host.logger().with_part("node")); !done)
+      return std::move(done).error();
+  }
+  if (!holder) {
+    auto opened = pki::Holder::open(folder);
+    if (!opened) return std::move(opened).error();
+    holder = *std::move(opened);
+    runtime::run_on_node(host, [&] { is_free = host.transport().use_certificates(holder); });
+    if (!is_free) return is_taken;
+  }
+  holder->reload();
+  if (const auto known = holder->state(); known->identity.kind == IdentityKind::master)
+    holder->ask_if_revoked(known->masters(), absent_member_timeout);
+  const IdentityInfo identity = holder->state()->identity;
+  if (auto fits = check_kind(identity.kind, options); !fits) return std::move(fits).error();
+  if (identity.is_revoked) return pki::revocation_error(identity);
+  complete_options(options, *holder);
+  return std::unique_ptr<NodeIdentity>(std::make_unique<EnrolledNode>(host, std::move(holder)));
+}
+
+EnrolledNode::EnrolledNode(runtime::Host& host, std::shared_ptr<pki::Holder> holder)
+    : host_(host), holder_(std::move(holder)) {}
+
+EnrolledNode::~EnrolledNode() {
+  stop_.request_stop();
+  if (asker_.joinable()) asker_.join();
+}
+
+Endpoint EnrolledNode::advertised() const {
+  const auto own = parse_endpoint(holder_->state()->endpoint);
+  return own ? *own : Endpoint();
+}
+
+void EnrolledNode::on_master(const Endpoint& own) { holder_->add_master(own); }
+
+Result<void> EnrolledNode::on_agent(const AgentId& agent) {
+  const IdentityInfo identity = holder_->state()->identity;
+  if (identity.kind == IdentityKind::agent &&
+      !may_be_agent({.name = "agent:" + identity.name}, agent.value())) {
+    return Error{Errc::already_exists,
+                 "the agent's directory belongs to " + agent.value() + ", and the certificate to " +
+                     identity.name +
+                     "; join with an empty directory, or adopt the agent's certificate"};
+  }
+  holder_->set_agent(agent.value());
+  return {};
+}
+
+void EnrolledNode::watch(std::function<void(const Error&)> on_revoked,
+                         std::function<std::vector<Endpoint>()> absent_members) {
+  absent_members_ = std::move(absent_members);
+  on_revoked_ = std::move(on_revoked);
+  alarm_ = host_.make_alarm([this] { check(); });
+  check();
+}
+
+void EnrolledNode::check() {
+  const auto state = holder_->state();
+  if (state->identity.is_revoked) return on_revoked_(pki::revocation_error(state->identity));
+  const Time now = host_.now();
+  const std::string problem = holder_->problem();
+  if (problem.empty()) {
+    warn_at_ = time_never;
+  } else if (warn_at_ == time_never) {
+    warn_at_ = now + first_warning_delay;
+  } else if (warn_at_ <= now) {
+    warn_at_ = now + warning_interval;
+    host_.logger().with_part("node").warning("cannot update the certificates", "why", problem);
+  }
+  ask_absent_members();
+  alarm_->set(now + identity_check_interval);
+}
+
+// A member that seems absent may have recovered the cluster without this one.
+void EnrolledNode::ask_absent_members() {
+  if (is_asking_ || host_.now() < ask_at_) return;
+  ask_at_ = host_.now() + absent_member_interval;
+  if (asker_.joinable()) asker_.join();
+  std::vector<Endpoint> absent = absent_members_();
+  if (absent.empty()) return;
+  is_asking_ = true;
+  asker_ = net::start_thread("cluster-absent", [this, members = std::move(absent)] {
+    holder_->ask_if_revoked(members, absent_member_interval, stop_.get_token());
+    is_asking_ = false;
+  });
+}
+
+}  // namespace cluster::node

@@ -1,0 +1,53 @@
+// Connects a node to the identity in its directory (cluster/enrollment.hpp).
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cluster/node.hpp"
+#include "node/node_identity.hpp"
+#include "runtime/host.hpp"
+
+namespace cluster::pki {
+class Holder;
+}
+
+namespace cluster::node {
+
+class EnrolledNode final : public NodeIdentity {
+ public:
+  // Enrolls if the options say so, secures the host, and completes the options. Returns null for a
+  // node without such an identity. It blocks, so it must not run on the node thread.
+  static Result<std::unique_ptr<NodeIdentity>> open(runtime::Host&, NodeOptions&);
+  EnrolledNode(runtime::Host&, std::shared_ptr<pki::Holder>);
+  ~EnrolledNode() override;
+
+  Endpoint advertised() const override;
+  void on_master(const Endpoint& own) override;
+  Result<void> on_agent(const AgentId&) override;
+
+  void watch(std::function<void(const Error&)> on_revoked,
+             std::function<std::vector<Endpoint>()> absent_members) override;
+
+ private:
+  void check();
+  void ask_absent_members();
+
+  runtime::Host& host_;
+  std::shared_ptr<pki::Holder> holder_;
+  std::function<void(const Error&)> on_revoked_;
+  std::function<std::vector<Endpoint>()> absent_members_;
+  Time ask_at_{};
+  std::atomic<bool> is_asking_ = false;
+  std::stop_source stop_;
+  std::thread asker_;
+  Time warn_at_ = time_never;
+  std::unique_ptr<runtime::Alarm> alarm_;
+};
+
+}  // namespace cluster::node

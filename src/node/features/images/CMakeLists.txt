@@ -1,0 +1,1 @@
+cluster_layer(node_images COLD LINK cluster_node_core cluster_master_images cluster_client_images cluster_agent_images)

@@ -1,0 +1,1 @@
+cluster_layer(node_migration COLD LINK cluster_node_teams cluster_node_images cluster_node_pools cluster_master_migration cluster_client_migration)

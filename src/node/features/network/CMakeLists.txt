@@ -1,0 +1,1 @@
+cluster_layer(node_network COLD LINK cluster_node_services cluster_client_network cluster_agent_network NEEDS fmt json)

@@ -1,0 +1,12 @@
+// Wires the task network, the proxy and the ingress of a node.
+#pragma once
+
+#include <memory>
+
+#include "node/node_network.hpp"
+
+namespace cluster::node {
+
+Result<std::unique_ptr<NodeNetwork>> make_network_parts(runtime::Host&, NodeOptions&);
+
+}  // namespace cluster::node

@@ -1,0 +1,1 @@
+cluster_layer(node_pools COLD LINK cluster_node_services cluster_node_ca cluster_master_pools cluster_client_pools NEEDS fmt json)

@@ -1,0 +1,1 @@
+cluster_layer(node_schedules COLD LINK cluster_node_core cluster_master_schedules cluster_client_schedules)

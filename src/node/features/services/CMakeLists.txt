@@ -1,0 +1,1 @@
+cluster_layer(node_services COLD LINK cluster_node_core cluster_master_services cluster_client_services)

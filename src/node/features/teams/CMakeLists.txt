@@ -1,0 +1,1 @@
+cluster_layer(node_teams COLD LINK cluster_node_schedules cluster_node_volumes cluster_node_ca cluster_node_network cluster_master_teams cluster_client_teams)

@@ -1,0 +1,1 @@
+cluster_layer(node_volumes COLD LINK cluster_node_services cluster_node_backups cluster_master_volumes cluster_client_volumes cluster_agent_volumes)

@@ -1,0 +1,30 @@
+// A node uses the feature "ca" through this interface, if the cluster manages its certificates.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "cluster/result.hpp"
+#include "cluster/task.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::node {
+
+class NodeIdentity {
+ public:
+  NodeIdentity() = default;
+  NodeIdentity(const NodeIdentity&) = delete;
+  NodeIdentity& operator=(const NodeIdentity&) = delete;
+  virtual ~NodeIdentity() = default;
+
+  virtual Endpoint advertised() const = 0;
+  virtual void on_master(const Endpoint& own) = 0;
+  virtual Result<void> on_agent(const AgentId&) = 0;
+
+  // Logs failed renewals, and reports a revocation once. Call it on the node thread, and then
+  // destroy this object there. `absent_members` returns those to which the log has no connection.
+  virtual void watch(std::function<void(const Error&)> on_revoked,
+                     std::function<std::vector<Endpoint>()> absent_members) = 0;
+};
+
+}  // namespace cluster::node

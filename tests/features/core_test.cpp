@@ -1,0 +1,21 @@
+#include "tests/features/lean_node.hpp"
+
+namespace cluster::test {
+
+TEST_CASE("the core alone runs a job, and shows its output and the status", "[features]") {
+  LeanNode lean;
+  const Client client = lean.open({});
+
+  CHECK(run_job(client, "shell = 'echo hello; echo -n 42 > $CLUSTER_RESULT'") == "42");
+
+  std::string output;
+  auto logs = client.logs("job");
+  while (const auto event = value_of(logs.next())) output += event->data.view();
+  CHECK(output == "hello\n");
+  CHECK(client.status().get().has_value());
+  CHECK(client.why("job").get().has_value());
+  CHECK(error_of(client.job_spec("nothing")).code == Errc::not_found);
+  CHECK(value_of(client.masters()).at(0).missing_features.size() == 10);
+}
+
+}  // namespace cluster::test
