@@ -332,9 +332,15 @@ void WebApi::change(const WebRoute& route, const WebCall& call) {
   if (!rights.allows_some(Right::view) && !rights.allows_some(Right::run)) {
     return call.refuse(access.denial_without_object(call.caller, Right::run).as(Errc::permission));
   }
+  // A user can start any number of tasks, so these count as one.
+  const std::string user = call.caller.workload ? "tasks of jobs" : call.caller.name;
+  if (!waiting_files_.add(user, call.request.body.size()))
+    return call.refuse(Errc::overloaded, "too many job files wait to be read; try again later");
   const auto shared = std::make_shared<const WebCall>(call);
-  auto then = lifeline_.guard(
-      [this, shared](Result<WebChange> parsed) { perform(*shared, std::move(parsed)); });
+  auto then = lifeline_.guard([this, shared, user](Result<WebChange> parsed) {
+    waiting_files_.remove(user, shared->request.body.size());
+    perform(*shared, std::move(parsed));
+  });
   job_files_->post([shared, then, read_job = settings_.read_job, &host = lasting_host(parts_)] {
     host.post([next = then, parsed = read_change(*shared, read_job)]() mutable {
       next(std::move(parsed));

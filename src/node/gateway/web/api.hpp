@@ -22,6 +22,7 @@
 #include "node/gateway/web/routes.hpp"
 #include "node/gateway/web/service_traffic.hpp"
 #include "node/gateway/web/task_files.hpp"
+#include "node/gateway/web/waiting_files.hpp"
 
 namespace cluster::gateway {
 
@@ -69,6 +70,7 @@ class WebApi {
   const std::shared_ptr<runtime::WorkQueue> metric_pages_;  // Formats them off the node thread.
   // A large job file can take many seconds to parse, for which no query must wait.
   const std::shared_ptr<runtime::WorkQueue> job_files_;
+  WaitingFiles waiting_files_;
   runtime::Lifeline lifeline_;
 };
 
