@@ -44,7 +44,10 @@ target_include_directories(cluster_supervisor PRIVATE ${CMAKE_CURRENT_SOURCE_DIR
 target_link_libraries(cluster_supervisor PRIVATE cluster_options)
 cluster_unity(cluster_supervisor)
 if(NOT CLUSTER_SANITIZE)
-  target_compile_options(cluster_supervisor PRIVATE -Os -ffunction-sections -fdata-sections)
+  if(NOT CMAKE_CXX_FLAGS MATCHES "-O0")
+    target_compile_options(cluster_supervisor PRIVATE -Os)
+  endif()
+  target_compile_options(cluster_supervisor PRIVATE -ffunction-sections -fdata-sections)
   target_link_options(cluster_supervisor PRIVATE -static -Wl,--gc-sections)
 elseif(CLUSTER_SANITIZE MATCHES thread)  # TSan starts a thread, and only a process without one can enter a user namespace.
   target_compile_options(cluster_supervisor PRIVATE -fno-sanitize=thread)

@@ -32,6 +32,7 @@ if(NOT CLUSTER_SANITIZE)  # redis is built without sanitizers.
 endif()
 if(TARGET cluster_supervisor)
   example_test(reel "a film is made though the leader is killed, and no piece is made twice" reel)
+  example_test(wordcount "the demo counts words correctly while two copies are killed" wordcount)
   example_test(workers "a task starts its own workers with its identity" workers cluster_program)
   example_test(tasks "tasks that a program runs for itself outlive it" tasks)
   example_test(executor "an executor's tasks go on while its agent is killed and restarted"

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -63,6 +64,14 @@ class Subproject(unittest.TestCase):
                          self.libraries())
         self.assertNotRegex(self.own_command(), rf" -[WDf]|{re.escape(SOURCE)}/src|generated")
         self.assertNotRegex(run("ninja", "-C", self.build, "-t", "deps"), "/(nlohmann|curl|cctz|fmt|re2)/")
+
+    def test_the_core_of_a_node_compiles_no_optional_feature(self):
+        self.configure(ADD, "../../../examples/wordcount/wordcount", "node_core")
+        targets = set(re.findall(r" -o \S*?(\w+)\.dir/", run("ninja", "-C", self.build, "-t", "commands", "all")))
+        helper = runpy.run_path(f"{SOURCE}/tests/features/optional_sources.py")
+        self.assertLessEqual({"mine", "cluster_node_core", "cluster_supervisor"}, targets)
+        # The supervisor is one program for all agents.
+        self.assertEqual([], helper["optional_among"](helper["sources_of"](self.build, targets - {"cluster_supervisor"})))
 
     def test_a_missing_library_is_named_when_it_is_needed(self):
         self.configure(ADD, "append", "replog", ["-DCMAKE_DISABLE_FIND_PACKAGE_CapnProto=ON"])

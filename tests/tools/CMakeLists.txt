@@ -11,6 +11,8 @@ add_test(NAME "tools: results of benchmarks are parsed and rendered"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_bench_page.py -v)
 add_test(NAME "tools: a change selects the tests that it can affect"
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_affected.py -v)
+add_test(NAME "tools: the demo estimates its remaining time from recorded costs"
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_demo_progress.py -v)
 if(CLUSTER_APPS AND CLUSTER_ADAPTERS AND CLUSTER_BINDINGS AND NOT CLUSTER_SANITIZE)
   set(complete_build ${PROJECT_BINARY_DIR})
 endif()

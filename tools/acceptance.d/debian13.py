@@ -32,12 +32,12 @@ def run(_build: pathlib.Path, cache: installation.Cache) -> None:
     with tempfile.TemporaryDirectory(prefix="cluster-debian13-", dir="/var/tmp") as directory:
         root = debian_root.DebianRoot(cache, "trixie", pathlib.Path(directory, "root"))
         root.clone()
-        demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo" + NO_SERVERS)
+        demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo; tools/demo --full" + NO_SERVERS)
         print(demo.splitlines()[-1])
         # Without the programs of agents, the system tests of networks and the ingress would be skipped.
         root.run("tools/setup --build --runtime", "/src/tools/setup --build --runtime")
         root.install(*TEST_PACKAGES)
-        targets = root.run("configuring the tests", "cd /src; cmake --preset dev; ninja -C build/dev -t targets all")
+        targets = root.run("configuring the tests", "cd /src; cmake --preset dev -DCLUSTER_UNITY=ON; ninja -C build/dev -t targets all")
         root.run("building the tests",
                  f"ninja -C /src/build/dev -k 0 system_test_programs {' '.join(steps.unit_programs(targets))}")
         steps.print_summary(root.run("the unit tests", f"{CTEST} -R ^unit_"))

@@ -9,6 +9,7 @@ import urllib.request
 import shop_story
 import team_story
 import web_service
+from checks import began, check, check_words, count_words, end_by_signal, failures, header_files, say
 from full_disk import FullDiskAgent
 from local_cluster import (BASE, DIRECTORY, PROGRAM, ask, cluster, daemons, free_ports, kill, name_of,
                            processes_below, until)
@@ -19,19 +20,6 @@ MAPS, PARTS, PACE = 200, 8, 1.0
 AGENT_TIMEOUT = 5
 # For an instance whose agent died: the agent's timeout, and a reserve for a busy machine.
 OUTAGE_MAX = 30.0
-
-began = time.monotonic()
-failures = []
-
-
-def say(text):
-    print(f"{time.monotonic() - began:6.1f} s  {text}", flush=True)
-
-
-def check(held, text):
-    say(("  ok: " if held else "  FAILED: ") + text)
-    if not held:
-        failures.append(text)
 
 
 def submit(name, text):
@@ -47,12 +35,7 @@ def tasks_of(job):
 
 def headers():
     """Distributes all files under /usr/include over lists that take about the same time."""
-    files = []
-    for folder, _, names in os.walk(b"/usr/include"):
-        for name in names:
-            path = os.path.join(folder, name)
-            if os.path.isfile(path) and not os.path.islink(path):
-                files.append((os.path.getsize(path), path))
+    files = header_files()
     files.sort(reverse=True)
     lists = [[] for _ in range(MAPS)]
     for n, (_, path) in enumerate(files):
@@ -265,30 +248,6 @@ def check_service(since):
     check(all(rounds[-1][1]), "all three instances answer at the end")
 
 
-def count_words(paths):
-    """Starts to count the words with a plain pipeline that shares no code with the tasks."""
-    with open(f"{WORK}/paths", "wb") as file:
-        file.write(b"\0".join(paths) + b"\0")
-    # grep ends every file with a newline. Otherwise, a file's last word would be joined to the
-    # first word of the next file.
-    pipeline = (f"xargs -0 grep -ha '' < {WORK}/paths | tr -cs 'A-Za-z0-9_' '\\n' | sed '/^$/d' | "
-                f"sort | uniq -c | awk '{{print $1, $2}}' | sort > {WORK}/expected")
-    return subprocess.Popen(["bash", "-o", "pipefail", "-c", pipeline], start_new_session=True,
-                            env={**os.environ, "LC_ALL": "C"})
-
-
-def check_words(counting):
-    if counting.wait() != 0:
-        raise RuntimeError("the plain pipeline could not count the words")
-    merge = f"cat {WORK}/out/*/counts | sort > {WORK}/counted"
-    subprocess.run(["bash", "-c", merge], check=True, env={**os.environ, "LC_ALL": "C"})
-    with open(f"{WORK}/expected", "rb") as one, open(f"{WORK}/counted", "rb") as other:
-        expected, counted = one.read(), other.read()
-    words = sum(int(line.split()[0]) for line in counted.splitlines())
-    check(bool(counted) and expected == counted,
-          f"{words} words, {counted.count(10)} different ones: equal to the plain pipeline's count")
-
-
 def check_tasks(service, batch, pieces):
     rows = [row for job in (service, batch) for row in tasks_of(job) if row["state"] != "waiting"]
     jobs = {row["id"]: row for row in ask("jobs")}
@@ -348,13 +307,13 @@ def main():
         check_service(since)
         check_tasks(service, batch, pieces)
         check_full_agent(full, batch)
-        counting = count_words(paths)  # This takes a while, and the shop needs little of the machine.
+        counting = count_words(paths, WORK)  # This takes a while, and the shop needs little of the machine.
         until(lambda: "no new tasks" not in full_agent()["problem"], 60, "it takes tasks again")
         say("the broken agent was mended meanwhile, and takes tasks again by itself")
         shop_story.tell(say, check)
         team_story.command("agents", "deactivate", full_agent()["id"])  # It is too large to fill.
         team_story.tell(say, check, kill_leader)
-        check_words(counting)
+        check_words(counting, WORK, f"{WORK}/out")
     finally:
         if full is not None:
             full.stop()
@@ -374,11 +333,6 @@ def main():
     say(f"every check held; the failover took {failover:.2f} s, the whole "
         f"{time.monotonic() - began:.0f} s")
     return 0
-
-
-def end_by_signal(number, frame):
-    signal.signal(number, signal.SIG_IGN)  # Another one must not interrupt the cleanup.
-    raise SystemExit(128 + number)
 
 
 if __name__ == "__main__":

@@ -20,3 +20,9 @@ find_fuzz_compiler() {
   done
   return 1
 }
+
+# Takes the clang that the project is tested with, if it works with this machine's standard library.
+find_demo_compiler() {
+  printf '#include <chrono>\n#include <ranges>\nint main() {}\n' |
+    clang++-19 -std=c++20 -x c++ - -o /dev/null 2>/dev/null && echo clang++-19
+}
