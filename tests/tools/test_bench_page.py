@@ -78,7 +78,7 @@ class Rendering(unittest.TestCase):
 
     def test_the_readme_compares_only_with_peers_and_limits(self) -> None:
         headlines = page.render(ROOT)[ROOT / "README.md"].split("bench:headlines")[1]
-        self.assertRegex(headlines, r"\| [\d,]+ \| bare path: [\d,]+ \|")
+        self.assertRegex(headlines, r"\| [\d,]+ \| the same network hops and syncs without consensus: [\d,]+ \|")
         self.assertNotIn("commit", headlines)
 
     def test_kubernetes_is_compared_only_on_the_same_tasks(self) -> None:

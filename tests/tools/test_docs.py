@@ -45,13 +45,14 @@ def patterns_of_texts(source):
 class Docs(unittest.TestCase):
     def test_the_example_in_the_readme_is_part_of_the_program_that_the_tests_run(self):
         blocks = re.findall(r"```cpp\n(.*?)```", read("README.md"), re.DOTALL)
-        for code, program in zip(blocks, ["examples/deploy.cpp", "examples/tickets.cpp"], strict=True):
+        programs = ["examples/wordcount/wordcount.cpp", "examples/deploy.cpp", "examples/tickets.cpp"]
+        for code, program in zip(blocks, programs, strict=True):
             for part in re.split(r" *// \.\.\.\n", code):
                 self.assertIn(textwrap.indent(part, "  "), read(program))
 
     def test_the_lines_of_the_demo_in_the_readme_are_lines_that_it_prints(self):
         [shown] = re.findall(r"<!-- demo-output -->\n```\n(.*?)```", read("README.md"), re.DOTALL)
-        patterns = [pattern for part in ("story", "shop_story")
+        patterns = [pattern for part in ("story", "shop_story", "checks")
                     for pattern in patterns_of_texts(read(f"tools/demo.d/{part}.py"))]
         for line in shown.splitlines():
             text = re.fullmatch(r" *[\d.]+ s  (?:  ok: )?(.+)", line)

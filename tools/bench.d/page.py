@@ -9,6 +9,16 @@ from records import Failure, Record, find
 
 RESULTS = "bench/results"
 CALLERS = {1: "1 caller", 16: "16 callers", 256: "256 callers"}
+# The README's readers know no other page: what was measured, and what it was compared with.
+HEADLINES = {
+    "log": ("entries of 128 bytes per second that 256 concurrent writers commit to a log with three replicas, synced to disk",
+            "the same network hops and syncs without consensus"),
+    "keys": ("values of 128 bytes per second that 256 concurrent clients write to a key-value store with three members, "
+             "synced to disk", "{peer}"),
+    "launches": ("time to {label}: from the submission until all these shell commands run, on one agent, without containers",
+                 "{peer}"),
+    "kubernetes": ("{label}", "{peer} with its etcd, API server, scheduler and controller manager"),
+}
 
 
 @dataclasses.dataclass
@@ -241,7 +251,8 @@ def render(root: Path) -> dict[Path, str]:
             f"`tools/bench --only {name}` took {result['seconds']} s on {result['date']}: {result['machine']}."]))
         if section.headline:
             label, ours, theirs = section.headline
-            headlines.append([label, number(ours), f"{section.peer}: {number(theirs)}"])
+            what, peer = (text.format(label=label, peer=section.peer) for text in HEADLINES[name])
+            headlines.append([what, number(ours), f"{peer}: {number(theirs)}"])
     if headlines:
-        files[readme] = replace_region(files[readme], "headlines", table(["", "libcluster", "same run"], headlines))
+        files[readme] = replace_region(files[readme], "headlines", table(["", "libcluster", "compared with"], headlines))
     return files
