@@ -1,6 +1,6 @@
 """Mutants of migrations, and of the numbered steps that carry their volumes."""
 
-MASTER = "src/master/operator/migration/"
+MASTER = "src/master/controllers/migration/requests/"
 STEPS = "src/agentlib/volumes/operations/numbered_steps.cpp"
 PROTOCOL = ("migration/protocol_test",)
 WINDOW = ("migration/window_test",)
