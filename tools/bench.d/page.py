@@ -11,7 +11,7 @@ RESULTS = "bench/results"
 CALLERS = {1: "1 caller", 16: "16 callers", 256: "256 callers"}
 # The README's readers know no other page: what was measured, and what it was compared with.
 HEADLINES = {
-    "log": ("entries of 128 bytes per second that 256 concurrent writers commit to a log with three replicas, synced to disk",
+    "log": ("entries of 128 bytes per second that 256 concurrent writers append to a log with three replicas, synced to disk",
             "the same network hops and syncs without consensus"),
     "keys": ("values of 128 bytes per second that 256 concurrent clients write to a key-value store with three members, "
              "synced to disk", "{peer}"),
