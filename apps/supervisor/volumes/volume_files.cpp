@@ -45,7 +45,7 @@ int copy_failed(const std::string& what) {
   return 1;
 }
 
-int become_program(std::vector<std::string> arguments) {
+int become_program(std::vector<std::string> arguments, rlim_t memory_max) {
   ::close(cluster::agentlib::exec_link_file);
   std::vector<char*> words;
   for (std::string& text : arguments) words.push_back(text.data());
@@ -53,6 +53,10 @@ int become_program(std::vector<std::string> arguments) {
   std::string search = "PATH=/usr/local/bin:/usr/bin:/bin";
   char* environment[] = {search.data(), nullptr};
   ::environ = environment;
+  // This process may be above the limit, so it comes after the last allocation. Setting it fails if
+  // it is lower already.
+  const rlimit limit{memory_max, memory_max};
+  if (memory_max != RLIM_INFINITY) ::setrlimit(RLIMIT_DATA, &limit);
   ::execvp(words[0], words.data());
   return copy_failed("run " + arguments[0] + ", which must be installed on the agent's machine");
 }
@@ -60,12 +64,7 @@ int become_program(std::vector<std::string> arguments) {
 int run_program(std::vector<std::string> arguments, rlim_t memory_max) {
   const pid_t pid = ::fork();
   if (pid < 0) return copy_failed("fork");
-  if (pid == 0) {
-    const rlimit limit{memory_max, memory_max};
-    // This fails if the limit is lower already.
-    if (memory_max != RLIM_INFINITY) ::setrlimit(RLIMIT_DATA, &limit);
-    ::_exit(become_program(std::move(arguments)));
-  }
+  if (pid == 0) ::_exit(become_program(std::move(arguments), memory_max));
   int status = -1;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }

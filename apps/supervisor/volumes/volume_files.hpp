@@ -10,7 +10,7 @@
 int copy_failed(const std::string& what);
 
 // Replaces this process by a program of the machine. Returns an exit code if there is none.
-int become_program(std::vector<std::string> arguments);
+int become_program(std::vector<std::string> arguments, rlim_t memory_max = RLIM_INFINITY);
 // Runs it to its end, and returns its exit code.
 int run_program(std::vector<std::string> arguments, rlim_t memory_max = RLIM_INFINITY);
 
