@@ -17,6 +17,7 @@
 #include "agentlib/network/proxy/service_proxy.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "node/features/network/ingress_runner.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster::node {
 
