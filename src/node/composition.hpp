@@ -1,4 +1,4 @@
-// What the features of one node (cluster/node_feature.hpp) add to its master, its agent and itself.
+// The features of a node (cluster/node_feature.hpp) add their parts to this composition.
 #pragma once
 
 #include <memory>

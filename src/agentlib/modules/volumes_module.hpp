@@ -50,7 +50,7 @@ class VolumesModule {
   virtual ~VolumesModule() = default;
 
   virtual std::shared_ptr<ExternalStorage> open_external(const AgentOptions&, Logger) const = 0;
-  // What is passed by reference must outlive the result.
+  // Arguments that are references must outlive the result.
   virtual std::unique_ptr<VolumeRequests> open_requests(runtime::Host&, TaskCommands&, TaskMonitor&,
                                                         VolumeCopyOptions) const = 0;
   // See `list_held_backups`.

@@ -1,4 +1,4 @@
-// What the optional features of one master add to the requests of the core.
+// This table has the request handlers that the optional features of one master add.
 #pragma once
 
 #include <cstddef>
