@@ -800,6 +800,7 @@ struct AdminMessage {
     keepNote @169 :Void;
     receipt @170 :Receipt;
     discoveryUpdate @171 :DiscoveryUpdate;
+    changeMaintenance @178 :Text;
   }
 }
 

@@ -100,7 +100,7 @@ func (c *Client) ScheduleMaintenance(
 }
 
 // CancelMaintenance removes the agent's maintenance window. If it has begun, the agent stays out of
-// service.
+// service. If its machine is in Mesos' maintenance schedule, that leaves it and returns to service.
 func (c *Client) CancelMaintenance(
 	ctx context.Context,
 	agent string,

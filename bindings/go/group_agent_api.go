@@ -117,7 +117,7 @@ func (g AgentAPI) ScheduleMaintenance(
 }
 
 // CancelMaintenance removes the agent's maintenance window. If it has begun, the agent stays out of
-// service.
+// service. If its machine is in Mesos' maintenance schedule, that leaves it and returns to service.
 func (g AgentAPI) CancelMaintenance(
 	ctx context.Context,
 	agent string,

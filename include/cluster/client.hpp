@@ -465,6 +465,7 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<AgentInfo> schedule_maintenance(std::string agent, MaintenanceWindow window,
                                      ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Removes the agent's maintenance window. If it has begun, the agent stays out of service.
+  // If its machine is in Mesos' maintenance schedule, that leaves it and returns to service.
   Op<AgentInfo> cancel_maintenance(std::string agent,
                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/maintenance.hpp"
 #include "master/allocator_input.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/activity.hpp"
@@ -186,10 +187,13 @@ void Core::on_event(Timestamp at, const ClusterEvent& event, Effects& effects) {
       parts_.agents.check_rights(at, effects);
       return parts_.frameworks.check_rights(at, effects);
     case Kind::operation_changed: return parts_.operations.on_changed(event.operation, effects);
+    case Kind::document_changed:
+      if (documents::maintenance.has_name(event.document))
+        parts_.agents.on_schedule_changed(at, effects);
+      return;
     case Kind::task_acknowledged:
     case Kind::secret_changed:
     case Kind::audit_recorded:
-    case Kind::document_changed:
     case Kind::instances_changed:
     case Kind::job_submitted:
     case Kind::job_changed:

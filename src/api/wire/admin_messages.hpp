@@ -13,6 +13,7 @@
 #include "api/wire/identity_messages.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/input_messages.hpp"
+#include "api/wire/maintenance_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
@@ -35,7 +36,7 @@ using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests,
                 ProtectionRequests, ProjectRequests, PoolRequests, MigrationRequests, ImageQueries,
-                EventRequests, ReceiptRequests>::List;
+                EventRequests, ReceiptRequests, MaintenanceRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,

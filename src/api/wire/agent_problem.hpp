@@ -22,6 +22,7 @@ inline constexpr const char* problem_network = "network";  // An agent's probes 
 inline constexpr const char* problem_partition = "partition";  // It is silent, like most others.
 inline constexpr const char* problem_returning = "returning";  // It waits for others to return.
 inline constexpr const char* problem_duplicate = "duplicate";  // A copy of it is being rejected.
+inline constexpr const char* problem_maintenance = "maintenance";  // Its machine is down.
 
 using cluster::AgentProblem;
 

@@ -64,6 +64,13 @@ Op<AgentInfo> with_present_use(Call call, AgentRecord own) {
   co_return operators::info_of(std::move(row));
 }
 
+bool cancels_maintenance(const wire::AdminBody& request) {
+  const auto* change = request.get_if<wire::ChangeAgentRequest>();
+  const auto* window =
+      change == nullptr ? nullptr : std::get_if<wire::ChangeAgentRequest::Window>(&change->to);
+  return window != nullptr && !*window;
+}
+
 // `request` changes an agent or its reservations, and still lacks the agent's id.
 Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
                            ChangeOptions options) {
@@ -81,10 +88,12 @@ Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
   if (auto* change = request.get_if<wire::ChangeAgentRequest>()) change->agent = id;
   if (auto* change = request.get_if<wire::ChangeReservationRequest>()) change->agent = id;
   const wire::ReceiptWish wish{.note = note_of_lines({name, id.value()}), .wants_row = true};
+  const bool is_cancellation = cancels_maintenance(request);
   const auto done = co_await commit(call, std::move(request), options, wish);
   if (!done) co_return done.error();
   if (call.is_literal()) co_return AgentInfo{.id = id};
-  if (!done->row.agents.empty())
+  // The agents of a machine change after the entry that ends its maintenance.
+  if (!done->row.agents.empty() && !(is_cancellation && done->row.agents.front().maintenance))
     co_return co_await with_present_use(call, done->row.agents.front());
   auto after = co_await get_agent(call, id.value());
   if (!after) co_return unreadable_result(after.error());

@@ -92,7 +92,7 @@ void look_at_joined_agents(const Evidence& seen, std::vector<Finding>& findings)
 
 bool is_about_absence(const wire::AgentProblem& problem) {
   return problem.kind == wire::problem_partition || problem.kind == wire::problem_duplicate ||
-         problem.kind == wire::problem_returning;
+         problem.kind == wire::problem_returning || problem.kind == wire::problem_maintenance;
 }
 
 void look_at_absent_agents(const Evidence& seen, std::vector<Finding>& findings) {
@@ -124,6 +124,11 @@ void look_at_absent_agents(const Evidence& seen, std::vector<Finding>& findings)
           {.severity = FindingSeverity::advice,
            .what = fmt::format("Agent {} gets no tasks yet: {}.", agent, problem.message),
            .todo = {"Wait: this ends within the agent timeout."}});
+    } else if (problem.kind == wire::problem_maintenance) {
+      findings.push_back(
+          {.severity = FindingSeverity::advice,
+           .what = fmt::format("Agent {} gets no tasks: {}.", agent, problem.message),
+           .todo = {"End the maintenance when the machine is ready."}});
     } else if (problem.kind == wire::problem_duplicate) {
       findings.push_back(
           {.severity = FindingSeverity::broken,

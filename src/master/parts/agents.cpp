@@ -1,4 +1,4 @@
-// Agents: registration, comparison of tasks, health, maintenance.
+// Agents: registration, comparison of tasks, health.
 
 #include "master/parts/agents.hpp"
 
@@ -11,6 +11,7 @@
 #include "api/model/project_scope.hpp"
 #include "base/check.hpp"
 #include "master/allocator_input.hpp"
+#include "master/machine_maintenance.hpp"
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/activity.hpp"
@@ -270,8 +271,9 @@ void Agents::set_offered(Timestamp at, const AgentId& id) {
                 !has_joined_too_late(parts_.state, *record);
   if (auto link = agents_.find(id); link != agents_.end()) {
     link->second.is_held_back = link->second.health.is_blocked(at.now);
-    serves = serves && !link->second.is_held_back && link->second.strays.empty() &&
-             !link->second.is_awaiting;
+    link->second.is_down = record != nullptr && is_machine_down(parts_.state, *record);
+    serves = serves && !link->second.is_held_back && !link->second.is_down &&
+             link->second.strays.empty() && !link->second.is_awaiting;
   }
   set_active(id, serves && session_of(id));
   if (serves) parts_.offers.on_change(at);
@@ -394,7 +396,7 @@ std::map<AgentId, std::string> Agents::held_back(Timestamp at) const {
       agents.emplace(
           id, "it still runs task " + link.strays.begin()->task.value() + ", which was given up");
     }
-    if (!(link.is_held_back || link.is_awaiting) || !link.reconciled) continue;
+    if (!(link.is_held_back || link.is_awaiting || link.is_down) || !link.reconciled) continue;
     for (const wire::AgentProblem& problem : problems_of(id, link, at.now)) {
       if (problem.blocks_launches) agents.emplace(id, problem.message);
     }
@@ -525,29 +527,6 @@ void Agents::check(Timestamp at, Effects& effects) {
   check_volume_reports(at.now);
   events_.flush(effects);
   for (const AgentId& id : claims_.expire(at.now)) parts_.activity.on_agent(id);
-}
-
-// Drains an agent when its maintenance window begins, and returns it to service at the end. It must
-// be completely drained first, because its tasks are still being killed until then.
-void Agents::check_maintenance(Timestamp at, Effects& effects) {
-  using Service = AgentRecord::Service;
-  const auto propose = [&](std::string what, ClusterCommand command) {
-    effects.propose(
-        audited("the maintenance schedule", std::move(what), at.wall, std::move(command)));
-  };
-  for (const AgentId& id : parts_.state.agents_in_maintenance()) {
-    const AgentRecord& agent = *parts_.state.find(id);
-    const bool is_out = agent.service == Service::draining || agent.service == Service::drained;
-    if (at.wall >= agent.maintenance->ends) {
-      if (agent.service == Service::draining) continue;
-      if (is_out)
-        propose("reactivate agent " + id.value(), SetService{id, Service::active, at.wall});
-      propose("end of maintenance of agent " + id.value(), ScheduleMaintenance{id, std::nullopt});
-    } else if (at.wall >= agent.maintenance->begins &&
-               (!is_out || agent.drain_deadline != WallTime())) {
-      propose("drain agent " + id.value(), SetService{id, Service::draining, at.wall});
-    }
-  }
 }
 
 SessionId Agents::session_of(const AgentId& id) const {

@@ -39,6 +39,7 @@ class Agents {
   void on_registered(Timestamp, const AgentId&, Effects&);
   void on_lost(Timestamp, const AgentId&, const std::string& why, Effects&);
   void on_changed(Timestamp, const AgentId&, Effects&);
+  void on_schedule_changed(Timestamp, Effects&);  // The maintenance schedule has changed.
   // Stores what the state could not hold before.
   void on_format_raised(Timestamp, Effects&);
   // Ends the sessions of agents that may not be agents by now, and tells the others whether there
@@ -120,6 +121,7 @@ class Agents {
     WallTime lost_at{};
     Time awaits_until = Time::min();
     bool is_awaiting = false;
+    bool is_down = false;  // Its machine is down for maintenance, as of the last `set_offered`.
   };
 
   // Returns why the process may not take the place of whoever has its id.
@@ -132,7 +134,6 @@ class Agents {
   void on_registration_refused(Timestamp, SessionId, const AgentId&, const std::string& why,
                                Effects&);
   void health_changed(Timestamp, const AgentId&, Effects&);
-  void check_maintenance(Timestamp, Effects&);
   void add_to_allocator(const AgentRecord&);
   void set_active(const AgentId&, bool is_active);
   // Offers the agent's free resources if it is connected and in service; otherwise stops offering
@@ -149,6 +150,9 @@ class Agents {
   bool awaits_neighbours(const Agent&, Time now) const;
   void check_returned(Timestamp);
   std::vector<wire::AgentProblem> problems_of(const AgentId&, const Agent&, Time now) const;
+
+  // agents_maintenance.cpp
+  void check_maintenance(Timestamp, Effects&);
 
   // agents_load.cpp
   bool may_reclaim(const AgentId&) const;

@@ -5,6 +5,7 @@
 
 #include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
+#include "master/machine_maintenance.hpp"
 #include "master/parts/absences.hpp"
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/activity.hpp"
@@ -177,6 +178,11 @@ std::vector<wire::AgentProblem> Agents::problems_of(const AgentId& id, const Age
     return !one.peer.empty() && !(link.session && should_answer_probes(AgentId(one.peer), now));
   });
   claims_.add_problems(id, problems);
+  if (link.is_down) {
+    problems.push_back({.kind = wire::problem_maintenance,
+                        .message = machine_down_text(id),
+                        .blocks_launches = true});
+  }
   if (link.is_awaiting && link.reconciled) {
     problems.push_back({.kind = wire::problem_returning,
                         .message = "it has just returned, and others that were cut off with it "

@@ -14,6 +14,7 @@
 #include "base/reasons/sentences.hpp"
 #include "cluster/text.hpp"
 #include "master/jobs/homes.hpp"
+#include "master/machine_maintenance.hpp"
 #include "master/planner/network_reasons.hpp"
 #include "master/planner/quota_notes.hpp"
 #include "master/planner/remedies.hpp"
@@ -460,8 +461,10 @@ class Explainer {
                "let instances begin anew after some time: deploy the job file with volume_lost = "
                "\"30m\"");
     } else if (agent->service != AgentRecord::Service::active) {
-      add_once(answer.changes,
-               "let " + name + " serve again: `cluster agents reactivate " + home->agent + "`");
+      const bool is_down = master::is_machine_down(facts_.state, *agent);
+      add_once(answer.changes, "let " + name + " serve again: `cluster agents " +
+                                   (is_down ? "maintain --cancel " : "reactivate ") + home->agent +
+                                   "`");
       add_once(answer.changes, "move the instance with its volumes: `cluster " +
                                    (is_ordered ? "volumes move " + home->volume
                                                : "agents drain --move-volumes " + home->agent) +

@@ -122,6 +122,11 @@ void add_repairs(StageCheck& check, const std::vector<Finding>& findings,
     const AgentRecord& agent = *finding.agent;
     if (agent.service == AgentRecord::Service::draining) continue;  // It is meant to be empty.
     if (!check.would_run({.job = nullptr, .repaired = agent.id, .added_like = {}})) continue;
+    if (finding.is_down) {
+      changes.push_back("end the maintenance: `cluster agents maintain --cancel " +
+                        agent.id.value() + "`");
+      return;
+    }
     const bool is_reactivated = agent.service != AgentRecord::Service::active;
     const std::string name = "agent " + agent.id.value();
     changes.push_back(is_reactivated ? "reactivate " + name + ": `cluster agents reactivate " +

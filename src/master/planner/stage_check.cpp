@@ -1,9 +1,11 @@
 #include "master/planner/stage_check.hpp"
-#include "api/rules/spot.hpp"
 
 #include <algorithm>
 #include <tuple>
 #include <utility>
+
+#include "api/rules/spot.hpp"
+#include "master/machine_maintenance.hpp"
 
 namespace cluster::planner {
 namespace {
@@ -145,7 +147,9 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
         features == live_.features.end() ? nullptr : &features->second.get();
     finding.obstacle = agents.add(agent, known, &room);
     if (finding.obstacle == Obstacle::away || finding.obstacle == Obstacle::out_of_service) {
-      finding.why = standing_of_agent(agent);
+      finding.is_down = master::is_machine_down(state_, agent);
+      finding.why =
+          finding.is_down ? master::machine_down_text(agent.id) : standing_of_agent(agent);
     } else if (finding.obstacle == Obstacle::feature) {
       if (known != nullptr) finding.why = unmet_need(agents.needs(), *known);
       if (finding.why.empty()) finding.why = jobs::spot_refusal;

@@ -23,6 +23,7 @@ struct Finding {
   Obstacle obstacle = Obstacle::none;  // `none`: the agent can run the task.
   std::string why{};                   // For people; empty for `size` and `room`.
   std::optional<std::size_t> rule{};   // Index of the stage's placement rule that forbids it.
+  bool is_down = false;                // The agent's machine is down for maintenance.
 };
 
 // The differences from the present state.

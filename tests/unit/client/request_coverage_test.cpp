@@ -17,10 +17,11 @@ namespace {
 using RequestNames = std::set<std::string_view>;
 
 const RequestNames sent_only_by_daemons = {
-    "readTaskInput",  // An agent fetches the uploads and inputs of its task.
-    "getAcmeSecret",  // An ingress fetches a certificate.
-    "resolveImage",   // The leader asks an agent for the digest of an image.
-    "readImageBlob",  // An agent copies a built image.
+    "readTaskInput",      // An agent fetches the uploads and inputs of its task.
+    "getAcmeSecret",      // An ingress fetches a certificate.
+    "resolveImage",       // The leader asks an agent for the digest of an image.
+    "readImageBlob",      // An agent copies a built image.
+    "changeMaintenance",  // The gateway translates the maintenance calls of Mesos.
 };
 
 void call_for_tasks(const Client& client, const std::string& task) {

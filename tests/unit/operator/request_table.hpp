@@ -8,6 +8,7 @@
 
 #include "api/model/access.hpp"
 #include "api/wire/admin_messages.hpp"
+#include "api/wire/maintenance_messages.hpp"
 
 namespace cluster::operators::test {
 
@@ -123,6 +124,7 @@ inline std::vector<TableRow> request_table() {
            .reservation = {.holders = {{.role = "web"}}, .resources = {}},
            .volume = {}},
        operators},
+      {"maintenance", wire::ChangeMaintenance{}, operators},
       {"reservations", wire::GetBookings{}, viewers},
       {"reserve agents", wire::ChangeBookingRequest{.booking = {.role = "web", .count = 1}},
        operators},

@@ -21,7 +21,7 @@ class AdminGenerator : public RandomValues {
                     wire::ScheduleAnswers, wire::EventRequests, wire::EventAnswers,
                     wire::ProjectRequests, wire::ProjectAnswers, wire::PoolRequests,
                     wire::PoolAnswers, wire::MigrationRequests, wire::MigrationAnswers,
-                    wire::ProtectionRequests, wire::ProtectionAnswers,
+                    wire::ProtectionRequests, wire::ProtectionAnswers, wire::MaintenanceRequests,
                     NamedTypes<Named<"getBookings", wire::GetBookings>,
                                Named<"changeBooking", wire::ChangeBookingRequest>,
                                Named<"bookings", wire::BookingRows>>>;

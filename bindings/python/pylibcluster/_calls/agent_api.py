@@ -44,7 +44,8 @@ class AgentApi(Group):
     activate_matching = Alias(NodeCalls.activate_agents)
     #: Drains the agent when the window begins, and activates it when it ends.
     schedule_maintenance = Alias(AgentsCalls.schedule_maintenance)
-    #: Removes the agent's maintenance window. If it has begun, the agent stays out of service.
+    #: Removes the agent's maintenance window. If it has begun, the agent stays out of service. If
+    #: its machine is in Mesos' maintenance schedule, that leaves it and returns to service.
     cancel_maintenance = Alias(AgentsCalls.cancel_maintenance)
     #: Tells the agent to exit. An agent that is named by HOST:PORT is reached without the masters.
     stop = Alias(AgentsCalls.stop_agent)

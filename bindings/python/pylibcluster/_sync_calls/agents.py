@@ -196,6 +196,7 @@ class AgentsCalls(SyncCaller):
         timeout: Seconds | None = None,
     ) -> api.AgentInfo:
         """Removes the agent's maintenance window. If it has begun, the agent stays out of service.
+        If its machine is in Mesos' maintenance schedule, that leaves it and returns to service.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.

@@ -104,7 +104,8 @@ class AgentApi {
       ChangeOptions options = defaults_of<ChangeOptions>()) const {
     return client_.schedule_maintenance(std::move(agent), window, std::move(options));
   }
-  // Removes the agent's maintenance window. If it has begun, the agent stays out of service.
+  // Removes the agent's maintenance window. If it has begun, the agent stays out of service. If its
+  // machine is in Mesos' maintenance schedule, that leaves it and returns to service.
   Op<AgentInfo> cancel_maintenance(
       std::string agent,
       ChangeOptions options = defaults_of<ChangeOptions>()) const {

@@ -7,6 +7,7 @@
 #include "adapters/mesos/arena.hpp"
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/convert.hpp"
+#include "adapters/operator_api/master/maintenance_calls.hpp"
 #include "adapters/operator_api/master/master_changes.hpp"
 #include "adapters/operator_api/master/master_endpoints.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
@@ -73,12 +74,6 @@ bool answer_from(const MasterCall& call, const ClusterIndex& cluster, MasterResp
       return fill(MasterResponse::GET_WEIGHTS, response.mutable_get_weights());
     case MasterCall::GET_QUOTA:
       return fill(MasterResponse::GET_QUOTA, response.mutable_get_quota());
-    case MasterCall::GET_MAINTENANCE_SCHEDULE:
-      return fill(MasterResponse::GET_MAINTENANCE_SCHEDULE,
-                  response.mutable_get_maintenance_schedule());
-    case MasterCall::GET_MAINTENANCE_STATUS:
-      return fill(MasterResponse::GET_MAINTENANCE_STATUS,
-                  response.mutable_get_maintenance_status());
     case MasterCall::GET_OPERATIONS:
       return fill(MasterResponse::GET_OPERATIONS, response.mutable_get_operations());
     case MasterCall::GET_TASKS: {
@@ -106,8 +101,6 @@ bool is_read(const MasterCall& call) {
     case MasterCall::GET_ROLES:
     case MasterCall::GET_WEIGHTS:
     case MasterCall::GET_QUOTA:
-    case MasterCall::GET_MAINTENANCE_SCHEDULE:
-    case MasterCall::GET_MAINTENANCE_STATUS:
     case MasterCall::GET_OPERATIONS:
     case MasterCall::GET_TASKS:
     case MasterCall::GET_EXECUTORS: return true;
@@ -167,6 +160,12 @@ void MasterEndpoints::run(const MasterCall& call, const Asked& asked, OnAnswer o
   if (answer_about_self(call, facts_, about_self)) return on_answer(200, {}, &about_self);
   if (call.type() == MasterCall::LIST_FILES || call.type() == MasterCall::READ_FILE) {
     return on_answer(404, "A master has no files; ask the agent of the task", nullptr);
+  }
+  if (reads_maintenance(call)) {
+    const auto caller = parts_.master.identify(asked.caller);
+    if (!caller) return on_answer(403, caller.error().context, nullptr);
+    const auto read = read_maintenance(call, parts_.registry.state(), *caller);
+    return read ? on_answer(200, {}, &*read) : on_answer(403, read.error().context, nullptr);
   }
   if (!is_read(call)) return change(call, asked, on_answer);
   Metrics own;

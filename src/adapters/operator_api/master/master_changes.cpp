@@ -1,18 +1,15 @@
 #include "adapters/operator_api/master/master_changes.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
-#include <optional>
-#include <set>
 #include <utility>
 
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/convert.hpp"
+#include "adapters/operator_api/master/maintenance_calls.hpp"
 #include "adapters/operator_api/reservations.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/operator/queries/role_queries.hpp"
-#include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -20,13 +17,6 @@ namespace {
 using MasterCall = mesos::master::Call;
 using Service = AgentRecord::Service;
 using AgentChange = wire::ChangeAgentRequest;
-
-// A maintenance without an end lasts this long.
-constexpr auto endless = std::chrono::hours(24 * 365 * 10);
-
-// With this window, the leader reactivates a draining agent after its last task has ended.
-constexpr MaintenanceWindow past_window{.begins = WallTime(std::chrono::seconds(1)),
-                                        .ends = WallTime(std::chrono::seconds(2))};
 
 Changes refused(int status, std::string problem) {
   return {.status = status, .problem = std::move(problem)};
@@ -36,119 +26,6 @@ AgentId agent_named(const mesos::AgentID& id) { return AgentId(mesos::to_cluster
 
 Changes change_agent(const mesos::AgentID& id, decltype(AgentChange::to) to) {
   return {.requests = {AgentChange{.agent = agent_named(id), .to = std::move(to)}}};
-}
-
-// The name in lists selects a single agent of a machine that has several. `by_address`: the
-// host name may be an address of the agent, and the reverse.
-bool is_on(const AgentRecord& agent, const mesos::MachineID& machine, bool by_address) {
-  const auto is_address = [&](const std::string& host) {
-    return host == agent.endpoint.host || host == http_address(agent).host;
-  };
-  const std::string& name = machine.hostname();
-  const bool is_named = name == agent.hostname || name == reachable_hostname(agent);
-  return (!machine.has_hostname() || is_named || (by_address && is_address(name))) &&
-         (!machine.has_ip() || is_address(machine.ip()) ||
-          (by_address && machine.ip() == reachable_hostname(agent)));
-}
-
-std::string text_of(const mesos::MachineID& machine) {
-  return "'" + (machine.has_hostname() ? machine.hostname() : machine.ip()) + "'";
-}
-
-// Calls `f` with each agent of these machines. Returns the response to a machine without agents.
-template <class F>
-std::optional<Changes> for_each_agent(
-    const google::protobuf::RepeatedPtrField<mesos::MachineID>& machines, const ClusterState& state,
-    F f) {
-  for (const mesos::MachineID& machine : machines) {
-    if (!machine.has_hostname() && !machine.has_ip()) {
-      return refused(400, "A machine needs a hostname or an ip");
-    }
-    bool is_known = false;
-    for (const bool by_address : {false, true}) {
-      for (const auto& [id, agent] : state.agents()) {
-        if (agent.state == AgentRecord::State::gone || !is_on(agent, machine, by_address)) continue;
-        is_known = true;
-        f(agent);
-      }
-      if (is_known) break;
-    }
-    if (!is_known) return refused(400, "No agent is known on the machine " + text_of(machine));
-  }
-  return std::nullopt;
-}
-
-std::optional<MaintenanceWindow> window_of(const mesos::Unavailability& period) {
-  using Milliseconds = std::chrono::milliseconds;
-  const auto to_milliseconds = [](std::int64_t nanoseconds) {
-    return std::chrono::duration_cast<Milliseconds>(std::chrono::nanoseconds(nanoseconds));
-  };
-  const std::int64_t begins = period.start().nanoseconds();
-  const std::int64_t length = period.duration().nanoseconds();
-  if (begins < 0 || length < 0) return std::nullopt;
-  const WallTime start{to_milliseconds(begins)};
-  const Milliseconds time = period.has_duration() ? to_milliseconds(length) : Milliseconds(endless);
-  return MaintenanceWindow{.begins = start, .ends = start + time};
-}
-
-Changes schedule(const mesos::Schedule& schedule, const ClusterState& state) {
-  Changes changes;
-  std::set<AgentId> scheduled;
-  for (const mesos::Window& window : schedule.windows()) {
-    const auto period = window_of(window.unavailability());
-    if (!period)
-      return refused(400, "An unavailability begins before 1970 or has a negative duration");
-    auto problem = for_each_agent(window.machine_ids(), state, [&](const AgentRecord& agent) {
-      if (!scheduled.insert(agent.id).second || agent.maintenance == *period) return;
-      changes.requests.push_back(
-          AgentChange{.agent = agent.id, .to = AgentChange::Window(*period)});
-    });
-    if (problem) return *std::move(problem);
-  }
-  // The new schedule replaces the old one.
-  for (const AgentId& agent : state.agents_in_maintenance()) {
-    if (scheduled.contains(agent) || state.find(agent)->maintenance == past_window) continue;
-    changes.requests.push_back(AgentChange{.agent = agent, .to = AgentChange::Window()});
-  }
-  return changes;
-}
-
-Changes start_maintenance(const MasterCall::StartMaintenance& call, const ClusterState& state) {
-  Changes changes;
-  std::string unscheduled;
-  auto problem = for_each_agent(call.machines(), state, [&](const AgentRecord& agent) {
-    if (!agent.maintenance) unscheduled = agent.hostname;
-    changes.requests.push_back(AgentChange{.agent = agent.id, .to = Service::draining});
-    // A drain lets the instances of services run until they are replaced, but the machine goes
-    // down.
-    const TasksOfAgent* tasks = state.tasks_of(agent.id);
-    if (tasks == nullptr) return;
-    for (const TaskKey& key : tasks->keys) {
-      const TaskRecord& task = *state.find(key);
-      const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
-      if (job == nullptr || job->spec.service.empty() || is_terminal(task.status.state)) continue;
-      changes.consequences.push_back(
-          wire::KillTaskRequest{.framework = key.framework, .task = key.task});
-    }
-  });
-  if (problem) return *std::move(problem);
-  if (unscheduled.empty()) return changes;
-  return refused(400, "The machine '" + unscheduled + "' is not part of a maintenance schedule");
-}
-
-Changes stop_maintenance(const MasterCall::StopMaintenance& call, const ClusterState& state) {
-  Changes changes;
-  auto problem = for_each_agent(call.machines(), state, [&](const AgentRecord& agent) {
-    if (agent.service == Service::draining) {
-      changes.requests.push_back(
-          AgentChange{.agent = agent.id, .to = AgentChange::Window(past_window)});
-      return;
-    }
-    // An agent that is active within its window would be drained again.
-    changes.requests.push_back(AgentChange{.agent = agent.id, .to = AgentChange::Window()});
-    changes.requests.push_back(AgentChange{.agent = agent.id, .to = Service::active});
-  });
-  return problem ? *std::move(problem) : std::move(changes);
 }
 
 Changes set_weights(const MasterCall::UpdateWeights& call) {
@@ -295,9 +172,8 @@ Changes changes_of(const MasterCall& call, const ClusterState& state) {
   switch (call.type()) {
     case MasterCall::UPDATE_WEIGHTS: return set_weights(call.update_weights());
     case MasterCall::UPDATE_MAINTENANCE_SCHEDULE:
-      return schedule(call.update_maintenance_schedule().schedule(), state);
-    case MasterCall::START_MAINTENANCE: return start_maintenance(call.start_maintenance(), state);
-    case MasterCall::STOP_MAINTENANCE: return stop_maintenance(call.stop_maintenance(), state);
+    case MasterCall::START_MAINTENANCE:
+    case MasterCall::STOP_MAINTENANCE: return maintenance_changes(call, state);
     case MasterCall::DRAIN_AGENT: {
       Changes changes = change_agent(call.drain_agent().agent_id(), Service::draining);
       if (!call.drain_agent().mark_gone()) return changes;

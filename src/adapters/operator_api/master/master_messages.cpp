@@ -14,13 +14,6 @@ namespace {
 using AgentService = AgentRecord::Service;
 using FrameworkState = FrameworkRecord::State;
 
-mesos::MachineID machine_of(const AgentRecord& agent) {
-  mesos::MachineID machine;
-  machine.set_hostname(reachable_hostname(agent));
-  machine.set_ip(agent.endpoint.host);
-  return machine;
-}
-
 void put_amounts(const std::map<std::string, Scalar>& amounts,
                  google::protobuf::Map<std::string, mesos::Value::Scalar>& to) {
   for (const auto& [name, amount] : amounts) to[name].set_value(amount.to_double());
@@ -228,28 +221,6 @@ void write(const ClusterIndex& cluster, MasterResponse::GetQuota& to) {
     Resources guarantee;
     for (const auto& [resource, amount] : role.guarantee) guarantee.set(resource, amount);
     append(guarantee, *info.mutable_guarantee());
-  }
-}
-
-void write(const ClusterIndex& cluster, MasterResponse::GetMaintenanceSchedule& to) {
-  to.mutable_schedule();
-  for (const auto& [id, agent] : cluster.view().state.agents) {
-    if (!agent.maintenance) continue;
-    mesos::Window& window = *to.mutable_schedule()->add_windows();
-    *window.add_machine_ids() = machine_of(agent);
-    write(*agent.maintenance, *window.mutable_unavailability());
-  }
-}
-
-void write(const ClusterIndex& cluster, MasterResponse::GetMaintenanceStatus& to) {
-  to.mutable_status();
-  for (const auto& [id, agent] : cluster.view().state.agents) {
-    if (!agent.maintenance) continue;
-    if (agent.service == AgentService::active) {
-      *to.mutable_status()->add_draining_machines()->mutable_id() = machine_of(agent);
-    } else {
-      *to.mutable_status()->add_down_machines() = machine_of(agent);
-    }
   }
 }
 

@@ -14,8 +14,6 @@ void write(const ClusterIndex&, MasterResponse::GetFrameworks&);
 void write(const ClusterIndex&, MasterResponse::GetRoles&);
 void write(const ClusterIndex&, MasterResponse::GetWeights&);
 void write(const ClusterIndex&, MasterResponse::GetQuota&);
-void write(const ClusterIndex&, MasterResponse::GetMaintenanceSchedule&);
-void write(const ClusterIndex&, MasterResponse::GetMaintenanceStatus&);
 void write(const ClusterIndex&, MasterResponse::GetOperations&);
 // Executors are tasks in the state, and no tasks for Mesos.
 void write(const ClusterIndex&, MasterResponse::GetTasks&, MasterResponse::GetExecutors&);

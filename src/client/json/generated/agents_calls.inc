@@ -99,7 +99,8 @@ static void add_agents_calls(std::vector<Method>& table) {
 
   method = &add_method(table, "cancel_maintenance", subject,
       "Removes the agent's maintenance window. If it has begun, the agent stays out of "
-      "service.");
+      "service. If its machine is in Mesos' maintenance schedule, that leaves it and returns "
+      "to service.");
   add_parameter<std::string>(*method, "agent");
   add_parameter<ChangeOptions>(*method);
   method->result = &type_of<AgentInfo>();

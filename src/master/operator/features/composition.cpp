@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "master/controllers/drains/drain_deadlines.hpp"
+#include "master/controllers/drains/machine_drains.hpp"
 #include "master/controllers/limits/size_limit_writer.hpp"
 #include "master/controllers/notices/driver.hpp"
 #include "master/controllers/trouble/crash_loops.hpp"
@@ -25,6 +26,7 @@ std::vector<master::ControllerKind> Composition::controllers() const {
       {"uploads", with_tasks<jobs::UploadController>},
       {"notices", with_tasks<notices::NoticeManager>},
       {"drains", with_tasks<master::DrainDeadlines>},
+      {"maintenance", with_tasks<master::MachineDrains>},
       {"readiness", with_tasks<trouble::ReadinessEvents>},
       {"crash loops", with_tasks<trouble::CrashLoops>},
       {"size limits", with_tasks<master::SizeLimitWriter>},

@@ -9,6 +9,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/operator/features/feature_use.hpp"
+#include "master/operator/requests/maintenance_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/operator/requests/request_table.hpp"
 
@@ -104,6 +105,7 @@ void change_agent(const Call& call, const Change& change) {
   }
   if (!call.is_valid(wire::problem_of_drain_seconds(change.drain_seconds))) return;
   if (is_drain(change) && !can_move_instances(call)) return;
+  if (handle_for_machine(call, *agent, change)) return;
   if (is_done(agent, change)) return call.reply(wire::Done{});
   call.propose(text_of(change), command_of(change, call.at.wall),
                [&state = call.state, change](const std::string& why) -> wire::AdminBody {

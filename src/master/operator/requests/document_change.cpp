@@ -11,12 +11,26 @@ constexpr int changes_tried_max = 10;
 
 ClusterCommand command_to_store(const DocumentChange& change, const DocumentRecord* known,
                                 ChangedDocument made, WallTime at) {
+  if (!made.value && known == nullptr) return NoChange();
   if (!made.value) return RemoveDocument{.name = change.document, .replaces = known->revision};
   return SetDocument{.name = change.document,
                      .value = *std::move(made.value),
                      .replaces = known == nullptr ? 0 : known->revision,
                      .jobs = std::move(made.jobs),
                      .at = at};
+}
+
+// Commands are applied in order, so the result of the last one covers all.
+void respond_after(std::vector<ClusterCommand> commands, const Reply& reply,
+                   const wire::AdminBody& response, master::Effects& effects) {
+  if (commands.empty()) return reply(response);
+  for (std::size_t i = 0; i + 1 < commands.size(); ++i) effects.propose(std::move(commands[i]));
+  effects.propose(
+      std::move(commands.back()),
+      [reply, response](master::Timestamp, const Result<void>& result, master::Effects&) {
+        if (result || result.error().outcome != Outcome::maybe) return reply(response);
+        reply(wire::Failure{result.error()});
+      });
 }
 
 }  // namespace
@@ -29,7 +43,8 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
   const bool is_same = known == nullptr ? !made->value : made->value == known->value;
   const wire::AdminBody response = made->response;
   if (change->is_dry_run) return change->reply(response);
-  if (is_same && made->jobs.empty()) {
+  const auto consequences = made->consequences;
+  if (is_same && made->jobs.empty() && !consequences) {
     if (change->tries == 0) return change->reply(response);  // `Requests::on` adds the receipt.
     return change->guard.respond_unchanged(
         audited(change->who, change->what, at.wall, NoChange(), change->from), response,
@@ -41,8 +56,11 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
           audited(change->who, change->what, at.wall,
                   command_to_store(*change, known, *std::move(made), at.wall), change->from),
           response),
-      [change, response](master::Timestamp now, const Result<void>& result, master::Effects& more) {
+      [change, response, consequences](master::Timestamp now, const Result<void>& result,
+                                       master::Effects& more) {
         --*change->pending;
+        if (result && consequences)
+          return respond_after(consequences(), change->reply, response, more);
         if (result) return change->reply(response);
         const std::string& why = result.error().context;
         if (registry::is_conflict(why)) return change->reply(failure(Errc::conflict, why));

@@ -20,6 +20,9 @@ struct ChangedDocument {
   std::optional<Bytes> value;   // None: the document is removed.
   std::vector<JobSpec> jobs{};  // To submit together with it.
   wire::AdminBody response = wire::Done{};
+  // Called once the document is stored. The response waits for these commands, which the state may
+  // refuse.
+  std::function<std::vector<ClusterCommand>()> consequences{};
 };
 
 // One change until it is applied or refused.

@@ -1,8 +1,8 @@
-#include "node/gateway/agent_address.hpp"
+#include "api/model/agent_address.hpp"
 
 #include <utility>
 
-namespace cluster::gateway {
+namespace cluster {
 
 Endpoint http_address(const AgentRecord& agent) {
   const auto told = agent.attributes.find(http_attribute);
@@ -18,4 +18,4 @@ const std::string& reachable_hostname(const std::string& hostname,
   return told == attributes.end() || told->second.empty() ? hostname : told->second;
 }
 
-}  // namespace cluster::gateway
+}  // namespace cluster
