@@ -503,6 +503,17 @@ type Submitter struct {
 	Rights []string `json:"rights"`
 }
 
+// Says whether the tasks of a job use what agents have reserved for their role or a role around it.
+type ReservedResources string
+
+const (
+	ReservedResourcesNever ReservedResources = "never"
+	// They use reserved resources first, and unreserved ones for the rest.
+	ReservedResourcesPrefer ReservedResources = "prefer"
+	// They use no unreserved resources except ports.
+	ReservedResourcesOnly ReservedResources = "only"
+)
+
 type TaskSettings struct {
 	// The root file system: "alpine:3", "docker://host:port/name:tag@digest", "oci:DIR:tag" or
 	// "docker-archive:FILE". Empty: that of the machine.
@@ -670,4 +681,7 @@ type TaskSettings struct {
 	MemMax float64 `json:"mem_max"`
 	// For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage succeeds.
 	EndsWithRank0 bool `json:"ends_with_rank_0"`
+	// For jobs. Reservations with labels or volumes belong to frameworks, and are never used. Empty:
+	// "never".
+	Reserved ReservedResources `json:"reserved"`
 }

@@ -205,6 +205,13 @@ struct ImageCheck {
 // Says after which exits an instance of a service runs again.
 enum class RestartCondition : std::uint8_t { always = 0, on_failure = 1, never = 2 };
 
+// Says whether the tasks of a job use what agents have reserved for their role or a role around it.
+enum class ReservedResources : std::uint8_t {
+  never = 0,
+  prefer = 1,  // They use reserved resources first, and unreserved ones for the rest.
+  only = 2,    // They use no unreserved resources except ports.
+};
+
 // Gives each task of a job its own host name.
 enum class HostnameSuffix : std::uint8_t {
   none = 0,
@@ -527,6 +534,8 @@ struct TaskSettings {
   double mem_max = 0;
   // For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage succeeds.
   bool ends_with_rank_0 = false;
+  // For jobs. Reservations with labels or volumes belong to frameworks, and are never used.
+  ReservedResources reserved = ReservedResources::never;
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

@@ -56,13 +56,18 @@ bool is_for_masters(std::string_view need) {
 // The job scheduler carries these out. An earlier master, which does not know them, must not place
 // such tasks.
 bool is_of_scheduler(std::string_view need) {
-  constexpr std::string_view all[] = {
-      "placement",      "stop_delay",      "ordered",         "when",
-      "run_if",         "array",           "inputs",          "running_max",
-      "keep_going",     "retry_on",        "retry_delay",     "retry_delay_max",
-      "stage_time_max", "colocate",        "at_most_once",    "colocate_resources",
-      "restart_when",   "restart_limit",   "identity_rights", "identity_lifetime",
-      "submitter",      "ends_with_rank_0"};
+  constexpr std::string_view all[] = {"placement",       "stop_delay",
+                                      "ordered",         "when",
+                                      "run_if",          "array",
+                                      "inputs",          "running_max",
+                                      "keep_going",      "retry_on",
+                                      "retry_delay",     "retry_delay_max",
+                                      "stage_time_max",  "colocate",
+                                      "at_most_once",    "colocate_resources",
+                                      "restart_when",    "restart_limit",
+                                      "identity_rights", "identity_lifetime",
+                                      "submitter",       "ends_with_rank_0",
+                                      "reserved"};
   return std::ranges::find(all, need) != std::end(all);
 }
 

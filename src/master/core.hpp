@@ -32,6 +32,8 @@
 
 namespace cluster::master {
 
+class ReservedUse;
+
 class OfferBook;
 
 class Core {
@@ -102,10 +104,11 @@ class Core {
   void postpone_round(Duration wait = {});
   void delay_next_round(Duration);
   Allocator& allocator() { return parts_.allocator; }
+  ReservedUse& reserved_use();
   // Takes back what frameworks were offered of the agent.
   void withdraw_offers(Timestamp, const AgentId&, Effects&);
   void launch_claimed(Timestamp, const FrameworkId&, const AgentId&, const TaskSpec&,
-                      const Account&, Effects&);
+                      const Account&, Effects&, const std::vector<Reservation>& reserved = {});
   void evict(const TaskKey&, const std::string& why, Effects&);
 
   std::uint64_t term() const { return parts_.term; }

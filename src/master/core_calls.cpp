@@ -6,6 +6,7 @@
 #include "master/parts/agents.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/offers.hpp"
+#include "master/parts/reserves.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/parts/tasks.hpp"
 
@@ -69,12 +70,14 @@ void Core::set_first(Offers::ClaimFirst claim_first) {
 }
 void Core::postpone_round(Duration wait) { parts_.offers.postpone(wait); }
 void Core::delay_next_round(Duration time) { parts_.offers.delay_next(time); }
+ReservedUse& Core::reserved_use() { return parts_.reserves.use(); }
 void Core::withdraw_offers(Timestamp at, const AgentId& agent, Effects& effects) {
   parts_.offers.rescind_of(at, agent, effects);
 }
 void Core::launch_claimed(Timestamp at, const FrameworkId& framework, const AgentId& agent,
-                          const TaskSpec& task, const Account& account, Effects& effects) {
-  parts_.offers.launch_claimed(at, framework, agent, task, account, effects);
+                          const TaskSpec& task, const Account& account, Effects& effects,
+                          const std::vector<Reservation>& reserved) {
+  parts_.offers.launch_claimed(at, framework, agent, task, account, reserved, effects);
 }
 
 }  // namespace cluster::master

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/lists/text.hpp"
+#include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/planner/stage_check.hpp"
 #include "node/gateway/agent_address.hpp"
@@ -42,14 +43,20 @@ std::vector<std::string> reasons_against(planner::Obstacle obstacle, const Stage
   return reasons;
 }
 
-Json offer_page(const AgentRecord& agent, const Resources& free) {
+Json offer_page(const AgentRecord& agent, const AgentResources& free, const std::string& own_role) {
+  std::map<std::string, Resources> by_role = sum_by_role(free.reserved, {});
+  std::erase_if(by_role,
+                [&](const auto& one) { return !rules::is_role_within(own_role, one.first); });
+  by_role["*"] = free.unreserved;
   Json resources = Json::array();
-  for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
-    resources.push_back({{"name", name},
-                         {"role", "*"},
-                         {"scalar", free.scalar(name).to_double()},
-                         {"ranges", Json::array()},
-                         {"set", Json::array()}});
+  for (const auto& [role, part] : by_role) {
+    for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
+      resources.push_back({{"name", name},
+                           {"role", role},
+                           {"scalar", part.scalar(name).to_double()},
+                           {"ranges", Json::array()},
+                           {"set", Json::array()}});
+    }
   }
   Json attributes = Json::array();
   for (const auto& [name, value] : agent.attributes) {
@@ -73,11 +80,12 @@ UnusedOffers unused_offers(const Reading& reading, const App& app) {
     for (const planner::Finding& one : check.examine()) {
       if (one.obstacle == planner::Obstacle::away) continue;
       ++result.processed;
-      const Resources& free = check.free_on(one.agent->id);
+      const Resources free = check.free_on(one.agent->id);
       const std::vector<std::string> reasons = reasons_against(one.obstacle, check.stage(), free);
       if (reasons.empty()) continue;
       ++declined[reasons.front()];
-      result.offers.push_back({{"offer", offer_page(*one.agent, free)},
+      result.offers.push_back({{"offer", offer_page(*one.agent, check.free_parts_on(one.agent->id),
+                                                    role_of(check.stage()))},
                                {"reason", reasons},
                                {"timestamp", operators::iso_text(reading.view().live.at)}});
     }

@@ -55,7 +55,7 @@ const std::vector<std::string>& stage_keys() {
 
 // In a job with [[stage]], these are for all stages that have none of their own.
 const std::vector<std::string>& common_keys() {
-  static const std::vector<std::string> all{"role", "class", "priority", "uploads"};
+  static const std::vector<std::string> all{"role", "class", "priority", "uploads", "reserved"};
   return all;
 }
 

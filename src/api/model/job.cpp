@@ -298,6 +298,7 @@ TaskSettings without_job_settings(const TaskSettings& all) {
   settings.priority = {};
   settings.gang = {};
   settings.ends_with_rank_0 = {};
+  settings.reserved = {};
   settings.ordered = {};
   settings.when = {};
   settings.run_if.clear();

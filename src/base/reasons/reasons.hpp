@@ -73,6 +73,8 @@ inline constexpr Kind<0> no_agents{"no_agents", "no agents are registered"};
 // No agent would be large enough even if it were idle.
 inline constexpr Kind<2> no_agent_fits{"no_agent_fits",
                                        "needs {needs}; the largest agent has {largest}"};
+// Reservations leave it too little on every agent, even on an idle one.
+inline constexpr Name reservation_mismatch{"reservation_mismatch"};
 // Its gang would not fit even into an idle cluster, or within its role's limit.
 inline constexpr Name gang_too_large{"gang_too_large"};
 // The agents that are large enough lack a feature, such as containers.

@@ -49,7 +49,7 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   hostname_suffix, domainname, groups, sysctls, volume_group, cpus_max,
                   image_volumes, image_check, keep_files, restart_when, restart_limit, await_reader,
                   mem_burst, confined, identity, identity_rights, identity_lifetime, submitter,
-                  mem_max, ends_with_rank_0);
+                  mem_max, ends_with_rank_0, reserved);
 
 template <>
 struct Words<LinuxNamespace> {
@@ -81,6 +81,10 @@ struct Words<BuiltinCommand> {
 template <>
 struct Words<RestartCondition> {
   static constexpr std::array<std::string_view, 3> all{"always", "on_failure", "never"};
+};
+template <>
+struct Words<ReservedResources> {
+  static constexpr std::array<std::string_view, 3> all{"never", "prefer", "only"};
 };
 template <>
 struct Words<HostnameSuffix> {

@@ -351,6 +351,12 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return problem_of_templates(settings.templates); });
   check([&] { return problem_of_placement(settings.placement); });
   check([&] { return settings.role.empty() ? "" : problem_of_role(settings.role); });
+  check([&] {
+    return settings.reserved == ReservedResources::never ||
+                   settings.task_class != TaskClass::best_effort
+               ? ""
+               : "reserved is set, but best-effort tasks use no reservations; choose another class";
+  });
   check([&] { return problem_of_priority(settings.priority); });
   check([&] { return problem_of_batch_settings(settings); });
   const bool has_one_image = !settings.image.empty() && settings.containers.empty();

@@ -113,7 +113,8 @@ const AgentRecord* JobCore::choose_emptiest(const StageKey& stage, Round& round)
   const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
   // One comparison serves many tasks at less cost.
   if (rooms_.all().size() < std::max(agents_min, 4 * progress.ready.size()) ||
-      has_rules(job, spec) || holds_.has_bookings())
+      has_rules(job, spec) || holds_.has_bookings() ||
+      (uses_reserved(spec) && !rooms_.with_reserves().empty()))
     return nullptr;
   instances_.count_agents(stage.first, stage.second);
   std::vector<const StageProgress*> versions{&progress};
@@ -187,7 +188,8 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
   const AgentId preferred = preferred_volume_agent(registry_, spec.settings);
   const Instance& instance = progress.instances[index];
   const AgentRecord* last = instance.with_files ? registry_.find(instance.with_files) : nullptr;
-  if (last != nullptr && excluded.empty() && last->state == AgentRecord::State::registered &&
+  if (last != nullptr && std::ranges::count(excluded, rooms_.find(last->id)) == 0 &&
+      last->state == AgentRecord::State::registered &&
       last->service == AgentRecord::Service::active) {
     if (const AgentRecord* same = choose_only(last->id, now, stage, round)) return same;
     // After a restart of the cluster, that agent may connect later than others.

@@ -59,7 +59,7 @@ std::vector<ComingEnd> ends_on(const ClusterState& state, const AgentId& agent, 
 std::optional<WallTime> await_room(const StageSpec& stage, SearchedAgent& agent, WallTime now) {
   while (!has_room_for(stage, agent.free)) {
     if (agent.awaited == agent.ends.size()) return std::nullopt;
-    agent.free += agent.ends[agent.awaited++].task->resources;
+    agent.free += usable_after(stage, *agent.ends[agent.awaited++].task);
   }
   return agent.awaited == 0 ? now : std::max(now, agent.ends[agent.awaited - 1].at);
 }

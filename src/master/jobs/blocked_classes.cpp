@@ -66,7 +66,10 @@ void BlockedClasses::review(Time now, const ClusterState& state, Rooms& rooms,
                             Allocator& allocator) {
   using Kind = Trigger::Kind;
   for (std::string& role : allocator.take_changed_quotas()) on({Kind::quota, std::move(role)});
-  for (const AgentId& agent : rooms.touched()) on({Kind::agent, agent.value()});
+  for (const AgentId& agent : rooms.touched()) {
+    on({Kind::agent, agent.value()});
+    if (rooms.with_reserves().contains(agent)) on({Kind::reserves});
+  }
   for (const auto& [text, watch] : watches_) {
     for (const AgentId& agent : rooms.touched()) watch->update(state, rooms, agent);
     if (watch->is_satisfied()) on({Kind::places, text});

@@ -35,9 +35,10 @@ struct Trigger {
     service,  // The agents of this service's volumes have changed.
     groups,   // The co-location entries of this project have changed.
     secrets,
-    victims,  // Best-effort tasks run, which a service could preempt.
-    holds,    // Agents are held for others than before.
-    cluster,  // An agent's record, a pool or an evacuation has changed.
+    reserves,  // The room of an agent with free reservations has changed.
+    victims,   // Best-effort tasks run, which a service could preempt.
+    holds,     // Agents are held for others than before.
+    cluster,   // An agent's record, a pool or an evacuation has changed.
   };
   Kind kind = Kind::cluster;
   std::string name{};

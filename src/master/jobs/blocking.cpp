@@ -9,6 +9,7 @@
 #include "master/jobs/colocation_pages.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/gangs.hpp"
+#include "master/jobs/reserved_claims.hpp"
 #include "master/jobs/round.hpp"
 #include "master/state/task_secrets.hpp"
 
@@ -88,6 +89,7 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
   StageFailure& failure = blockage.failures[stage.second] = failure_of(stage);
   for (std::string_view role = role_of(spec); !role.empty(); role = rules::role_around(role))
     blockage.triggers.insert({Trigger::Kind::quota, std::string(role)});
+  if (uses_reserved(spec)) blockage.triggers.insert({Trigger::Kind::reserves});
   if (its_class.is_refined && !registry::missing_secret(registry_, spec.settings).empty()) {
     blockage.triggers.insert({Trigger::Kind::secrets});
     return true;
@@ -148,6 +150,9 @@ bool JobCore::lacks_quota(const StageKey& stage, Blockage& blockage, const Round
   const std::size_t ready = instances_.jobs().at(stage.first).stages[stage.second].ready.size();
   Claim claim{jobs_framework(), AgentId(), gang_resources(spec, spec.settings.gang ? ready : 1),
               account_of(job, stage.second)};
+  if (uses_only_reserved(spec) ||
+      !agents_within_quota(spec, claim.account, rooms_, round.market.allocator).empty())
+    return false;
   const auto refusal_text = [&] {
     const auto refusal = round.market.allocator.refusal_of(claim);
     return refusal && !refusal->is_of_agent ? refusal->why : "";

@@ -73,6 +73,7 @@ struct JobLaunch {
   AgentId agent;
   TaskSpec task;
   Account account;
+  std::vector<Reservation> reserved{};  // The part of the task's resources that is reserved.
 };
 
 // Launches that may begin only when it is stored where the volumes of their instances are.
@@ -162,6 +163,8 @@ class JobCore {
   // `is_reserved`: the instance's resources were held for it, so nobody else comes first.
   std::optional<Place> claim_place(Time now, const StageKey&, std::uint32_t index, bool is_reserved,
                                    Round&);
+  std::optional<std::vector<AgentRoom*>> rooms_beyond_quota(const StageKey&, const Account&,
+                                                            Round&);
   bool has_located_volumes(Time now, const StageKey&, std::uint32_t index,
                            const std::optional<AgentId>& home, Round&);
   bool awaits_group_commit(const StageSpec&, const Round&) const;

@@ -70,7 +70,8 @@ void launch_first(master::Timestamp at, master::Core& core, FirstLaunches first,
                   master::Effects& effects) {
   const auto held = std::make_shared<master::Effects>();
   for (const JobLaunch& launch : first.launches) {
-    core.launch_claimed(at, jobs_framework(), launch.agent, launch.task, launch.account, *held);
+    core.launch_claimed(at, jobs_framework(), launch.agent, launch.task, launch.account, *held,
+                        launch.reserved);
   }
   effects.propose(std::move(first.homes),
                   [held](master::Timestamp now, const Result<void>& result, master::Effects& then) {
@@ -231,13 +232,15 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
                             const bool is_full = wanted.launches.size() >= launches_of_full_round;
                             return host_.now() < begun + (is_full ? full_round_max : round_max);
                           },
-                      .volumes = &core.volume_reports()};
+                      .volumes = &core.volume_reports(),
+                      .reserved = &core.reserved_use()};
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
   last_launches_ = wanted.launches.size();
   effects.actions.reserve(effects.actions.size() + last_launches_);
   for (const JobLaunch* one : by_agent(wanted.launches)) {
-    core.launch_claimed(at, jobs_framework(), one->agent, one->task, one->account, effects);
+    core.launch_claimed(at, jobs_framework(), one->agent, one->task, one->account, effects,
+                        one->reserved);
   }
   for (FirstLaunches& first : wanted.first_launches) {
     launch_first(at, core, std::move(first), effects);

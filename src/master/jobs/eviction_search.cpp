@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "api/model/job_reserves.hpp"
 #include "api/model/service.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/gangs.hpp"
@@ -46,6 +47,7 @@ void EvictionSearch::expect(const StageSpec& stage, std::uint32_t tasks) {
 
 std::vector<EvictionSearch::Excess> EvictionSearch::excess_of(const StageSpec& stage) {
   std::vector<Excess> all;
+  if (uses_only_reserved(stage)) return all;  // Its quota counts the reservations already.
   for (std::string_view at = role_of(stage); !at.empty(); at = rules::role_around(at)) {
     const std::string role(at);
     const RoleRecord* record = state_.roles().get(role);
@@ -70,14 +72,14 @@ std::vector<EvictionSearch::Excess> EvictionSearch::excess_of(const StageSpec& s
   return all;
 }
 
-bool EvictionSearch::end_excess(const std::vector<Excess>& excess,
+bool EvictionSearch::end_excess(const StageSpec& stage, const std::vector<Excess>& excess,
                                 const std::vector<Victim>& victims) {
   return std::ranges::all_of(excess, [&](const Excess& one) {
     Scalar sum;
     for (const Victim& victim : victims) {
       const std::string& role = role_of(victim.job->spec.stages[victim.task->job->stage]);
       if (!rules::is_role_within(role, one.role)) continue;
-      sum = sum + victim.task->resources->scalar(one.resource);
+      sum = sum + usable_after(stage, *victim.task).scalar(one.resource);
     }
     return sum >= one.amount;
   });
@@ -89,6 +91,7 @@ Resources EvictionSearch::with_expected(const StageSpec& stage) const {
 }
 
 bool EvictionSearch::may_have_more(const JobSpec& job, std::size_t stage) {
+  if (uses_only_reserved(job.stages[stage])) return true;
   const auto refusal = allocator_.refusal_of({.framework = jobs_framework(),
                                               .agent = {},
                                               .resources = with_expected(job.stages[stage]),
@@ -134,13 +137,13 @@ std::optional<Resources> EvictionSearch::best_effort_gain_max(const AgentId& age
 }
 
 // Reclaimed capacity stays reserved by its lender when a best-effort task ends.
-Resources EvictionSearch::freed_by(const std::vector<Victim>& victims,
+Resources EvictionSearch::freed_by(const StageSpec& stage, const std::vector<Victim>& victims,
                                    const std::optional<Resources>& gain_max) {
   Resources others;
   Resources best_effort;
   for (const Victim& victim : victims) {
     (victim.importance.task_class == TaskClass::best_effort ? best_effort : others) +=
-        victim.task->resources;
+        usable_after(stage, *victim.task);
   }
   if (gain_max) {
     for (const char* name : {"cpus", "mem"})
@@ -219,7 +222,8 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
            });
   };
   const auto is_enough = [&] {
-    return has_room_for(spec, free + freed_by(chosen, gain_max)) && end_excess(excess, chosen);
+    return has_room_for(spec, free + freed_by(spec, chosen, gain_max)) &&
+           end_excess(spec, excess, chosen);
   };
   if (!is_enough()) {
     const Resources asked = with_expected(spec);
@@ -244,7 +248,7 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
   }
   Option option;
   option.plan.agent = agent;
-  option.plan.left = free + freed_by(chosen, gain_max);
+  option.plan.left = free + freed_by(spec, chosen, gain_max);
   if (!excess.empty()) option.plan.limited_role = excess.back().role;  // The outermost one.
   for (const Victim& victim : chosen) {
     option.cost.victims += victim.tasks;

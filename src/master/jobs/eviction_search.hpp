@@ -82,12 +82,13 @@ class EvictionSearch {
 
   // Returns which limits keep the stage from having another task.
   std::vector<Excess> excess_of(const StageSpec&);
-  static bool end_excess(const std::vector<Excess>&, const std::vector<Victim>&);
+  static bool end_excess(const StageSpec&, const std::vector<Excess>&, const std::vector<Victim>&);
   std::vector<Victim> victims_on(const AgentId&) const;
   // Returns the most that the stage gains from the best-effort tasks of the agent. None: all that
   // they hold.
   std::optional<Resources> best_effort_gain_max(const AgentId&, const StageSpec&) const;
-  static Resources freed_by(const std::vector<Victim>&, const std::optional<Resources>& gain_max);
+  static Resources freed_by(const StageSpec&, const std::vector<Victim>&,
+                            const std::optional<Resources>& gain_max);
   // Returns what the role gets with those who are expected and this task.
   Resources with_expected(const StageSpec&) const;
   bool is_owed(const Victim&, const StageSpec&, const Resources& asked) const;

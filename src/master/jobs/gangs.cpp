@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/model/format.hpp"
+#include "api/model/job_reserves.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
@@ -48,6 +49,7 @@ Resources gang_resources(const StageSpec& stage, std::size_t members) {
 
 std::string why_gang_exceeds_limit(const ClusterState& state, const Allocator& allocator,
                                    const StageSpec& stage, std::size_t members) {
+  if (uses_reserved(stage)) return {};  // The agent of each member decides how much counts.
   const Resources need = gang_resources(stage, members);
   std::string why;
   for (std::string_view at = role_of(stage); !at.empty(); at = rules::role_around(at)) {

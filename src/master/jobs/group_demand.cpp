@@ -191,6 +191,7 @@ GroupDemand GroupSizer::sum_of(const std::vector<Member>& members,
   TaskSettings& settings = demand.whole.stages.front().settings;
   settings.role = first.spec().settings.role;
   settings.task_class = first.spec().settings.task_class;
+  settings.reserved = first.spec().settings.reserved;
   settings.priority = first.spec().settings.priority;
   const auto is_new_rule = [&](const PlacementRule& rule) {
     const auto is_named = [&](const Member& one) { return is_called(one.job->spec, rule.value); };

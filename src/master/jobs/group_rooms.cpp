@@ -74,7 +74,8 @@ std::vector<AgentRoom*> GroupRooms::excluded_for(const StageSpec& stage) {
       if (importance_.at(agent) < importance_of_waiting(stage)) continue;
       // A task that has preempted others gets their room.
       if (room != nullptr && !room->is_closed && !room_maker_.keeps_room_on(agent) &&
-          has_room_for(stage, room->free) && !has_room_for(stage, unpromised(agent, Victims::none)))
+          has_room_for(stage, room->free) &&
+          !has_room_for(stage, unpromised(stage, agent, Victims::none)))
         excluded.push_back(room);
     }
   }
@@ -91,7 +92,7 @@ const std::set<AgentId>& GroupRooms::agents_for(const StageSpec& stage) {
       const std::vector<AgentFeature>* features = rooms_.features_of(id);
       if (agent.state == AgentRecord::State::registered &&
           agent.service == AgentRecord::Service::active &&
-          has_room_for(group->task(), unpromised(id, victims)) &&
+          has_room_for(group->task(), unpromised(group->task(), id, victims)) &&
           (features == nullptr || unmet_need(group->needs, *features).empty()) &&
           PlacementRules::why_never(group->whole, 0, agent).empty())
         suitable.insert(id);
@@ -168,9 +169,10 @@ const GroupDemand* GroupRooms::find(const StageSpec& stage) {
   return group ? &groups_.emplace(key, *std::move(group)).first->second : nullptr;
 }
 
-Resources GroupRooms::unpromised(const AgentId& agent, Victims victims) const {
+Resources GroupRooms::unpromised(const StageSpec& stage, const AgentId& agent,
+                                 Victims victims) const {
   const AgentRoom* room = rooms_.find(agent);
-  Resources free = room == nullptr ? Resources() : room->free;
+  Resources free = room == nullptr ? Resources() : usable_by(stage, room->free, room->reserved);
   if (const TasksOfAgent* tasks = victims == Victims::none ? nullptr : state_.tasks_of(agent)) {
     for (const HeldResources& held : tasks->held) {
       const bool gives_way =

@@ -47,7 +47,7 @@ class GroupRooms {
   void make_promises();
   bool preempts(const StageSpec&) const;
   bool is_within_quota(const GroupDemand&, const Resources&) const;
-  Resources unpromised(const AgentId&, Victims) const;
+  Resources unpromised(const StageSpec&, const AgentId&, Victims) const;
   void promise(const AgentId&, const GroupDemand&);
 
   const ClusterState& state_;

@@ -299,6 +299,8 @@ Statement JobCore::why_not_home(const StageKey& key, std::uint32_t index, const 
   if (std::string why = PlacementRules::why_never(job, key.second, *agent); !why.empty()) {
     return waits + ", but its placement rules forbid that agent: " + why;
   }
+  if (std::string why = why_reservations_exclude(spec, *agent); !why.empty())
+    return waits + ", but " + why;
   if (!connected_) return reasons::scheduler_starting();
   if (std::string why = holds_.against(home, key, wall_); !why.empty()) {
     return waits + ", but " + why;
@@ -349,8 +351,9 @@ Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::stri
   const StageSpec& spec = instances_.record(key.first).spec.stages[key.second];
   const Resources& need = spec.resources;
   const HeldBackAgents& held_back = listing.held_back;
-  std::string unmet;  // Why an agent that is large enough does not fit.
-  Statement paused;   // An agent that is large enough, but out of service.
+  std::string unmet;     // Why an agent that is large enough does not fit.
+  Statement paused;      // An agent that is large enough, but out of service.
+  std::string reserved;  // How reservations exclude an agent.
   const AgentRecord* largest = nullptr;
   AgentId absent;
   bool fits = false;
@@ -358,7 +361,10 @@ Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::stri
   const HeldBackAgents::value_type* would_fit = nullptr;
   for (const auto& [id, agent] : registry_.agents()) {
     if (agent.state != AgentRecord::State::registered) continue;
-    const bool is_large_enough = agent.total.contains(need);
+    const std::string mismatch = why_reservations_exclude(spec, agent);
+    if (!mismatch.empty() && (reserved.empty() || !agent.reservations.empty()))
+      reserved = "agent " + id.value() + ": " + mismatch;
+    const bool is_large_enough = agent.total.contains(need) && mismatch.empty();
     has_ports |= count_ports(agent.total) > 0;
     if (agent.service != AgentRecord::Service::active) {
       if (is_large_enough) {
@@ -393,6 +399,11 @@ Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::stri
     for (const std::string& name : needs) names += (names.empty() ? "" : ", ") + name;
     return reasons::feature_missing(names) + " (" + unmet + ")";
   }
+  if (!fits && !reserved.empty()) {
+    return reasons::reservation_mismatch.of("needs " + need.to_string() +
+                                            ", and no agent's reservations allow that (" +
+                                            reserved + ")");
+  }
   if (!fits) {
     return reasons::no_agent_fits(need.to_string(), largest->total.to_string()) +
            missing_names(registry_.agents(), need);
@@ -421,6 +432,7 @@ Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listin
   const bool needs_ports = !spec.settings.network.ports.empty();
   const std::vector<std::string> needs = needs_of_stage(job, stage);
   std::string kind = spec.resources.to_string() + (needs_ports ? " ports" : "");
+  if (uses_reserved(spec)) kind += (uses_only_reserved(spec) ? " only " : " with ") + role_of(spec);
   for (const std::string& need : needs) kind += " " + need;
   const auto [known, is_new] = listing.surveys.try_emplace(std::move(kind));
   Listing::Survey& survey = known->second;
@@ -434,6 +446,7 @@ Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listin
       return reasons::gang_too_large.of(never);
   }
   std::string away = survey.away.empty() ? "" : "; " + survey.away;
+  if (uses_only_reserved(spec)) away += "; it uses only what is reserved for role " + role_of(spec);
   away += reservations_.explain(job, spec.resources);
   if (!connected_) return reasons::scheduler_starting();
   if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty())

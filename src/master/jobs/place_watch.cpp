@@ -11,6 +11,8 @@ JobSpec watched_part_of(const StageSpec& stage) {
   StageSpec& part = job.stages.emplace_back();
   part.resources = stage.resources;
   part.settings.task_class = stage.settings.task_class;
+  part.settings.role = stage.settings.role;
+  part.settings.reserved = stage.settings.reserved;
   part.settings.network.ports = stage.settings.network.ports;
   for (const PlacementRule& one : stage.settings.placement) {
     using enum PlacementOperator;

@@ -8,9 +8,11 @@
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/kept_files.hpp"
 #include "master/jobs/pinned_images.hpp"
+#include "master/jobs/reserved_claims.hpp"
 #include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
 #include "master/jobs/volume_locations.hpp"
+#include "master/reserved_use.hpp"
 #include "master/restored_volumes.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/quota_rules.hpp"
@@ -210,29 +212,39 @@ std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stag
   return place;
 }
 
+// Returns the rooms in which a task would exceed its role's quota; none if it would in all.
+std::optional<std::vector<AgentRoom*>> JobCore::rooms_beyond_quota(const StageKey& stage,
+                                                                   const Account& account,
+                                                                   Round& round) {
+  const StageSpec& spec = instances_.record(stage.first).spec.stages[stage.second];
+  if (uses_only_reserved(spec)) return std::vector<AgentRoom*>();
+  const Allocator& allocator = round.market.allocator;
+  const auto refusal = allocator.refusal_of({jobs_framework(), AgentId(), spec.resources, account});
+  const bool is_refused = refusal && !refusal->is_of_agent;
+  std::string why = is_refused ? refusal->why : room_maker_.why_limit_is_kept(stage, spec);
+  if (why.empty()) return std::vector<AgentRoom*>();
+  refused_[stage] = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
+  if (!is_refused) return std::nullopt;
+  const std::set<AgentId> allowed = agents_within_quota(spec, account, rooms_, allocator);
+  if (allowed.empty()) return std::nullopt;
+  return open_rooms_except(allowed, rooms_);
+}
+
 std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& stage,
                                                    std::uint32_t index, bool is_reserved,
                                                    Round& round) {
   const JobRecord& record = instances_.record(stage.first);
   const StageSpec& spec = record.spec.stages[stage.second];
   const Account account = account_of(record.spec, stage.second);
-  const auto refusal =
-      round.market.allocator.refusal_of({jobs_framework(), AgentId(), spec.resources, account});
-  if (refusal && !refusal->is_of_agent) {
-    refused_[stage] = reasons::quota_exceeded.of(refusal->why).with("role", role_of(spec));
-    return std::nullopt;
-  }
-  if (std::string why = room_maker_.why_limit_is_kept(stage, spec); !why.empty()) {
-    refused_[stage] = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
-    return std::nullopt;
-  }
+  auto excluded = rooms_beyond_quota(stage, account, round);
+  if (!excluded) return std::nullopt;
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
   if (!has_located_volumes(now, stage, index, home, round)) return std::nullopt;
   if (awaits_group_commit(spec, round)) return std::nullopt;
-  std::vector<AgentRoom*> without_address;
+  if (home && std::ranges::count(*excluded, rooms_.find(*home)) > 0) return std::nullopt;
   const auto next_agent = [&] {
     return home ? choose_home(stage, *home)
-                : choose_anywhere(now, stage, record, index, without_address, round);
+                : choose_anywhere(now, stage, record, index, *excluded, round);
   };
   while (const AgentRecord* agent = next_agent()) {
     std::optional<SubnetAddress> address;
@@ -245,7 +257,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
                                        "all masters are upgraded"))
                             .with("agent", agent->id.value());
       if (home) return std::nullopt;
-      without_address.push_back(rooms_.find(agent->id));
+      excluded->push_back(rooms_.find(agent->id));
       continue;
     }
     if (lacks_group_home(registry_, spec.settings)) {
@@ -259,17 +271,17 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       return std::nullopt;
     }
     Resources need = resources_with_ports(stage, *agent, address.has_value(), round);
+    AgentResources parts = split_need(spec, need, rooms_.find(agent->id)->reserved);
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
-    const bool is_refused =
-        round.market.allocator.claim({jobs_framework(), agent->id, need, account}).has_value();
+    const bool is_refused = !claim_parts(agent->id, parts, account, round.market);
     if (is_reserved)
       round.market.allocator.set_kept(agent->id, room_maker_.keeps_room_on(agent->id));
     if (is_refused) {
       rooms_.close(agent->id);
       continue;
     }
-    rooms_.take(now, agent->id, need, round.market);
+    rooms_.take(now, agent->id, parts.unreserved, round.market);
     // The counts of all stages that compare their tasks with this one change.
     round.agents.add_tasks(*agent, record.spec, stage.second, 1);
 
@@ -288,14 +300,14 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
-    if (!without_address.empty()) refused_.erase(stage);
+    if (!excluded->empty() || parts.has_reserved()) refused_.erase(stage);
     if (const Executors executors = executors_of(record, spec)) {
       task.settings.executor = executors->at(agent->id).value();
     }
     return Place{.stage = stage,
                  .instance = {stage.first.job, number, index},
                  .attempt = attempt,
-                 .launch = {agent->id, std::move(task), account}};
+                 .launch = {agent->id, std::move(task), account, std::move(parts.reserved)}};
   }
   return std::nullopt;
 }
@@ -349,9 +361,11 @@ void JobCore::launch(Time now, Place&& place, Round& round) {
 }
 
 void JobCore::give_back(const Place& place, Round& round) {
-  const auto& [agent, task, account] = place.launch;
+  const auto& [agent, task, account, reserved] = place.launch;
   round.market.allocator.recover(jobs_framework(), agent, task.resources, Time::min(), account);
-  rooms_.give_back(agent, task.resources, round.market);
+  if (!reserved.empty()) round.market.reserved->give_back(agent, reserved);
+  rooms_.give_back(agent, task.resources - AgentResources{.reserved = reserved}.total(),
+                   round.market);
   if (const auto address = address_of_task(task)) addresses_.release(*address);
   const JobSpec& job = instances_.record(place.stage.first).spec;
   round.agents.add_tasks(*registry_.find(agent), job, place.stage.second, -1);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/reserved_use.hpp"
+
 namespace cluster::jobs {
 namespace {
 
@@ -41,7 +43,8 @@ void Rooms::begin(Time now, const Market& market) {
     AgentRoom& room = rooms_[agent];
     const Scalar before = room.free.cpus();
     update_best_effort(agent, room, market.allocator);
-    if (free.empty() && !room.best_effort) {
+    update_reserves(agent, room, market);
+    if (free.empty() && !room.best_effort && room.reserved.empty()) {
       by_cpus_.erase({Scalar() - before, agent});
       rooms_.erase(agent);
       changed_.erase(agent);
@@ -80,6 +83,32 @@ void Rooms::update_best_effort(const AgentId& agent, AgentRoom& room, const Allo
   if (!current) return;
   by_best_effort_cpus_.emplace(std::pair(Scalar() - current->free.cpus(), agent), &room);
   room.best_effort = std::move(current->free);
+}
+
+void Rooms::update_reserves(const AgentId& agent, AgentRoom& room, const Market& market) {
+  room.with_reserved.clear();
+  if (market.reserved != nullptr) room.reserved = market.reserved->open_on(agent);
+  if (room.reserved.empty()) {
+    with_reserves_.erase(agent);
+  } else {
+    with_reserves_.insert(agent);
+  }
+}
+
+bool Rooms::fits_with_reserves(const StageSpec& stage) const {
+  return uses_reserved(stage) && std::ranges::any_of(with_reserves_, [&](const AgentId& agent) {
+           const AgentRoom& room = rooms_.at(agent);
+           return !room.is_closed && room.free_for(stage).contains(stage.resources);
+         });
+}
+
+bool Rooms::has_new(const StageSpec& stage) {
+  return has_new(stage.resources, is_best_effort(stage)) || fits_with_reserves(stage);
+}
+
+bool Rooms::is_full_for(const StageSpec& stage) {
+  return (uses_only_reserved(stage) || is_full_for(stage.resources, is_best_effort(stage))) &&
+         !fits_with_reserves(stage);
 }
 
 const Rooms::ByCpus& Rooms::by_cpus(const StageSpec& stage) const {
@@ -128,6 +157,7 @@ void Rooms::take(Time now, const AgentId& agent, const Resources& resources, con
   AgentRoom& room = rooms_.at(agent);
   const Scalar before = room.free.cpus();
   room.free -= resources;
+  update_reserves(agent, room, market);
   rank(agent, room, before);
   if (room.best_effort) refresh(agent, market);
   if (!room.has_problem) return;
@@ -139,6 +169,7 @@ void Rooms::give_back(const AgentId& agent, const Resources& resources, const Ma
   AgentRoom& room = rooms_.at(agent);
   const Scalar before = room.free.cpus();
   room.free += resources;
+  update_reserves(agent, room, market);
   rank(agent, room, before);
   if (room.best_effort) refresh(agent, market);
   room.is_closed = false;
@@ -152,6 +183,7 @@ void Rooms::refresh(const AgentId& agent, const Market& market) {
   const Scalar before = room->second.free.cpus();
   room->second.free = market.allocator.available(agent);
   rank(agent, room->second, before);
+  update_reserves(agent, room->second, market);
   update_best_effort(agent, room->second, market.allocator);
   if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
 }

@@ -13,8 +13,9 @@
 #include "master/jobs/stage_agents.hpp"
 
 namespace cluster::master {
+class ReservedUse;
 class VolumeReports;
-}
+}  // namespace cluster::master
 
 namespace cluster::jobs {
 
@@ -35,6 +36,7 @@ struct Market {
   // False: the round has taken long, and the rest can wait for the next one.
   std::function<bool()> has_time = [] { return true; };
   const master::VolumeReports* volumes = nullptr;  // Null: no agent has reported any.
+  master::ReservedUse* reserved = nullptr;         // Null: jobs get no reserved resources.
 };
 
 class Rooms {
@@ -58,13 +60,14 @@ class Rooms {
   const std::set<AgentId>& touched() const { return touched_; }  // Changed before this round.
   // True if this much is free on an agent where less may have been free in the last round.
   bool has_new(const Resources& need, bool may_reclaim);
-  bool has_new(const StageSpec& stage) { return has_new(stage.resources, is_best_effort(stage)); }
+  bool has_new(const StageSpec&);
   // True if no agent has this much free.
   bool is_full_for(const Resources& need, bool may_reclaim);
-  bool is_full_for(const StageSpec& stage) {
-    return is_full_for(stage.resources, is_best_effort(stage));
-  }
+  bool is_full_for(const StageSpec&);
+  // Returns the agents with free reservations that jobs may use.
+  const std::set<AgentId>& with_reserves() const { return with_reserves_; }
 
+  // These two take the unreserved part of a task, and read the reservations from the market.
   void take(Time now, const AgentId&, const Resources&, const Market&);
   void give_back(const AgentId&, const Resources&, const Market&);
   // Takes over what is free on the agent after a reservation was released or restored.
@@ -79,6 +82,8 @@ class Rooms {
   const FeaturesOfAgents& features() const { return features_; }
 
  private:
+  void update_reserves(const AgentId&, AgentRoom&, const Market&);
+  bool fits_with_reserves(const StageSpec&) const;
   void on_grown(const AgentRoom&);
   void rank(const AgentId&, AgentRoom&, Scalar cpus_before);
   void update_best_effort(const AgentId&, AgentRoom&, const Allocator&);
@@ -90,6 +95,7 @@ class Rooms {
   ByCpus by_best_effort_cpus_;
   std::map<AgentId, Resources> collected_;  // For the next round.
   std::set<AgentId> touched_;
+  std::set<AgentId> with_reserves_;
   std::set<AgentId> changed_;       // Since the last round.
   std::set<AgentId> closed_;        // In this round.
   std::map<AgentId, Time> trials_;  // When agents with a problem may get their next task.

@@ -11,6 +11,13 @@
 
 namespace cluster::jobs {
 
+const Resources& AgentRoom::free_with_reserved(const StageSpec& stage) const {
+  if (reserved.empty() && !uses_only_reserved(stage)) return free;
+  const auto [sum, is_new] = with_reserved.try_emplace({role_of(stage), stage.settings.reserved});
+  if (is_new) sum->second = usable_by(stage, free, reserved);
+  return sum->second;
+}
+
 StageAgents::StageAgents(const JobSpec& job, std::size_t stage, Executors executors)
     : job_(job),
       number_(stage),
@@ -46,6 +53,8 @@ Obstacle StageAgents::add(const AgentRecord& agent, const std::vector<AgentFeatu
   if (!has_room_for(stage_, agent.total) &&
       (room == nullptr || !has_room_for(stage_, room->free_for(stage_))))
     return Obstacle::size;
+  if (uses_reserved(stage_) && !why_reservations_exclude(stage_, agent).empty())
+    return Obstacle::reserved;
   if (features != nullptr && !unmet_need(needs_, *features).empty()) return Obstacle::feature;
   if (avoids_spot(stage_.settings) && is_spot(agent)) return Obstacle::feature;
   if (executors_ && !executors_->contains(agent.id)) return Obstacle::executor;
@@ -54,7 +63,9 @@ Obstacle StageAgents::add(const AgentRecord& agent, const std::vector<AgentFeatu
   seats_.push_back({.agent = &agent,
                     .room = room,
                     .its_class = rules_.class_of(agent),
-                    .capacity = capacity_for(stage_, agent.total)});
+                    .capacity = uses_reserved(stage_)
+                                    ? capacity_for(stage_, usable_total(stage_, agent))
+                                    : capacity_for(stage_, agent.total)});
   if (room != nullptr && !rules_.empty()) {
     rules_.add_room(seats_.back().its_class, capacity_for(stage_, room->free_for(stage_)));
   }
@@ -108,8 +119,11 @@ std::optional<StageAgents::Rank> StageAgents::rank_now(std::uint32_t number) con
   const Seat& seat = seats_[number];
   if (seat.room->is_closed || !has_room_for(stage_, seat.room->free_for(stage_)))
     return std::nullopt;
+  const bool takes_reserved =
+      uses_reserved(stage_) &&
+      split_need(stage_, stage_.resources, seat.room->reserved).has_reserved();
   return Rank{.spread = is_service_ ? seat.own : 0,
-              .is_common = seat.is_common,
+              .is_common = seat.is_common && !takes_reserved,
               .others = is_service_ ? seat.others : 0,
               .gpus = gpu_cost(seat.agent->total, seat.room->free_for(stage_), stage_.resources),
               .used = Scalar() - seat.room->free_for(stage_).cpus(),

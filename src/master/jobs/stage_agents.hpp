@@ -12,9 +12,11 @@
 #include <optional>
 #include <queue>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/model/importance.hpp"
+#include "api/model/job_reserves.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/allocator.hpp"
@@ -30,7 +32,7 @@ enum class Obstacle : std::uint8_t {
   feature,         // It does not support a setting of the tasks.
   executor,        // The executor of the tasks does not run there.
   rule,            // A placement rule forbids it.
-  reserved,        // A role has it for itself.
+  reserved,        // A role has it for itself, or its reservations do not suit the tasks.
   room,            // Too little is free there at present.
 };
 
@@ -40,13 +42,17 @@ struct AgentRoom {
   bool has_problem = false;                // Other agents are preferable.
   bool is_closed = false;                  // It gets no further tasks for now.
   std::optional<Resources> best_effort{};  // Replaces `free` for such tasks: see `BestEffortRoom`.
+  std::vector<Reservation> reserved{};     // Free reservations that jobs may use, beside `free`.
+  // Caches `free_for` by role and setting. Whoever changes the room clears it.
+  mutable std::map<std::pair<std::string, ReservedResources>, Resources> with_reserved{};
 
   const Resources& free_for(bool may_reclaim) const {
     return may_reclaim && best_effort ? *best_effort : free;
   }
   const Resources& free_for(const StageSpec& stage) const {
-    return free_for(is_best_effort(stage));
+    return uses_reserved(stage) ? free_with_reserved(stage) : free_for(is_best_effort(stage));
   }
+  const Resources& free_with_reserved(const StageSpec&) const;
 };
 
 // The agents where a stage's executors run, and the executors. None: the stage needs none.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/importance.hpp"
+#include "api/model/job_reserves.hpp"
 #include "api/model/restart_policy.hpp"
 #include "base/check.hpp"
 #include "master/reservation_holder.hpp"
@@ -87,6 +88,8 @@ std::vector<VolumeReservation> reservations_of(const ClusterState& state, const 
       const Resources& need = demand.job->stages.front().resources;
       if (agent->total.contains(need)) one.resources = need;
     }
+    // Unreserved resources would be of no use to the instance, and count towards its quota.
+    if (demand.job != nullptr && uses_only_reserved(demand.job->stages.front())) continue;
     if (one.resources.empty()) continue;
     if (!demand.has_task) all.push_back(one);
     const VolumeMove* move = move_under_way(volumes, instance);

@@ -1,5 +1,6 @@
 #include "master/jobs/waiting_jobs.hpp"
 
+#include "api/model/job_reserves.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/rules/spot.hpp"
 #include "api/rules/stage_needs.hpp"
@@ -16,6 +17,7 @@ std::string coarse_shape(const JobSpec& job, std::size_t stage) {
   std::string shape =
       account.role + (account.is_evictable ? " evictable " : " ") + spec.resources.to_string();
   if (account.is_best_effort) shape += " best-effort";
+  if (uses_reserved(spec)) shape += uses_only_reserved(spec) ? " only reserved" : " reserved";
   if (preempts_by_default(job, stage)) shape += " service";
   if (has_ties(spec.settings)) shape += " tied in " + spec.settings.project;
   if (!spec.settings.colocate.empty()) shape += " by a group";
@@ -54,6 +56,8 @@ std::string demand_text(const JobSpec& job, const WaitingStage& stage) {
   add_shape_part(text, 'p', std::to_string(spec.settings.network.ports.size()));
   if (spec.settings.gang) add_shape_part(text, 'm', std::to_string(stage.ready));
   if (is_best_effort(spec)) add_shape_part(text, 'b', "");
+  if (uses_reserved(spec))
+    add_shape_part(text, uses_only_reserved(spec) ? 'E' : 'e', role_of(spec));
   if (avoids_spot(spec.settings)) add_shape_part(text, 'o', "");
   for (const std::string& need : needs_of_stage(job, stage.number)) add_shape_part(text, 'n', need);
   for (const PlacementRule& rule : spec.settings.placement) {

@@ -187,6 +187,18 @@ void Offers::rescind(std::vector<OutstandingOffer> offers, Timestamp at, Effects
   }
 }
 
+void Offers::rescind_reserved(Timestamp at, const AgentId& agent,
+                              const std::vector<Reservation>& taken, Effects& effects) {
+  for (const Reservation& part : taken) {
+    std::vector<OfferId> ids;
+    outstanding_.each_of(agent, [&](const OutstandingOffer& offer) {
+      if (std::ranges::count(offer.reserves.reserved, part.holders, &Reservation::holders) > 0)
+        ids.push_back(offer.id);
+    });
+    for (const OfferId id : ids) rescind({*outstanding_.take(id)}, at, effects);
+  }
+}
+
 void Offers::decline(Timestamp at, const FrameworkId& framework, const wire::Decline& call) {
   for (OfferId id : call.offers) {
     const OutstandingOffer* offer = outstanding_.find(id);
@@ -386,13 +398,17 @@ void Offers::launch(Timestamp at, Accepted& from, const Bytes& sent, const TaskD
 }
 
 void Offers::launch_claimed(Timestamp at, const FrameworkId& framework, const AgentId& agent,
-                            const TaskSpec& spec, const Account& account, Effects& effects) {
+                            const TaskSpec& spec, const Account& account,
+                            const std::vector<Reservation>& reserved, Effects& effects) {
   Bytes bytes = wire::encode(spec);
   const AgentResources claimed{.unreserved = spec.resources};
   if (admit(at, framework, agent, spec, bytes.size(), claimed, claimed, effects)) {
-    return begin(at, framework, agent, spec, std::move(bytes), account, {}, effects);
+    begin(at, framework, agent, spec, std::move(bytes), account, details_of({.reserved = reserved}),
+          effects);
+    return rescind_reserved(at, agent, reserved, effects);
   }
   parts_.allocator.recover(framework, agent, spec.resources, Time::min(), account);
+  parts_.reserves.on_changed(agent);
   // No other agent, and no later attempt, would give a batch the volume of a service.
   const JobRecord* job = spec.job ? parts_.state.find(spec.job->job) : nullptr;
   if (job != nullptr && !job->stages.empty()) {

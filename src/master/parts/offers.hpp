@@ -35,9 +35,10 @@ class Offers {
   // and `wait`, instead of going on. The second one makes the next round wait so much longer.
   void postpone(Duration wait) { postponed_by_ = wait; }
   void delay_next(Duration time) { last_ += time; }
-  // Launches a task whose resources its framework has claimed, or returns them.
+  // Launches a task whose resources its framework has claimed, or returns them. Offers of the
+  // `reserved` ones among them are rescinded.
   void launch_claimed(Timestamp, const FrameworkId&, const AgentId&, const TaskSpec&,
-                      const Account&, Effects&);
+                      const Account&, const std::vector<Reservation>& reserved, Effects&);
 
   void accept(Timestamp, const FrameworkId&, const wire::Accept&, Effects&);
   void decline(Timestamp, const FrameworkId&, const wire::Decline&);
@@ -72,6 +73,7 @@ class Offers {
   // Takes them out of the grant.
   void leave_revocable(Grant&, Timestamp);
   void recover(const OutstandingOffer&, Duration refuse, Timestamp);
+  void rescind_reserved(Timestamp, const AgentId&, const std::vector<Reservation>&, Effects&);
   void rescind(std::vector<OutstandingOffer>, Timestamp, Effects&);
   // Refuses the tasks and operations of a call whose offers are not valid.
   void refuse_all(Timestamp, const FrameworkId&, const wire::Accept&, const std::string& why,

@@ -44,24 +44,21 @@ void Reserves::on_added(const AgentId& id) {
 
 void Reserves::on_removed(const AgentId& id) {
   use_.forget(id);
-  active_.erase(id);
+  use_.set_active(id, false);
   changed_.erase(id);
   refusals_.erase(id);
 }
 
 void Reserves::set_active(const AgentId& id, bool is_active) {
-  if (!is_active) {
-    active_.erase(id);
-  } else if (active_.insert(id).second && use_.has(id)) {
-    changed_.insert(id);
-  }
+  if (is_active && !use_.is_active(id) && use_.has(id)) changed_.insert(id);
+  use_.set_active(id, is_active);
 }
 
 bool Reserves::on_changed(const AgentId& id) {
   const AgentRecord* agent = parts_.state.find(id);
   if (agent == nullptr || (agent->reservations.empty() && !use_.has(id))) return false;
   changed_.insert(id);
-  return use_.update(*agent, unused_reserves(parts_.state, *agent, parts_.tasks.launching_on(id)));
+  return use_.update(parts_.state, *agent, parts_.tasks.launching_on(id));
 }
 
 bool Reserves::has_room(const AgentRecord& agent, const AgentResources& unused) const {
@@ -96,7 +93,7 @@ std::vector<Reserves::Lot> Reserves::allocate(Time now) {
   std::set<AgentId> later;
   for (const AgentId& id : std::exchange(changed_, {})) {
     const AgentRecord* agent = parts_.state.find(id);
-    if (agent == nullptr || !active_.contains(id)) continue;
+    if (agent == nullptr || !use_.is_active(id)) continue;
     // Until its operations are committed, nobody knows what is free.
     if (parts_.offers.is_settling(id)) {
       later.insert(id);

@@ -43,6 +43,7 @@ class Reserves {
   Time deadline() const { return next_end_; }  // When the next refusal ends.
 
   const ReservedUse& use() const { return use_; }
+  ReservedUse& use() { return use_; }
 
  private:
   struct Framework {
@@ -68,7 +69,6 @@ class Reserves {
   const Parts& parts_;
   ReservedUse use_;
   std::map<FrameworkId, Framework> frameworks_;
-  std::set<AgentId> active_;
   std::set<AgentId> changed_;  // They may have something to offer.
   std::map<AgentId, std::vector<Refusal>> refusals_;
   Time next_end_ = time_never;

@@ -114,6 +114,18 @@ void add_other_class(const StageCheck& check, const std::vector<Finding>& findin
     changes.emplace_back("let it use reserved but idle capacity: class = \"best-effort\"");
 }
 
+void add_other_resources(StageCheck& check, std::vector<std::string>& changes) {
+  const StageSpec& own = check.stage();
+  if (own.settings.reserved == ReservedResources::prefer ||
+      (own.settings.role.empty() && !uses_reserved(own)))
+    return;
+  JobSpec wider = check.job();
+  for (StageSpec& stage : wider.stages) stage.settings.reserved = ReservedResources::prefer;
+  if (!check.would_run({.job = &wider, .repaired = {}, .added_like = {}})) return;
+  changes.emplace_back(
+      "let it use both unreserved resources and those of its role: reserved = \"prefer\"");
+}
+
 void add_repairs(StageCheck& check, const std::vector<Finding>& findings,
                  std::vector<std::string>& changes) {
   std::size_t tries = 0;
@@ -211,6 +223,7 @@ std::vector<std::string> remedies_for(StageCheck& check, const std::vector<Findi
   std::vector<std::string> changes;
   add_smaller_task(check, findings, changes);
   add_other_class(check, findings, changes);
+  add_other_resources(check, changes);
   add_repairs(check, findings, changes);
   add_softer_rules(check, findings, changes);
   add_agent(check, findings, changes);

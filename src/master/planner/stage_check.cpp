@@ -46,11 +46,11 @@ StageCheck::StageCheck(const ClusterView& state, const master::LiveView& live, c
   for (const auto& [id, other] : state.jobs) {
     if (!is_terminal(other.state) && rules.counts(other.spec)) jobs_.push_back(&other);
   }
-  for (const auto& [id, agent] : state.agents) free_[id] = agent.total;
+  for (const auto& [id, agent] : state.agents) free_[id].unreserved = agent.total;
   for (const auto& [id, load] : live.utilization) {
     const Resources& more =
         is_best_effort(job.spec.stages[stage]) ? load.report->idle : load.reclaimed;
-    add_if_compatible(free_[id], more);
+    add_if_compatible(free_[id].unreserved, more);
   }
   count_tasks();
 }
@@ -62,19 +62,22 @@ void StageCheck::count_tasks() {
   std::unordered_map<JobId, const JobSpec*> specs;
   for (const auto& [id, job] : state_.jobs) specs[id] = &job.spec;
   std::map<std::tuple<const JobRecord*, std::size_t, AgentId>, std::int32_t> running;
+  std::map<AgentId, std::vector<Reservation>> taken;
   const auto hold = [&](const AgentId& agent, const Resources& resources) {
     const auto free = free_.find(agent);
-    if (free != free_.end() && free->second.compatible(resources)) free->second -= resources;
+    if (free != free_.end() && free->second.unreserved.compatible(resources))
+      free->second.unreserved -= resources;
   };
   for (const auto& [key, task] : state_.tasks) {
     if (is_terminal(task.status.state)) continue;
     hold(task.agent, task.resources);
+    for (const Reservation& one : task.details->reserved) taken[task.agent].push_back(one);
     if (!task.job) continue;
     if (const auto spec = specs.find(task.job->job);
         spec != specs.end() && task.job->job != job_.spec.id) {
       const TaskClass its = importance_of_running(*spec->second, task.job->stage).task_class;
       if (its != TaskClass::production)
-        add_if_compatible(preemptible_[task.agent][its], task.resources);
+        add_if_compatible(preemptible_[task.agent][its], usable_after(stage(), task));
     }
     const auto job = jobs.find(task.job->job);
     if (job != jobs.end()) ++running[{job->second, task.job->stage, task.agent}];
@@ -83,7 +86,11 @@ void StageCheck::count_tasks() {
     if (!task.committed) hold(task.agent, task.resources);
   }
   std::map<AgentId, const AgentRecord*> agents;
-  for (const auto& [id, agent] : state_.agents) agents[id] = &agent;
+  for (const auto& [id, agent] : state_.agents) {
+    agents[id] = &agent;
+    if (!agent.reservations.empty())
+      free_[id] = free_for_jobs(agent, agent.total - free_[id].unreserved, taken[id]);
+  }
   for (const auto& [where, tasks] : running) {
     const auto& [job, stage, agent] = where;
     if (const auto found = agents.find(agent); found != agents.end()) {
@@ -141,7 +148,10 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
     jobs::AgentRoom& room = rooms[agent.id];
     const std::string problem = is_assumed ? std::string() : blocked_by(shown.id);
     const BookingRecord* booking = bookings_.against(agent.id, job_, stage_, live_.at);
-    room.free = agent.id == shown.id ? free_on(agent.id) : agent.total;
+    AgentResources free = agent.id == shown.id ? free_.at(agent.id) : free_for_jobs(agent);
+    room.free = std::move(free.unreserved);
+    room.reserved = std::move(free.reserved);
+    std::string mismatch = why_reservations_exclude(spec.stages[stage_], agent);
     const auto features = live_.features.find(shown.id);
     const std::vector<AgentFeature>* known =
         features == live_.features.end() ? nullptr : &features->second.get();
@@ -150,6 +160,9 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
       finding.is_down = master::is_machine_down(state_, agent);
       finding.why =
           finding.is_down ? master::machine_down_text(agent.id) : standing_of_agent(agent);
+    } else if (!mismatch.empty()) {
+      finding.obstacle = Obstacle::reserved;
+      finding.why = std::move(mismatch);
     } else if (finding.obstacle == Obstacle::feature) {
       if (known != nullptr) finding.why = unmet_need(agents.needs(), *known);
       if (finding.why.empty()) finding.why = jobs::spot_refusal;

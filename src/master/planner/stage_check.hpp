@@ -46,8 +46,9 @@ class StageCheck {
 
   const StageSpec& stage() const { return job_.spec.stages[stage_]; }
   const JobSpec& job() const { return job_.spec; }
-  // Returns what is free on an agent at present.
-  const Resources& free_on(const AgentId& agent) const { return free_.at(agent); }
+  // Returns what the stage may use of the free resources of an agent.
+  Resources free_on(const AgentId& agent) const { return usable_by(stage(), free_.at(agent)); }
+  const AgentResources& free_parts_on(const AgentId& agent) const { return free_.at(agent); }
   // Returns what a task of this class could get there, by reclaiming or by preempting lower
   // classes. It disregards guarantees and `healthy_min`.
   Resources room_with_class(const AgentId&, TaskClass) const;
@@ -72,7 +73,7 @@ class StageCheck {
   const jobs::Bookings bookings_;
   std::vector<const JobRecord*> jobs_;  // Those whose tasks or rules concern the stage.
   std::vector<Running> running_;
-  std::unordered_map<AgentId, Resources> free_;
+  std::unordered_map<AgentId, AgentResources> free_;
   std::unordered_map<AgentId, std::map<TaskClass, Resources>> preemptible_;
 };
 

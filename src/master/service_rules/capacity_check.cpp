@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/model/importance.hpp"
+#include "api/model/job_reserves.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/stage_agents.hpp"
@@ -97,6 +98,7 @@ class CapacityCheck {
   bool fits_in_place(const ReplacedInstance& one) const {
     const StageSpec& before = one.job->stages.front();
     return before.resources.contains(stage_.resources) && role_of(before) == role_of(stage_) &&
+           before.settings.reserved == stage_.settings.reserved &&
            why_unsuitable(*one.agent).empty();
   }
 
@@ -122,6 +124,7 @@ class CapacityCheck {
 
   std::string why_unsuitable(const AgentRecord& agent) const {
     std::string why = jobs::PlacementRules::why_never(next_, 0, agent);
+    if (why.empty() && uses_reserved(stage_)) why = why_reservations_exclude(stage_, agent);
     const auto known = features_.find(agent.id);
     if (why.empty() && known != features_.end()) why = unmet_need(needs_, known->second.get());
     return why;
@@ -156,22 +159,26 @@ class CapacityCheck {
   }
 
   Resources& available_on(const AgentRecord& agent) {
-    const auto [entry, is_new] = available_.try_emplace(agent.id, agent.total);
+    const auto [entry, is_new] = available_.try_emplace(agent.id);
     Resources& available = entry->second;
+    if (is_new) available = usable_total(stage_, agent);
     if (!is_new || !available.contains(stage_.resources)) return available;
-    subtract_reservations(available, agent.id);
+    if (!uses_only_reserved(stage_)) subtract_reservations(available, agent.id);
     const TasksOfAgent* tasks = state_.tasks_of(agent.id);
     if (tasks == nullptr || tasks_read_ > tasks_read_max) return available;
     tasks_read_ += tasks->keys.size();
+    std::vector<const TaskRecord*> staying;
     for (const TaskKey& key : tasks->keys) {
       const TaskRecord& task = *state_.find(key);
-      if (!is_terminal(task.status.state) && !gives_way(task))
-        subtract_if_compatible(available, task.resources);
+      if (!is_terminal(task.status.state) && !gives_way(task)) staying.push_back(&task);
     }
+    subtract_if_compatible(
+        available, usable_total(stage_, agent) - usable_by(stage_, free_for_jobs(agent, staying)));
     return available;
   }
 
   std::string exceeded_limit() const {
+    if (uses_only_reserved(stage_)) return {};
     for (std::string_view name = role_of(stage_); !name.empty(); name = rules::role_around(name)) {
       const RoleRecord* role = state_.roles().get(std::string(name));
       if (role == nullptr) continue;

@@ -291,7 +291,7 @@ class JobSimulation {
   }
 
   void take(const JobLaunch& launch) {
-    const auto& [agent, task, account] = launch;
+    const auto& [agent, task, account, reserved] = launch;
     if (reserved_ && agent == reserved_)
       FAIL("a task starts on an agent that others have reserved");
     if (random_.chance(1, 50)) {

@@ -495,6 +495,17 @@ class Submitter:
     rights: list[str] = field(default_factory=list)
 
 
+class ReservedResources(OpenEnum):
+    """Says whether the tasks of a job use what agents have reserved for their role or a role around
+    it.
+    """
+    NEVER = "never"
+    #: They use reserved resources first, and unreserved ones for the rest.
+    PREFER = "prefer"
+    #: They use no unreserved resources except ports.
+    ONLY = "only"
+
+
 @dataclass(slots=True, kw_only=True)
 class TaskSettings:
     #: The root file system: "alpine:3", "docker://host:port/name:tag@digest", "oci:DIR:tag" or
@@ -669,3 +680,5 @@ class TaskSettings:
     mem_max: float = 0
     #: For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage succeeds.
     ends_with_rank_0: bool = False
+    #: For jobs. Reservations with labels or volumes belong to frameworks, and are never used.
+    reserved: ReservedResources = ReservedResources.NEVER

@@ -426,6 +426,14 @@ static void describe(Type& type, const Submitter& plain) {
       "If another task has submitted the job, that task's `identity_rights` also apply.");
 }
 
+static void describe(Type& type, const ReservedResources&) {
+  static constexpr std::string_view words[] = {"never", "prefer", "only"};
+  set_enum(type, words, "ReservedResources",
+      "Says whether the tasks of a job use what agents have reserved for their role or a role"
+      " around it. `prefer`: They use reserved resources first, and unreserved ones for the "
+      "rest. `only`: They use no unreserved resources except ports.");
+}
+
 static void describe(Type& type, const TaskSettings& plain) {
   set_record(type, "TaskSettings", "");
   add(type, plain.image, "image",
@@ -590,4 +598,7 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.ends_with_rank_0, "ends_with_rank_0",
       "For gangs of batches: when rank 0 succeeds, the others are stopped, and the stage "
       "succeeds.");
+  add(type, plain.reserved, "reserved",
+      "For jobs. Reservations with labels or volumes belong to frameworks, and are never "
+      "used.");
 }

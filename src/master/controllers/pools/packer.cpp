@@ -6,6 +6,7 @@
 #include <tuple>
 #include <variant>
 
+#include "api/model/job_reserves.hpp"
 #include "api/model/pool.hpp"
 #include "base/check.hpp"
 #include "base/task/task_ports.hpp"
@@ -105,7 +106,9 @@ std::uint32_t Packer::capacity_on(const Group& group, const AgentRecord& agent,
                                   const std::vector<AgentFeature>& features,
                                   const Resources& free) {
   const Need& need = group.need;
-  const bool suits = jobs::has_room_for(stage_of(need), free) &&
+  // `free` is unreserved.
+  const bool suits = !uses_only_reserved(stage_of(need)) &&
+                     jobs::has_room_for(stage_of(need), free) &&
                      unmet_need(group.features, features).empty() &&
                      jobs::PlacementRules::why_never(*need.job, need.stage, agent).empty();
   return suits ? jobs::capacity_for(stage_of(need), free) : 0;

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "api/model/holdings.hpp"
+#include "api/model/job_reserves.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/instance_places.hpp"
+#include "master/reserved_use.hpp"
 
 namespace cluster::services {
 namespace {
@@ -33,7 +35,7 @@ Places places_of(const ClusterState& state, const Instances& now, const jobs::Bo
                       agent.service == AgentRecord::Service::active;
     place.is_open =
         place.is_active && !agent.maintenance && bookings.against(id, *now.job, 0, at) == nullptr;
-    if (place.is_open) place.free = unused_on(state, agent);
+    if (place.is_open) place.free = unused_on(state, agent, now.job->spec.stages.front());
   }
   for (const Instance& one : now.all) {
     if (one.is_wanted && one.is_running) places[one.agent].instances.push_back(&one);
@@ -103,8 +105,10 @@ Places::iterator worst_place(Places& places, InstancePlaces& ranks, const AgentI
 
 }  // namespace
 
-Resources unused_on(const ClusterState& state, const AgentRecord& agent) {
-  Resources free = registry::left_within(agent, {});
+Resources unused_on(const ClusterState& state, const AgentRecord& agent, const StageSpec& stage) {
+  if (!agent.reservations.empty() || uses_only_reserved(stage))
+    return usable_by(stage, free_for_jobs(agent, master::open_tasks_on(state, agent.id)));
+  Resources free = agent.total;
   const TasksOfAgent* its = state.tasks_of(agent.id);
   if (its == nullptr) return free;
   for (const HeldResources& held : its->held) {

@@ -13,8 +13,8 @@
 
 namespace cluster::services {
 
-// Returns the resources that no task uses and no role has reserved.
-Resources unused_on(const ClusterState&, const AgentRecord&);
+// Returns the resources that no task uses and that the stage may use.
+Resources unused_on(const ClusterState&, const AgentRecord&, const StageSpec&);
 
 // How badly the instances are placed, all together; the lowest is the best.
 struct Unevenness {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/job_reserves.hpp"
 #include "api/model/volume_copy_support.hpp"
 #include "master/jobs/instance_places.hpp"
 #include "master/jobs/volume_reservations.hpp"
@@ -47,6 +48,9 @@ class MemberRules {
     for (const SetMember& member : members_) {
       const JobRecord* job = facts_.state.find(member.job->id);
       if (job == nullptr || job->spec.kind != JobKind::service) continue;
+      if (auto why = why_reservations_exclude(member.job->stages[member.stage], agent);
+          !why.empty())
+        return no(std::move(why));
       has_room = has_room && jobs::has_room_for(member.job->stages[member.stage], free);
       if (facts_.bookings.against(agent.id, *job, 0, facts_.at.wall) != nullptr)
         return no("it is reserved for another role");
@@ -121,12 +125,15 @@ SetTarget find_set_target(const EvacuationFacts& facts, const VolumeUsers& users
                           const std::vector<SetMember>& members, const std::set<AgentId>& avoided) {
   MemberRules rules(facts, from, set, members);
   std::map<AgentId, Resources> promised = promised_to_others(facts, users, planned, set);
+  const StageSpec no_member;
   SetTarget result{.problem = "no other agent is in service"};
   std::optional<std::pair<std::uint64_t, Scalar>> best;
   for (const auto& [id, agent] : facts.state.agents()) {
     if (!accepts_sets(facts.state, agent) || avoided.contains(id)) continue;
     if (!set.to.empty() && set.to != id.value()) continue;
-    Resources free = unused_on(facts.state, agent);
+    Resources free =
+        unused_on(facts.state, agent,
+                  members.empty() ? no_member : members.front().job->stages[members.front().stage]);
     if (free.compatible(promised[id])) free -= promised[id];
     const Result<std::uint64_t> missing = rules.judge(agent, free);
     const std::string unsuitable = "agent " + id.value() + " does not suit, because ";

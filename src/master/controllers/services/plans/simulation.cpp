@@ -81,6 +81,7 @@ void Simulation::add_agent(const AgentRecord& agent, Shared<std::vector<AgentFea
 }
 
 void Simulation::set_hidden(const AgentId& agent, bool is_hidden) {
+  if (is_hidden) reserved_.set_active(agent, false);
   if (is_hidden) return allocator_.set_agent_active(agent, false);
   update_agent(*state_.find(agent));
 }
@@ -104,15 +105,17 @@ void Simulation::update_allocator(const ClusterEvent& event) {
 }
 
 void Simulation::update_agent(const AgentRecord& agent) {
-  allocator_.set_agent_active(agent.id, machines_.at(agent.id).is_usable &&
-                                            agent.state == AgentRecord::State::registered &&
-                                            agent.service == AgentRecord::Service::active);
+  const bool is_active = machines_.at(agent.id).is_usable &&
+                         agent.state == AgentRecord::State::registered &&
+                         agent.service == AgentRecord::Service::active;
+  allocator_.set_agent_active(agent.id, is_active);
+  reserved_.set_active(agent.id, is_active);
 }
 
 void Simulation::update_reserved(const AgentId& id) {
   const AgentRecord* agent = state_.find(id);
   if (agent == nullptr || agent->reservations.empty()) return;
-  reserved_.update(*agent, master::unused_reserves(state_, *agent));
+  reserved_.update(state_, *agent);
 }
 
 void Simulation::run() {
@@ -203,11 +206,14 @@ bool Simulation::run_services() {
 
 bool Simulation::place_jobs() {
   if (!std::exchange(is_round_due_, false) && !jobs_->wants_places()) return false;
-  const jobs::Market market{.allocator = allocator_, .facts_of = [this](const AgentId& id) {
-                              const Machine& machine = machines_.at(id);
-                              return jobs::AgentFacts{.features = machine.features,
-                                                      .can_evict = machine.is_usable};
-                            }};
+  const jobs::Market market{.allocator = allocator_,
+                            .facts_of =
+                                [this](const AgentId& id) {
+                                  const Machine& machine = machines_.at(id);
+                                  return jobs::AgentFacts{.features = machine.features,
+                                                          .can_evict = machine.is_usable};
+                                },
+                            .reserved = &reserved_};
   jobs_->place(now_, market, effects_);
   return perform();
 }
@@ -239,12 +245,15 @@ bool Simulation::perform() {
 
 void Simulation::launch(const jobs::JobLaunch& launch) {
   const TaskSpec& task = launch.task;
-  const std::string refusal = apply(LaunchTask{{.key = {jobs_framework(), task.id},
-                                                .agent = launch.agent,
-                                                .name = task.name,
-                                                .resources = task.resources,
-                                                .job = task.job,
-                                                .launched_at = wall_}});
+  TaskRecord record{.key = {jobs_framework(), task.id},
+                    .agent = launch.agent,
+                    .name = task.name,
+                    .resources = task.resources,
+                    .job = task.job,
+                    .launched_at = wall_};
+  record.details = details_of({.reserved = launch.reserved});
+  const std::string refusal = apply(LaunchTask{std::move(record)});
+  update_reserved(launch.agent);
   if (!refusal.empty()) {
     return allocator_.recover(jobs_framework(), launch.agent, task.resources, Time::min(),
                               launch.account);
