@@ -13,8 +13,7 @@ namespace cluster::marathon {
 
 void tolerate(Findings& findings) {
   for (Finding& finding : findings) {
-    if (finding.what == unknown_field || finding.what == only_reserved_roles ||
-        finding.what.ends_with(replaced_by_vip))
+    if (finding.what == unknown_field || finding.what.ends_with(replaced_by_vip))
       finding.is_refusal = false;
   }
 }

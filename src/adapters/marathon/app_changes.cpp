@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/marathon/api_defaults.hpp"
+#include "adapters/marathon/app_roles.hpp"
 #include "adapters/marathon/changes.hpp"
 #include "adapters/marathon/conversion/app_conversion.hpp"
 #include "adapters/marathon/deployment_ids.hpp"
@@ -94,6 +95,7 @@ bool keep_stored_tasks(const App& current, bool is_resident, JobSpec& job) {
   Json definition = definition_of(*current.version, app_note);
   if (!definition.is_object()) return false;
   ConvertedService before = convert_app(definition, assigned_ports_of(&current), is_resident);
+  settle_roles(&current, definition, before);
   add_api_defaults(definition, before);
   StageSpec& stage = job.stages.front();
   const std::uint32_t instances = before.job.stages.front().instances = stage.instances;
@@ -289,8 +291,10 @@ class Planner {
                              current->job->spec.stages.front().settings.ordered;
     const auto with_version = [&](const std::string& version) {
       definition["version"] = version;
-      return target.is_pod ? convert_pod(definition)
-                           : convert_app(definition, assigned, is_resident);
+      ConvertedService converted =
+          target.is_pod ? convert_pod(definition) : convert_app(definition, assigned, is_resident);
+      settle_roles(current, definition, converted);
+      return converted;
     };
     if (current != nullptr && current->job != nullptr && !target.is_restart) {
       ConvertedService same = with_version(version_of(*current->version));

@@ -229,6 +229,10 @@ Json task_page(const App& app, const wire::TaskRow& task) {
 
 Json app_page(const Reading& reading, const App& app, const Parts& parts) {
   Json page = default_fields();
+  // Clients send the page back, and ["*"] would then exclude the role's reservations.
+  if (app.job != nullptr &&
+      app.job->spec.stages.front().settings.reserved != ReservedResources::never)
+    page.erase("acceptedResourceRoles");
   page.update(app.definition);
   const Json container = page.value("container", Json::object());
   const bool has_old_network = container.is_object() && container.contains("docker") &&

@@ -31,9 +31,9 @@ inline constexpr FieldTable app_fields{
 inline constexpr FieldTable pod_fields{
     "pod",
     {{{converted,
-       "id secrets user scaling networks containers volumes scheduling version labels environment"},
-      {without_effect, "executorResources", "there is no executor"},
-      {without_effect, "role", "services have no roles"}}}};
+       "id secrets user scaling networks containers volumes scheduling version labels environment "
+       "role"},
+      {without_effect, "executorResources", "there is no executor"}}}};
 
 inline constexpr FieldTable container_fields{
     "container of an app", {{{converted, "type docker volumes linuxInfo portMappings"}}}};

@@ -474,12 +474,32 @@ TEST_CASE("published apps are accepted with warnings, without their unknown fiel
   const Plan plan = world.read([&](const Reading& reading) {
     return plan_new_app(reading, Json::parse(app), world.options());
   });
-  CHECK(std::get<Changes>(plan).notes.size() == 4);
+  CHECK(std::get<Changes>(plan).notes.size() == 3);
   CHECK(world.create(app).status == 201);
   CHECK_FALSE(world.app("/a").contains("maintainer"));
   CHECK_FALSE(world.app("/a")["fetch"][0].contains("c"));
   CHECK(world.update("/a", app).status == 200);
   CHECK(world.requests().empty());
+}
+
+TEST_CASE("an app whose role had no effect gets it only when its roles change",
+          "[gateway][marathon]") {
+  World world;
+  world.run([&](const Reading& reading) {
+    Plan plan = plan_new_app(reading, Json::parse(R"({"id": "a", "cmd": "x", "role": "eng"})"),
+                             world.options());
+    auto* deploy = std::get<Changes>(plan).requests.front().get_if<wire::DeployRequest>();
+    deploy->job.stages.front().settings.role.clear();
+    deploy->job.stages.front().settings.reserved = ReservedResources::never;
+    return plan;
+  });
+  const auto role_after = [&](const char* update) {
+    world.settle();
+    REQUIRE(world.update("/a", update).status == 200);
+    return world.read([](const Reading& now) { return role_of(now.find("/a")->job->spec); });
+  };
+  CHECK(role_after(R"({"cmd": "y", "acceptedResourceRoles": ["*"]})") == "*");
+  CHECK(role_after(R"({"acceptedResourceRoles": ["*", "eng"]})") == "eng");
 }
 
 TEST_CASE("apps that can serve during a deployment have a stop delay", "[gateway][marathon]") {

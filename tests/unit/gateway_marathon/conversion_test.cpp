@@ -133,7 +133,7 @@ TEST_CASE("what cannot be taken over is refused at its place", "[gateway][marath
   CHECK(refused(R"({"id": "a", "cmd": "x", "instances": -1})") == Places{"/instances"});
   CHECK(refused(R"({"id": "a", "cmd": "x", "constraints": [["rack", "NEAR"]]})") ==
         Places{"/constraints/0"});
-  CHECK(refused(R"({"id": "a", "cmd": "x", "acceptedResourceRoles": ["prod"]})") ==
+  CHECK(refused(R"({"id": "a", "cmd": "x", "role": "dev", "acceptedResourceRoles": ["prod"]})") ==
         Places{"/acceptedResourceRoles"});
   CHECK(refused(R"({"id": "a", "cmd": "x", "portDefinitions": [{"port": 0}, {"port": 0}],
                     "healthChecks": [{"protocol": "TCP", "portIndex": 2}]})") ==
@@ -278,7 +278,8 @@ TEST_CASE("a check finds a port whose number is not known before the task runs",
 
 TEST_CASE("values without effect are noted", "[gateway][marathon]") {
   const auto findings =
-      app(R"({"id": "a", "cmd": "x", "backoffSeconds": 30, "role": "prod"})").service.findings;
+      app(R"({"id": "a", "cmd": "x", "backoffSeconds": 30, "killSelection": "OLDEST_FIRST"})")
+          .service.findings;
   REQUIRE(findings.size() == 2);
   CHECK(findings[0].place == "/backoffSeconds");
   CHECK_FALSE(findings[0].is_refusal);

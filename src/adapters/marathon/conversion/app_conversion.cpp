@@ -127,7 +127,7 @@ ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& ass
   read_unreachable(in, to);
   read_dependencies(in, id, to);
   read_backoff(in);
-  read_roles(in);
+  read_roles(in, in, to);
   read_fixed_fields(in);
   constexpr double kill_grace = 3;
   stage.kill_grace = in.seconds("taskKillGracePeriodSeconds", kill_grace);

@@ -15,9 +15,6 @@
 namespace cluster::marathon {
 
 inline constexpr const char* stop_delay_label = "CLUSTER_STOP_DELAY";
-inline constexpr const char* only_reserved_roles =
-    "has no \"*\", but services get unreserved resources of any agent; select agents by "
-    "constraints";
 inline constexpr std::string_view replaced_by_vip =
     ", which is not routed; clients use the port of the VIP";
 
@@ -40,7 +37,7 @@ void read_constraints(ObjectReader&, Conversion&);
 void read_backoff(ObjectReader&);
 void read_upgrade(ObjectReader&, std::string_view field, Conversion&);
 void read_unreachable(ObjectReader&, Conversion&);
-void read_roles(ObjectReader&);
+void read_roles(ObjectReader&, ObjectReader& placement, Conversion&);
 void read_dependencies(ObjectReader&, const std::string& id, Conversion&);
 
 // Reads "environment" or "env": texts, and references to secrets.

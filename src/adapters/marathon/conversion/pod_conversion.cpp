@@ -188,13 +188,16 @@ void read_pod_container(const Json& item, const std::string& place, bool is_firs
 
 void read_scheduling(ObjectReader& pod, Conversion& to) {
   const Json* object = pod.take("scheduling");
-  if (object == nullptr) return;
+  if (object == nullptr) {
+    ObjectReader none(pod, "scheduling");
+    return read_roles(pod, none, to);
+  }
   FieldReader<scheduling_fields> in(*object, pod.place_of("scheduling"), to.findings);
   read_upgrade(in, "upgrade", to);
   read_unreachable(in, to);
   FieldReader<placement_fields> rules(in, "placement");
   read_constraints(rules, to);
-  read_roles(rules);
+  read_roles(pod, rules, to);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "base/task/secret_name.hpp"
+#include "base/task/spec_rules.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::marathon {
@@ -156,14 +157,27 @@ void read_unreachable(ObjectReader& in, Conversion& to) {
   most = std::max(old, times.seconds("inactiveAfterSeconds", 0));
 }
 
-void read_roles(ObjectReader& in) {
-  const std::vector<std::string> accepted = in.texts("acceptedResourceRoles");
-  if (!accepted.empty() && std::ranges::find(accepted, "*") == accepted.end()) {
-    in.refuse("acceptedResourceRoles", only_reserved_roles);
+void read_roles(ObjectReader& in, ObjectReader& placement, Conversion& to) {
+  constexpr const char* field = "acceptedResourceRoles";
+  std::vector<std::string> accepted = placement.texts(field);
+  const bool accepts_any = accepted.empty();
+  const bool accepts_unreserved = std::erase(accepted, "*") > 0;
+  std::string role = in.text("role", "*");
+  const bool is_named = role != "*" && !role.empty();
+  if (!is_named && accepted.empty()) return;
+  // Marathon's own role is the default, and no other can be accepted. In DC/OS it is slave_public.
+  if (!is_named) role = accepted.front();
+  if (std::string problem = rules::problem_of_role(role); !problem.empty())
+    return (is_named ? in : placement).refuse(is_named ? "role" : field, "is invalid: " + problem);
+  for (const std::string& other : accepted) {
+    if (other != role)
+      placement.refuse(field, "has " + other + ", but may have only \"*\" and the role " + role);
   }
-  if (std::string role = in.text("role", "*"); role != "*") {
-    in.note("role", "has no effect: services have no roles");
-  }
+  TaskSettings& settings = to.stage.settings;
+  settings.role = std::move(role);
+  if (accepted.empty() && !accepts_any) return;
+  settings.reserved =
+      accepts_any || accepts_unreserved ? ReservedResources::prefer : ReservedResources::only;
 }
 
 void read_dependencies(ObjectReader& in, const std::string& id, Conversion& to) {
