@@ -17,6 +17,7 @@
 #include "adapters/operator_api/task_facts.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
+#include "master/operator/requests/maintenance_rules.hpp"
 
 namespace {
 
@@ -41,12 +42,22 @@ bool read_request(std::string_view body, mesos::Format format, Call& call) {
   return !gateway::read_call(request, call) && gateway::problem_of_parts(call).empty();
 }
 
+void store_maintenance(const ClusterState& state, const wire::AdminBody& request) {
+  const auto* change = request.get_if<wire::ChangeMaintenance>();
+  if (change == nullptr) return;
+  const auto windows = operators::windows_after(state, *change, WallTime());
+  if (!windows) return;
+  const auto stored = parse_maintenance_schedule(to_json(MaintenanceSchedule{.windows = *windows}));
+  CLUSTER_CHECK(stored && stored->newer.empty(), "a valid schedule can be stored");
+}
+
 void read_calls(std::string_view body, mesos::Format format) {
   static const ClusterState state;
   mesos::master::Call of_master;
   if (read_request(body, format, of_master)) {
     const gateway::Changes changes = gateway::changes_of(of_master, state);
     CLUSTER_CHECK(changes.status < 400 || !changes.problem.empty(), "a refusal says why");
+    for (const wire::AdminBody& one : changes.requests) store_maintenance(state, one);
   }
   mesos::executor::Call of_executor;
   if (!read_request(body, format, of_executor)) return;
@@ -84,6 +95,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   read_calls(input, mesos::Format::json);
   read_calls(input, mesos::Format::protobuf);
   read_specs(input);
+  static_cast<void>(parse_maintenance_schedule(input));
   read_compressed(input);
   return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "adapters/mesos/codec.hpp"
 #include "api/wire/resource_messages.hpp"
+#include "master/operator/requests/maintenance_rules.hpp"
 #include "node/gateway/agent_address.hpp"
 #include "tests/unit/master/world.hpp"
 
@@ -19,6 +20,20 @@ class Machines : public master::test::World {
     agent("b");
   }
   Changes changes(const MasterCall& call) const { return changes_of(call, state); }
+
+  // Carries out a call about maintenance as the leader does. Returns why it is refused.
+  std::string maintain(const MasterCall& call) {
+    const auto request = changes(call).requests.at(0).get<wire::ChangeMaintenance>();
+    const auto before = documents::maintenance.find(state);
+    const WallTime early(std::chrono::seconds(1));
+    const auto windows = operators::windows_after(state, request, early);
+    if (!windows) return windows.error().context;
+    apply(documents::maintenance.write("", {.windows = *windows}, before.revision()));
+    for (const auto& one :
+         operators::agent_commands_after(state, request, before.or_empty(), early))
+      apply(one);
+    return {};
+  }
 };
 
 MasterCall schedule_of(const char* hostname, std::int64_t begins, std::int64_t length) {
@@ -37,21 +52,17 @@ MasterCall schedule_of(const char* hostname, std::int64_t begins, std::int64_t l
 TEST_CASE("a maintenance schedule concerns all agents of a machine, and replaces the last one",
           "[gateway][operator]") {
   Machines world;
-  const Changes changes = world.changes(schedule_of("host", 2'000'000'000, 1'000'000'000));
-  REQUIRE(changes.requests.size() == 2);
-  const auto& change = changes.requests[0].get<AgentChange>();
+  world.apply(RaiseFormat{.format = 8});
+  REQUIRE(world.maintain(schedule_of("HOST", 2'000'000'000, 1'000'000'000)).empty());
   const MaintenanceWindow expected{WallTime(std::chrono::seconds(2)),
                                    WallTime(std::chrono::seconds(3))};
-  CHECK(std::get<AgentChange::Window>(change.to) == expected);
+  for (const char* id : {"a", "b"}) CHECK(world.state.find(AgentId(id))->maintenance == expected);
 
-  world.apply(ScheduleMaintenance{.agent = AgentId("a"), .window = expected});
   MasterCall empty;
   empty.set_type(MasterCall::UPDATE_MAINTENANCE_SCHEDULE);
   empty.mutable_update_maintenance_schedule()->mutable_schedule();
-  const Changes removal = world.changes(empty);
-  REQUIRE(removal.requests.size() == 1);
-  CHECK(removal.requests[0].get<AgentChange>() ==
-        AgentChange{.agent = AgentId("a"), .to = AgentChange::Window()});
+  REQUIRE(world.maintain(empty).empty());
+  CHECK(world.state.agents_in_maintenance().empty());
 }
 
 TEST_CASE("either address of an agent selects it for maintenance", "[gateway][operator]") {
@@ -63,24 +74,24 @@ TEST_CASE("either address of an agent selects it for maintenance", "[gateway][op
   agent.attributes[http_attribute] = "10.8.0.1:5051";
   world.apply(RegisterAgent{agent});
   for (const char* address : {"10.7.0.1", "10.8.0.1"}) {
-    CHECK(world.changes(schedule_of(address, 1, 1)).requests.size() == 1);
-    MasterCall call = schedule_of("host", 1, 1);
+    REQUIRE(world.maintain(schedule_of(address, 1, 2'000'000'000)).empty());
+    CHECK(world.state.agents_in_maintenance().size() == 1);
+    MasterCall call = schedule_of("host", 1, 2'000'000'000);
     auto& schedule = *call.mutable_update_maintenance_schedule()->mutable_schedule();
     schedule.mutable_windows(0)->mutable_machine_ids(0)->set_ip(address);
-    CHECK(world.changes(call).requests.size() == 1);
+    REQUIRE(world.maintain(call).empty());
+    CHECK(world.state.agents_in_maintenance().size() == 1);
   }
 }
 
 TEST_CASE("invalid maintenance is refused with a reason", "[gateway][operator]") {
   Machines world;
-  CHECK(world.changes(schedule_of("elsewhere", 1, 1)).status == 400);
-  CHECK(world.changes(schedule_of("host", -1, 1)).status == 400);
+  CHECK(world.maintain(schedule_of("", 1, 1)) == "A machine needs a hostname or an ip");
+  CHECK_FALSE(world.maintain(schedule_of("host", -1, 1)).empty());
   MasterCall start;
   start.set_type(MasterCall::START_MAINTENANCE);
   start.mutable_start_maintenance()->add_machines()->set_hostname("host");
-  const Changes unscheduled = world.changes(start);
-  CHECK(unscheduled.status == 400);
-  CHECK(unscheduled.problem == "The machine 'host' is not part of a maintenance schedule");
+  CHECK(world.maintain(start) == "The machine 'host' is not part of a maintenance schedule");
 }
 
 TEST_CASE("agents are drained, deactivated and declared gone", "[gateway][operator]") {
