@@ -95,6 +95,18 @@ class ReservedTest(OwnAgentsTest):
         refusal = self.ask("POST", "/v2/apps", {"id": "x", "cmd": "x", "role": "a", "acceptedResourceRoles": ["b"]}, 422)
         self.assertIn("has b, but may have only", str(refusal))
 
+    def test_a_service_with_volumes_returns_to_its_reservation(self):
+        agent, _ = self.add_agent("stateful", "cpus(data):1;mem(data):256;disk(data):100")
+        path = Path(self.cluster.base, "db.toml")
+        self.addCleanup(self.cluster, "stop", "db")
+        for version, reserved in enumerate(("only", "prefer"), 1):
+            path.write_text(f'name = "db"\nkind = "service"\nrole = "data"\nreserved = "{reserved}"\ncpus = 1\nmem = 16\n'
+                            'command = ["sleep", "1000"]\nordered = true\ndeployment.healthy_for = "0s"\n'
+                            'volumes = [{kind = "persistent", source = "data", target = "data"}]\n')
+            self.assertIn(agent, self.cluster("plan", "--json", str(path), check=True).stdout)
+            self.cluster("deploy", str(path), check=True)
+            self.assertEqual(self.await_agents(f"db.{version}"), {agent})
+
     def test_import(self):
         app = {"id": "a", "cmd": "x", "role": "eng"}
         pod = {"id": "a", "role": "eng",

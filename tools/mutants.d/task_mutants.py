@@ -140,7 +140,7 @@ OTHERS = [
      "      if (!places.empty()) break;\n",
      (), ("jobs/eviction_test",)),
     ("a role's limit is not named to those who wait for it", "src/master/jobs/placement.cpp",
-     "  if (refusal && !refusal->is_of_agent) {\n", "  if (false) {\n",
+     "  const bool is_refused = refusal && !refusal->is_of_agent;\n", "  const bool is_refused = false;\n",
      (), ("jobs/eviction_test",)),
     ("a framework is shown an update again", "src/api/scheduler/client_calls.cpp",
      "  if (known) {\n", "  if (false) {\n"),

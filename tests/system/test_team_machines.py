@@ -1,0 +1,28 @@
+"""What a team's member may do with maintenance and reservations on a cluster from `cluster create`."""
+import json
+
+import team_cluster
+from harness import until
+
+
+class TeamMachines(team_cluster.TeamTest):
+    create_options = ("--resources", "cpus(team-a):1;mem(team-a):512;disk:1000")
+
+    def test_members_only_read_the_maintenance(self):
+        machines = [{"hostname": "h9"}]
+        schedule = {"windows": [{"machine_ids": machines, "unavailability": {"start": {"nanoseconds": 1}}}]}
+        self.assertEqual(self.admin.http("/maintenance/schedule", schedule)[0], 200)
+        for path, body in (("/maintenance/schedule", {}), ("/machine/down", machines), ("/machine/up", machines)):
+            self.assertEqual(self.alice.http(path, body)[0], 403, path)
+        self.assertEqual(json.loads(self.alice.http("/maintenance/schedule")[1]), schedule)
+
+    def test_an_app_uses_the_reservation_of_its_team(self):
+        for user in (self.bob, self.alice):
+            status, text = user.http("/v2/apps", {"id": "web", "cmd": "exec sleep 600", "cpus": 0.1, "mem": 32})
+            self.assertEqual(status, 201, text)
+        until(lambda: json.loads(self.alice.http("/v2/apps/web")[1])["app"]["tasksRunning"], 30, "the app runs")
+        self.assertIn("reserved for role team-b", self.bob("why", "web", check=False).stdout)
+
+
+if __name__ == "__main__":
+    team_cluster.main()
