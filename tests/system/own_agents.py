@@ -11,6 +11,8 @@ from test_web import address_of
 class OwnAgentsTest(ClusterTest):
     """The cluster also has one ordinary agent."""
 
+    up = (*ClusterTest.up, "--insecure")
+
     def ask(self, method, path, body=None, status=200):
         connection = http.client.HTTPConnection(address_of(self.cluster), timeout=60)
         connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
@@ -32,7 +34,7 @@ class OwnAgentsTest(ClusterTest):
         process = subprocess.Popen(
             [PROGRAM, "agent", "--dir", f"{self.cluster.directory}/own-{time.monotonic_ns()}", "--hostname", hostname,
              "--masters", self.cluster.daemons()["master-1"]["endpoint"], "--resources", resources, "--http", "off",
-             "--service-addresses", "none", "--no-cgroups", "--log-level", "error"])
+             "--service-addresses", "none", "--no-cgroups", "--insecure", "--log-level", "error"])
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         [agent] = until(lambda: self.agents().keys() - known.keys(), 30, "the agent registers")
@@ -45,7 +47,7 @@ class OwnAgentsTest(ClusterTest):
 
     def submit(self, text):
         job = self.cluster.submit('command = ["sleep", "1000"]\nmem = 16\n' + text)
-        self.addCleanup(self.cluster, "stop", job)
+        self.addCleanup(self.cluster, "kill", job)
         return job
 
     def await_reason(self, name, reason):

@@ -25,7 +25,7 @@ class ReservedTest(OwnAgentsTest):
         self.restart_master()
         second = self.job("eng", "prefer")
         self.await_reason(second, "it uses 1 and asks for 0.5")
-        self.cluster("stop", first, check=True)
+        self.cluster("kill", first, check=True)
         self.assertEqual(self.await_agents(second), {agent})
 
     def test_only_jobs_of_the_role_that_ask_get_it(self):
@@ -98,7 +98,7 @@ class ReservedTest(OwnAgentsTest):
     def test_a_service_with_volumes_returns_to_its_reservation(self):
         agent, _ = self.add_agent("stateful", "cpus(data):1;mem(data):256;disk(data):100")
         path = Path(self.cluster.base, "db.toml")
-        self.addCleanup(self.cluster, "stop", "db")
+        self.addCleanup(self.cluster, "kill", "db")
         for version, reserved in enumerate(("only", "prefer"), 1):
             path.write_text(f'name = "db"\nkind = "service"\nrole = "data"\nreserved = "{reserved}"\ncpus = 1\nmem = 16\n'
                             'command = ["sleep", "1000"]\nordered = true\ndeployment.healthy_for = "0s"\n'
