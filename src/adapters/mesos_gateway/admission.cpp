@@ -42,7 +42,7 @@ std::optional<HttpResponse> refuse_mesos(HttpRequest& request, const AdmissionRu
     // For which roles, the master decides when the framework subscribes.
     if (access.rights_of(*caller).allows_some(Right::framework)) return std::nullopt;
     why = access.refusal(*caller, Right::framework, {});
-  } else {
+  } else if (!access.rights_of(*caller).allows_some(Right::view)) {
     why = access.refusal(*caller, Right::view, {});
   }
   if (why.empty()) return std::nullopt;

@@ -16,8 +16,8 @@ std::string_view without_master_prefix(std::string_view path);
 bool is_open_endpoint(std::string_view path);
 
 // Returns the response to a request that must not be served: its sender
-// is not known, may not register frameworks (the scheduler API), or may not view the cluster (every
-// other endpoint).
+// is not known, may not register frameworks (the scheduler API), or may view nothing (every
+// other endpoint). The endpoints filter their lists, and check the permissions for changes.
 std::optional<HttpResponse> refuse_mesos(HttpRequest&, const AdmissionRules&, const ClusterState&,
                                          WallTime now, SecretBox* keys = nullptr);
 

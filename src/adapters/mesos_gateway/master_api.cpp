@@ -164,7 +164,9 @@ class MesosMasterApi final : public HttpApi {
       context_->node->run([this, sender, stream](const MasterParts* parts) {
         if (parts == nullptr) return;
         streams_->add(stream, sender, [&replica = parts->registry](const Caller& caller) {
-          return registry::AccessControl(replica.state()).allows(caller, Right::view, {});
+          return registry::AccessControl(replica.state())
+              .rights_of(caller)
+              .allows_some(Right::view);
         });
       });
     });

@@ -11,8 +11,9 @@ namespace cluster::gateway {
 namespace {
 
 template <class Rows, class Query>
-Rows rows_of(const operators::View& view, const Query& query) {
-  return operators::answer(query, view).template get<Rows>();
+Rows rows_of(const operators::View& view, const Query& query,
+             const registry::CallerRights& rights) {
+  return operators::answer(query, view, rights).template get<Rows>();
 }
 
 template <class Entries, class Name>
@@ -30,10 +31,12 @@ auto framework_position(std::vector<wire::FrameworkRow>& rows, const FrameworkId
 
 }  // namespace
 
-ClusterIndex::ClusterIndex(const operators::View& view)
+ClusterIndex::ClusterIndex(const operators::View& view, registry::CallerRights rights)
     : view_(view),
-      agent_rows_(rows_of<wire::AgentRows>(view, wire::GetAgents{})),
-      framework_rows_(rows_of<wire::FrameworkRows>(view, wire::GetFrameworks{})) {
+      rights_(std::move(rights)),
+      agent_rows_(rows_of<wire::AgentRows>(view, wire::GetAgents{}, rights_)),
+      framework_rows_(rows_of<wire::FrameworkRows>(view, wire::GetFrameworks{}, rights_)) {
+  if (!rights_.allows(Right::view, {})) add_jobs_framework();
   add_apps();
   frameworks_.reserve(framework_rows_.rows.size());
   for (const wire::FrameworkRow& row : framework_rows_.rows) {
@@ -60,6 +63,25 @@ const std::string& ClusterIndex::role_of(const FrameworkId& id) const {
   const auto row = std::ranges::lower_bound(
       rows, id, {}, [](const auto& one) -> const FrameworkId& { return one.record.id; });
   return row != rows.end() && row->record.id == id ? row->record.role : unknown;
+}
+
+// All teams share the framework of jobs, and each sees its own part of it.
+void ClusterIndex::add_jobs_framework() {
+  const FrameworkRecord* record = view_.state.frameworks.get(jobs_framework());
+  auto& rows = framework_rows_.rows;
+  const auto place = framework_position(rows, jobs_framework());
+  if (record == nullptr || (place != rows.end() && place->record.id == record->id)) return;
+  wire::FrameworkRow row;
+  row.record = *record;
+  row.connected = std::ranges::binary_search(view_.live.frameworks, record->id);
+  const operators::TasksOfView tasks(view_, rights_);
+  tasks.each({.waiting = false, .history_max = 0}, [&](const operators::KnownTask& known) {
+    const TaskRecord& task = *known.record;
+    if (task.job && !is_terminal(task.status.state) && row.used.compatible(*task.resources))
+      row.used += *task.resources;
+    return true;
+  });
+  rows.insert(place, std::move(row));
 }
 
 // The framework of apps is listed while the cluster has the job of one.
@@ -89,8 +111,7 @@ void ClusterIndex::move_to_apps(const TaskEntry& task) {
 }
 
 void ClusterIndex::add_tasks() {
-  const registry::CallerRights everything = registry::CallerRights::everything();
-  const operators::TasksOfView tasks(view_, everything);
+  const operators::TasksOfView tasks(view_, rights_);
   const auto add = [&](const operators::TaskFilter& filter,
                        std::vector<TaskEntry> FrameworkEntry::*list) {
     const FrameworkId* its_framework = nullptr;  // Most tasks have that of the last one.
@@ -127,7 +148,8 @@ void ClusterIndex::add_tasks() {
 
 void ClusterIndex::add_offers() {
   for (const master::OutstandingOffer& offer : view_.offers) {
-    if (FrameworkEntry* framework = find(offer.grant.framework)) {
+    FrameworkEntry* framework = find(offer.grant.framework);
+    if (framework != nullptr && !role_of(offer.grant.framework).empty()) {
       framework->offers.push_back(&offer);
     }
     AgentEntry* agent = find_entry(agents_, offer.grant.agent);

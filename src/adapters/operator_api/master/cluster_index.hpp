@@ -12,6 +12,7 @@
 #include "api/wire/admin_body.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "master/operator/queries/queries.hpp"
+#include "master/state/access_control.hpp"
 
 namespace cluster::gateway {
 
@@ -53,24 +54,27 @@ inline bool is_listed(const AgentRecord& agent, const operators::View& view) {
          view.state.format >= registry::format_of_attributes;
 }
 
-// The view must outlive it.
+// It has only the rows that the rights show. The view must outlive it.
 class ClusterIndex {
  public:
-  explicit ClusterIndex(const operators::View&);
+  explicit ClusterIndex(const operators::View&,
+                        registry::CallerRights = registry::CallerRights::everything());
   ClusterIndex(const ClusterIndex&) = delete;
   ClusterIndex& operator=(const ClusterIndex&) = delete;
 
   const operators::View& view() const { return view_; }
+  const registry::CallerRights& rights() const { return rights_; }
   // Both are sorted by id.
   const std::vector<FrameworkEntry>& frameworks() const { return frameworks_; }
   const std::vector<AgentEntry>& agents() const { return agents_; }
   const AgentEntry* find(const AgentId&) const;
-  // Returns the role of a framework of the cluster.
+  // Returns the role of a framework of the cluster; empty if it is unknown or hidden.
   const std::string& role_of(const FrameworkId&) const;
 
  private:
   // Finds the framework of Mesos to which one of the cluster belongs.
   FrameworkEntry* find(const FrameworkId&);
+  void add_jobs_framework();
   void add_apps();
   void move_to_apps(const TaskEntry&);
   void add_tasks();
@@ -78,6 +82,7 @@ class ClusterIndex {
   void count(const TaskEntry&, FrameworkEntry&);
 
   const operators::View& view_;
+  const registry::CallerRights rights_;
   const wire::AgentRows agent_rows_;
   wire::FrameworkRows framework_rows_;
   std::map<JobId, AppVersion> apps_;

@@ -1,5 +1,6 @@
 #include "adapters/operator_api/master/cluster_reader.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -11,8 +12,18 @@ const std::string& Reading::page(const std::string& name,
   return known != pages_.end() ? known->second : pages_.emplace(name, make()).first->second;
 }
 
-void ClusterReader::read(Use use) {
-  waiting_.push_back(std::move(use));
+void ClusterReader::read(registry::CallerRights rights, Use use) {
+  const bool sees_all = rights.allows(Right::view, {});
+  if (sees_all) rights = registry::CallerRights::everything();
+  auto audience = std::ranges::find_if(waiting_, [&](const Audience& one) {
+    return one.rights.has_same_grants(rights) &&
+           one.rights.caller().workload == rights.caller().workload;
+  });
+  if (audience == waiting_.end()) {
+    audience =
+        waiting_.insert(sees_all ? waiting_.begin() : waiting_.end(), Audience{std::move(rights)});
+  }
+  audience->uses.push_back(std::move(use));
   start();
 }
 
@@ -23,12 +34,14 @@ void ClusterReader::start() {
     is_reading_ = false;
     start();
   });
-  service_.read([&host = host_, uses = std::exchange(waiting_, {}),
+  service_.read([&host = host_, audiences = std::exchange(waiting_, {}),
                  done = std::move(done)](const operators::View* view) mutable {
-    std::optional<Reading> reading;
-    if (view != nullptr) reading.emplace(*view);
-    for (const Use& use : uses) use(reading ? &*reading : nullptr);
-    uses.clear();
+    for (const Audience& audience : audiences) {
+      std::optional<Reading> reading;
+      if (view != nullptr) reading.emplace(*view, audience.rights);
+      for (const Use& use : audience.uses) use(reading ? &*reading : nullptr);
+    }
+    audiences.clear();
     host.post(std::move(done));
   });
 }

@@ -1,23 +1,26 @@
 // Reads the cluster's state for requests. Requests that arrive while another one is answered wait,
-// and are answered together from the next view: the same page is made only once for all of them,
-// and polling tools never use more than one processor.
+// and are answered together from the next view: the same page is made only once for all with the
+// same grants, and polling tools never use more than one processor.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "adapters/operator_api/master/cluster_index.hpp"
 #include "master/operator/service.hpp"
+#include "master/state/access_control.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {
 
 class Reading {
  public:
-  explicit Reading(const operators::View& view) : cluster_(view) {}
+  Reading(const operators::View& view, registry::CallerRights rights)
+      : cluster_(view, std::move(rights)) {}
 
   const ClusterIndex& cluster() const { return cluster_; }
   // Returns the page with this name. The first caller makes it.
@@ -38,14 +41,20 @@ class ClusterReader {
   ClusterReader(runtime::Host& host, operators::Service& service)
       : host_(host), service_(service) {}
 
-  void read(Use);
+  void read(registry::CallerRights, Use);
 
  private:
+  // These requests see the same rows, so they share a reading and its pages.
+  struct Audience {
+    registry::CallerRights rights;
+    std::vector<Use> uses{};
+  };
+
   void start();
 
   runtime::Host& host_;
   operators::Service& service_;
-  std::vector<Use> waiting_;
+  std::vector<Audience> waiting_;
   bool is_reading_ = false;
   runtime::Lifeline lifeline_;
 };

@@ -7,6 +7,7 @@
 #include "adapters/mesos/arena.hpp"
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/convert.hpp"
+#include "adapters/operator_api/master/call_rights.hpp"
 #include "adapters/operator_api/master/maintenance_calls.hpp"
 #include "adapters/operator_api/master/master_changes.hpp"
 #include "adapters/operator_api/master/master_endpoints.hpp"
@@ -142,7 +143,8 @@ void MasterEndpoints::handle_api(const HttpRequest& request,
         if (is_redirected(asked)) return;
         if (refused) return asked.reply->respond(*refused);
         if (call->type() == MasterCall::SUBSCRIBE) {
-          return events_.subscribe(*format, asked.reply->stream(format->head()));
+          return events_.subscribe(*format, rights_of(asked.caller),
+                                   asked.reply->stream(format->head()));
         }
         run(*call, asked,
             [to = asked.reply, format = format->format](int status, const std::string& problem,
@@ -169,9 +171,14 @@ void MasterEndpoints::run(const MasterCall& call, const Asked& asked, OnAnswer o
   }
   if (!is_read(call)) return change(call, asked, on_answer);
   Metrics own;
-  if (call.type() == MasterCall::GET_METRICS) own = parts_.metrics();
-  reader_.read([call, on_answer = std::move(on_answer), master = facts_, own = std::move(own),
-                now = parts_.host.wall_now()](Reading* reading) {
+  const registry::CallerRights rights = rights_of(asked.caller);
+  if (call.type() == MasterCall::GET_METRICS) {
+    if (auto why = refusal_of_metrics(parts_.registry.state(), rights); !why.empty())
+      return on_answer(403, why, nullptr);
+    own = parts_.metrics();
+  }
+  reader_.read(rights, [call, on_answer = std::move(on_answer), master = facts_,
+                        own = std::move(own), now = parts_.host.wall_now()](Reading* reading) {
     if (reading == nullptr) return on_answer(503, "This master has stopped leading", nullptr);
     // Without an arena, most of the time would go into allocating and freeing the parts.
     google::protobuf::Arena arena;
@@ -188,6 +195,13 @@ void MasterEndpoints::run(const MasterCall& call, const Asked& asked, OnAnswer o
 void MasterEndpoints::change(const MasterCall& call, const Asked& asked,
                              const OnAnswer& on_answer) {
   Changes changes = changes_of(call, parts_.registry.state());
+  // A request checks and audits its own permission. But a call may need no request, and whether it
+  // does can reveal hidden rows.
+  const registry::CallerRights rights = rights_of(asked.caller);
+  if (changes.requests.empty() || !rights.allows(Right::view, {})) {
+    if (auto why = refusal_of_change(parts_.registry.state(), rights, call); !why.empty())
+      return on_answer(403, why, nullptr);
+  }
   if (changes.status >= 400) return on_answer(changes.status, changes.problem, nullptr);
   auto conclude = lifeline_.guard([this, asked, last = std::move(changes.consequences)] {
     for (const wire::AdminBody& one : last) apply(asked, {one}, [](const Error*) {});

@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "adapters/operator_api/api_request.hpp"
+#include "adapters/operator_api/master/call_rights.hpp"
 #include "adapters/operator_api/master/master_metrics.hpp"
 #include "adapters/operator_api/master/old_pages.hpp"
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/json_writer.hpp"
+#include "node/gateway/authentication.hpp"
 #include "node/gateway/option_names.hpp"
 #include "runtime/http/parameters.hpp"
 #include "runtime/http/target.hpp"
@@ -225,6 +227,12 @@ void MasterEndpoints::update_facts() {
   facts_.flags["quorum"] = std::to_string(voters / 2 + 1);
 }
 
+// A sender whose token has ended since its admission counts as one without a login.
+registry::CallerRights MasterEndpoints::rights_of(const Caller& sender) const {
+  const auto caller = parts_.master.identify(sender);
+  return registry::AccessControl(parts_.registry.state()).rights_of(caller ? *caller : Caller());
+}
+
 bool MasterEndpoints::is_redirected(const Asked& asked) {
   if (parts_.master.is_leading()) return false;
   asked.reply->respond(parts_.redirect(asked.target));
@@ -239,8 +247,11 @@ void MasterEndpoints::serve_page(std::string_view endpoint, const HttpRequest& r
   if (endpoint == "/version") return reply->respond(page_response(request, version_page()));
   if (endpoint == "/flags") return reply->respond(page_response(request, flags_page(facts_.flags)));
   if (endpoint == "/metrics/snapshot") {
-    return reader_.read([request, reply, master = facts_, own = parts_.metrics(),
-                         now = parts_.host.wall_now()](Reading* reading) {
+    const registry::CallerRights rights = rights_of(caller_of(request));
+    if (auto why = refusal_of_metrics(parts_.registry.state(), rights); !why.empty())
+      return reply->respond(refusal(403, why));
+    return reader_.read(rights, [request, reply, master = facts_, own = parts_.metrics(),
+                                 now = parts_.host.wall_now()](Reading* reading) {
       const ClusterIndex* cluster = reading ? &reading->cluster() : nullptr;
       reply->respond(
           page_response(request, metrics_page(master_metrics(cluster, master, own, now))));
@@ -285,7 +296,8 @@ void MasterEndpoints::serve_page(std::string_view endpoint, const HttpRequest& r
     response.headers.emplace_back("Allow", "POST");
     return reply->respond(std::move(response));
   }
-  reader_.read([this_endpoint = endpoint, request, reply, master = facts_](Reading* reading) {
+  reader_.read(rights_of(asked.caller), [this_endpoint = endpoint, request, reply,
+                                         master = facts_](Reading* reading) {
     if (reading == nullptr) return reply->respond(refusal(503, "This master has stopped leading"));
     const std::string& page = reading->page(name_of(this_endpoint, request.parameters), [&] {
       return page_of(this_endpoint, *reading, master, request.parameters);

@@ -19,6 +19,7 @@
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
 #include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/master.pb.h"
@@ -71,6 +72,7 @@ class MasterEndpoints {
   // The functions from here on run on the node thread.
   void serve_page(std::string_view endpoint, const HttpRequest&, std::shared_ptr<HttpReply>);
   void update_facts();
+  registry::CallerRights rights_of(const Caller& sender) const;
   bool is_redirected(const Asked&);
   void run(const Call&, const Asked&, OnAnswer);
   void change(const Call&, const Asked&, const OnAnswer&);

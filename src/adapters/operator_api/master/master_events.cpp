@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "adapters/mesos/arena.hpp"
@@ -13,6 +15,7 @@
 #include "adapters/operator_api/task_facts.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/service.hpp"
+#include "master/state/access_objects.hpp"
 #include "runtime/http/shared_chunks.hpp"
 
 namespace cluster::gateway {
@@ -21,7 +24,7 @@ namespace {
 using MasterEvent = mesos::master::Event;
 
 constexpr Duration beat_interval = std::chrono::seconds(15);
-// The oldest subscriber leaves when there is a further one, as with Mesos.
+// A subscriber leaves when there is a further one, as with Mesos.
 constexpr std::size_t subscribers_max = 1000;
 constexpr std::array formats{mesos::Format::json, mesos::Format::protobuf};
 
@@ -54,11 +57,9 @@ MasterEvents::MasterEvents(runtime::Host& host, registry::RegistryDriver& regist
       [this](Position at, const std::vector<ClusterEvent>& events) { on_applied(at, events); }));
 }
 
-void MasterEvents::subscribe(const AnswerFormat& format, std::shared_ptr<HttpStream> stream) {
-  if (subscribers_.size() >= subscribers_max) {
-    subscribers_.front().stream->close();
-    subscribers_.erase(subscribers_.begin());
-  }
+void MasterEvents::subscribe(const AnswerFormat& format, const registry::CallerRights& rights,
+                             std::shared_ptr<HttpStream> stream) {
+  if (subscribers_.size() >= subscribers_max) evict_subscriber();
   if (subscribers_.empty()) {
     agents_.clear();
     frameworks_.clear();
@@ -78,17 +79,42 @@ void MasterEvents::subscribe(const AnswerFormat& format, std::shared_ptr<HttpStr
   const std::uint64_t id = ++last_id_;
   auto on_gone = lifeline_.guard([this, id] { drop(id); });
   stream->on_closed([&host = host_, on_gone = std::move(on_gone)] { host.post(on_gone); });
-  subscribers_.push_back({.id = id, .format = format.format, .stream = std::move(stream)});
+  subscribers_.push_back({.id = id,
+                          .format = format.format,
+                          .stream = std::move(stream),
+                          .sees_all = rights.allows(Right::view, {}),
+                          .rights = rights});
 
   auto on_ready = lifeline_.guard(
       [this, id](Position at, std::string record) { on_state(id, at, std::move(record)); });
-  reader_.read([&host = host_, format = format.format, on_ready](Reading* reading) {
+  reader_.read(rights, [&host = host_, format = format.format, on_ready](Reading* reading) {
     if (reading == nullptr) return;  // `close_all` follows.
     const std::string name = "subscribed " + std::string(mesos::media_type(format));
     const std::string& record =
         reading->page(name, [&] { return subscribed_record(reading->cluster(), format); });
     const Position at = reading->cluster().view().state.applied;
     host.post([on_ready, at, record]() mutable { on_ready(at, std::move(record)); });
+  });
+}
+
+// Ends the oldest stream of the user who has the most.
+void MasterEvents::evict_subscriber() {
+  std::map<std::string, std::size_t> counts;
+  for (const Subscriber& one : subscribers_) ++counts[one.rights.caller().name];
+  const auto evicted = std::ranges::max_element(
+      subscribers_, {}, [&](const Subscriber& one) { return counts.at(one.rights.caller().name); });
+  evicted->stream->close();
+  subscribers_.erase(evicted);
+}
+
+// Events cannot correct a first state that other grants have filtered.
+void MasterEvents::end_outdated_streams() {
+  const registry::AccessControl access(registry_.state());
+  std::erase_if(subscribers_, [&](const Subscriber& one) {
+    const registry::CallerRights now = access.rights_of(one.rights.caller());
+    if (one.sees_all ? now.allows(Right::view, {}) : now.has_same_grants(one.rights)) return false;
+    one.stream->abort();
+    return true;
   });
 }
 
@@ -107,7 +133,17 @@ void MasterEvents::on_state(std::uint64_t id, Position at, std::string record) {
   }
 }
 
-void MasterEvents::send(Position at, const MasterEvent& event) {
+void MasterEvents::send(Position at, const MasterEvent& event, const TaskKey& subject) {
+  std::optional<AccessObject> object;
+  const auto may_see = [&](const Subscriber& subscriber) {
+    if (subscriber.sees_all) return true;
+    if (!subject.task && (!subject.framework || subject.framework == jobs_framework())) return true;
+    if (!object) {
+      object = subject.task ? registry::object_of(registry_.state(), subject)
+                            : registry::object_of(registry_.state(), subject.framework);
+    }
+    return subscriber.rights.allows(Right::view, *object);
+  };
   for (std::size_t i = 0; i < formats.size(); ++i) {
     if (std::ranges::find(subscribers_, formats[i], &Subscriber::format) == subscribers_.end()) {
       continue;
@@ -115,7 +151,9 @@ void MasterEvents::send(Position at, const MasterEvent& event) {
     std::string record = mesos::to_record(event, formats[i]);
     Record held;
     for (Subscriber& subscriber : subscribers_) {
-      if (subscriber.has_state || subscriber.format != formats[i]) continue;
+      if (subscriber.format != formats[i] || !may_see(subscriber)) continue;
+      if (subscriber.has_state && !subscriber.sees_all) subscriber.stream->write(record);
+      if (subscriber.has_state) continue;
       if (!held) held = std::make_shared<const std::string>(record);
       subscriber.held.emplace_back(at, held);
     }
@@ -136,7 +174,8 @@ void MasterEvents::flush(Group& group) {
     if (records.empty()) continue;
     std::vector<std::shared_ptr<HttpStream>> streams;
     for (const Subscriber& subscriber : subscribers_) {
-      const bool is_ready = subscriber.has_state && subscriber.format == formats[i] &&
+      const bool is_ready = subscriber.has_state && subscriber.sees_all &&
+                            subscriber.format == formats[i] &&
                             &groups_[subscriber.id % groups_.size()] == &group;
       if (is_ready) streams.push_back(subscriber.stream);
     }
@@ -175,6 +214,7 @@ void MasterEvents::on_applied(Position at, const std::vector<ClusterEvent>& even
 void MasterEvents::on_event(Position at, const ClusterEvent& event) {
   using Kind = ClusterEvent::Kind;
   switch (event.kind) {
+    case Kind::access_changed: return end_outdated_streams();
     case Kind::task_launched: return on_task(at, event.task);
     case Kind::task_ended: {
       const TaskRecord* record = registry_.state().find(event.task);
@@ -230,7 +270,7 @@ void MasterEvents::on_task(Position at, const TaskKey& key) {
                   .process = submitted.process,
                   .is_app = app != nullptr},
         *added.mutable_task_added()->mutable_task());
-  send(at, added);
+  send(at, added, key);
 }
 
 void MasterEvents::on_report(const TaskKey& key, const TaskStatus& status) {
@@ -247,7 +287,7 @@ void MasterEvents::send_status(Position at, const TaskKey& key, const TaskStatus
   write(status, *task.mutable_status());
   task.mutable_status()->mutable_task_id()->set_value(mesos_id(shown.task));
   task.set_state(state_of(status.state));
-  send(at, updated);
+  send(at, updated, key);
 }
 
 void MasterEvents::on_agent(Position at, const AgentId& id) {
@@ -267,7 +307,7 @@ void MasterEvents::on_framework(Position at, const FrameworkId& id) {
     if (frameworks_.erase(id) == 0) return;
     event.set_type(MasterEvent::FRAMEWORK_REMOVED);
     write(*record, *event.mutable_framework_removed()->mutable_framework_info());
-    return send(at, event);
+    return send(at, event, {id, TaskId()});
   }
   const bool is_connected = record->state == FrameworkRecord::State::active;
   const bool is_new = frameworks_.insert(id).second;
@@ -275,7 +315,7 @@ void MasterEvents::on_framework(Position at, const FrameworkId& id) {
   write(*record, is_connected,
         is_new ? *event.mutable_framework_added()->mutable_framework()
                : *event.mutable_framework_updated()->mutable_framework());
-  send(at, event);
+  send(at, event, {id, TaskId()});
 }
 
 }  // namespace cluster::gateway

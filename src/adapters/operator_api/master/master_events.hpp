@@ -12,6 +12,7 @@
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/master/cluster_reader.hpp"
 #include "master/replica/driver.hpp"
+#include "master/state/access_control.hpp"
 #include "node/gateway/http.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/master.pb.h"
@@ -23,7 +24,8 @@ class MasterEvents {
   // All three must outlive this object.
   MasterEvents(runtime::Host&, registry::RegistryDriver&, ClusterReader&);
 
-  void subscribe(const AnswerFormat&, std::shared_ptr<HttpStream>);
+  // The stream has what the rights show, and ends when they change.
+  void subscribe(const AnswerFormat&, const registry::CallerRights&, std::shared_ptr<HttpStream>);
   // An agent reported this status of a living task.
   void on_report(const TaskKey&, const TaskStatus&);
   // This master has stopped leading.
@@ -40,8 +42,12 @@ class MasterEvents {
     // state, unless that includes them.
     std::vector<std::pair<Position, Record>> held{};
     bool has_state = false;
+    bool sees_all = false;  // Only these subscribers share the chunks of their group.
+    registry::CallerRights rights{};
   };
 
+  void evict_subscriber();
+  void end_outdated_streams();
   void on_applied(Position, const std::vector<ClusterEvent>&);
   void on_event(Position, const ClusterEvent&);
   void on_task(Position, const TaskKey&);
@@ -49,8 +55,8 @@ class MasterEvents {
   void on_framework(Position, const FrameworkId&);
   // Events that come while others are being written are written together afterwards, because most
   // of the work for many subscribers is a system call for each. Every event is still a chunk of its
-  // own.
-  void send(Position, const mesos::master::Event&);
+  // own. `subject` names the task or the framework that a subscriber must see; empty: none.
+  void send(Position, const mesos::master::Event&, const TaskKey& subject = {});
   // Subscribers are written to in groups that take turns. So each gets all events up to its group's
   // turn, and none waits until all others have the earlier ones.
   struct Group {

@@ -185,7 +185,8 @@ void write(const ClusterIndex& cluster, MasterResponse::GetRoles& to) {
       frameworks[role->record.role].push_back(&record.id);
     }
   }
-  const wire::AdminBody rows = operators::answer(wire::GetRoles{}, cluster.view());
+  const wire::AdminBody rows =
+      operators::answer(wire::GetRoles{}, cluster.view(), cluster.rights());
   for (const wire::RoleRow& row : rows.get<wire::RoleRows>().rows) {
     mesos::Role& role = *to.add_roles();
     role.set_name(row.record.name);
@@ -199,7 +200,7 @@ void write(const ClusterIndex& cluster, MasterResponse::GetRoles& to) {
 
 void write(const ClusterIndex& cluster, MasterResponse::GetWeights& to) {
   for (const auto& [name, role] : cluster.view().state.roles) {
-    if (role.weight == Scalar::whole(1)) continue;
+    if (role.weight == Scalar::whole(1) || !cluster.rights().sees_role(name)) continue;
     mesos::WeightInfo& weight = *to.add_weight_infos();
     weight.set_role(name);
     weight.set_weight(role.weight.to_double());
@@ -210,6 +211,7 @@ void write(const ClusterIndex& cluster, MasterResponse::GetQuota& to) {
   to.mutable_status();
   for (const auto& [name, role] : cluster.view().state.roles) {
     if (role.guarantee.empty() && role.limit.empty()) continue;
+    if (!cluster.rights().sees_role(name)) continue;
     mesos::QuotaConfig& quota = *to.mutable_status()->add_configs();
     quota.set_role(name);
     put_amounts(role.guarantee, *quota.mutable_guarantees());
@@ -227,6 +229,8 @@ void write(const ClusterIndex& cluster, MasterResponse::GetQuota& to) {
 void write(const ClusterIndex& cluster, MasterResponse::GetOperations& to) {
   using State = OperationRecord::State;
   for (const auto& [id, record] : cluster.view().state.operations) {
+    if (!cluster.rights().allows(Right::view, {}) && cluster.role_of(record.framework).empty())
+      continue;
     mesos::Operation& operation = *to.add_operations();
     if (record.framework) {
       operation.mutable_framework_id()->set_value(mesos_id(record.framework));

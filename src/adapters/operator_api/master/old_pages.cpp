@@ -260,7 +260,8 @@ std::string roles_page(const ClusterIndex& cluster) {
   out.open_object();
   out.key("roles");
   out.open_array();
-  const wire::AdminBody roles = operators::answer(wire::GetRoles{}, cluster.view());
+  const wire::AdminBody roles =
+      operators::answer(wire::GetRoles{}, cluster.view(), cluster.rights());
   for (const wire::RoleRow& row : roles.get<wire::RoleRows>().rows) {
     out.open_object();
     out.field("name", row.record.name);
@@ -289,7 +290,7 @@ std::string weights_page(const ClusterIndex& cluster) {
   JsonWriter out(text);
   out.open_array();
   for (const auto& [name, role] : cluster.view().state.roles) {
-    if (role.weight == Scalar::whole(1)) continue;
+    if (role.weight == Scalar::whole(1) || !cluster.rights().sees_role(name)) continue;
     out.open_object();
     out.field("role", name);
     out.field("weight", role.weight.to_double());
