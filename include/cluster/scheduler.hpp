@@ -67,6 +67,9 @@ struct SchedulerOptions {
   // The part of one agent that the framework can use. With `most`, others can use the rest of the
   // agent meanwhile, and the next part follows when the framework has answered its offer.
   OfferSize offer_size{};
+  // The project of a new framework. Empty: a team's member gets the project of `role`, or the only
+  // one. In a team, the role "*" stands for the team's role.
+  std::string project{};
 };
 
 // Empty handlers are skipped.

@@ -19,6 +19,7 @@
 #include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 #include "base/task/external_volumes.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/text.hpp"
@@ -91,11 +92,11 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
       need.starts_with("volumes") || need.starts_with("checks") || need == "cpu_burst" ||
       need == "image_volumes" || need == "image_check" || need == "keep_files" ||
       need == "restart" || need == "time_max" || need == "is_executor" || need == "executor" ||
-      need == "unreachable_max" || need == "project" || need == "identity" ||
-      need == "stop_signal" || need.starts_with("outputs") || need == "uploads" ||
-      need == "results_from" || need == "files_from" || need.starts_with("standard_input") ||
-      need == "builtin" || need == "templates" || need == "secrets.mode" ||
-      need.starts_with("containers.") || need == "network.service_port" ||
+      need == "unreachable_max" || need == "project" || need == need_of_framework_projects ||
+      need == "identity" || need == "stop_signal" || need.starts_with("outputs") ||
+      need == "uploads" || need == "results_from" || need == "files_from" ||
+      need.starts_with("standard_input") || need == "builtin" || need == "templates" ||
+      need == "secrets.mode" || need.starts_with("containers.") || need == "network.service_port" ||
       need == "network.host_port" || need == "network.near" || is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
 }

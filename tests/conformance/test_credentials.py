@@ -38,7 +38,9 @@ class CredentialTest(unittest.TestCase):
             refused = subscribe(codec, "wrong").response
             self.assertEqual(refused.status, 401)
             self.assertIn("www-authenticate", refused.headers)
-            self.assertEqual(subscribe(codec, token, principal="bob").response.status, 400)
+            # Unlike Mesos, the masters take any principal, which gives none of that user's permissions.
+            self.assertTrue(subscribe(codec, token, principal="bob").next("SUBSCRIBED"))
+            self.assertTrue(subscribe(codec, token, principal="local", role="db").next("ERROR"))
             self.assertTrue(subscribe(codec, token).next("SUBSCRIBED"))
             self.assertTrue(subscribe(codec, token, principal="alice").next("SUBSCRIBED"))
             # The token does not allow this role.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/task/framework_names.hpp"
+
 namespace cluster::mesos {
 namespace {
 
@@ -100,6 +102,7 @@ std::string operation_record_id(std::string_view framework, std::string_view ope
 std::string operation_id_of(std::string_view record_id) { return persistence_id_of(record_id); }
 
 std::string role_framework_prefix(std::string_view framework) {
+  if (!project_of_framework(framework).empty()) return std::string(framework).append(mark);
   return std::string(mark).append(framework).append(mark);
 }
 
@@ -108,6 +111,7 @@ std::string role_framework_id(std::string_view framework, std::string_view role)
 }
 
 std::string_view whole_framework_id(std::string_view framework) {
+  if (!project_of_framework(framework).empty()) return framework.substr(0, framework.find(mark));
   if (!framework.starts_with(mark)) return framework;
   framework.remove_prefix(mark.size());
   return framework.substr(0, framework.find(mark));

@@ -39,7 +39,8 @@ std::string operation_id_of(std::string_view record_id);
 
 // A framework has one role here. One of Mesos with several roles is therefore a framework for each:
 // the first has the framework's id, and the others have ids that are made from it:
-// "_x00ID_x00ROLE". These functions take and return ids of this cluster.
+// "_x00ID_x00ROLE", or "ID_x00ROLE" in a project. These functions take and return ids of this
+// cluster.
 std::string role_framework_id(std::string_view framework, std::string_view role);
 // All of them begin with this.
 std::string role_framework_prefix(std::string_view framework);

@@ -7,6 +7,7 @@
 #include "adapters/mesos/arena.hpp"
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/api_request.hpp"
+#include "api/model/project.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/authentication.hpp"
 
@@ -42,23 +43,25 @@ std::string problem_of_call(const SchedulerCall& call) {
 
 SchedulerApi::SchedulerApi(Parts parts)
     : parts_(std::move(parts)),
-      environment_{
-          .node = parts_.node,
-          .loop = parts_.loop,
-          .is_private = parts_.is_private,
-          .make_alarm = parts_.make_alarm,
-          .facts = parts_.facts,
-          .maintenance = [this] { return maintenance_; },
-          .on_subscribed =
-              [this](const auto& session) { subscribed_[session->framework_id()] = session; },
-          .on_end =
-              [this](const auto& session) {
-                const auto known = subscribed_.find(session->framework_id());
-                if (known != subscribed_.end() && known->second == session) {
-                  subscribed_.erase(known);
-                }
-                sessions_.erase(session);
-              }} {}
+      environment_{.node = parts_.node,
+                   .loop = parts_.loop,
+                   .is_private = parts_.is_private,
+                   .make_alarm = parts_.make_alarm,
+                   .facts = parts_.facts,
+                   .maintenance = [this] { return maintenance_; },
+                   .on_subscribed =
+                       [this](const auto& session) {
+                         subscribed_[{session->framework_id(), session->cluster_id()}] = session;
+                       },
+                   .on_end =
+                       [this](const auto& session) {
+                         const auto known =
+                             subscribed_.find({session->framework_id(), session->cluster_id()});
+                         if (known != subscribed_.end() && known->second == session) {
+                           subscribed_.erase(known);
+                         }
+                         sessions_.erase(session);
+                       }} {}
 
 SchedulerApi::~SchedulerApi() {
   for (const auto& session : std::set(sessions_)) session->end();
@@ -78,20 +81,24 @@ void SchedulerApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply)
   if (call.type() == SchedulerCall::UNKNOWN) return reply->respond(refusal(501, "Unknown call"));
 
   const std::string& id = call.framework_id().value();
-  const auto known = subscribed_.find(id);
-  if (known == subscribed_.end()) return refuse_unsubscribed(id, std::move(reply));
+  std::shared_ptr<SchedulerSession> session;  // The call may end it.
+  for (auto known = subscribed_.lower_bound({id, FrameworkId()});
+       known != subscribed_.end() && known->first.first == id; ++known) {
+    session = known->second;
+    if (session->stream_id() == request.header(stream_header)) break;
+  }
+  if (!session) return refuse_unsubscribed(id, std::move(reply));
   if (!request.has_header(stream_header)) {
     return reply->respond(
         refusal(400, "All non-subscribe calls should include the 'Mesos-Stream-Id' header"));
   }
-  if (request.header(stream_header) != known->second->stream_id()) {
+  if (request.header(stream_header) != session->stream_id()) {
     return reply->respond(refusal(
         400, "The stream ID '" + std::string(request.header(stream_header)) +
                  "' included in this request didn't match the stream ID currently associated with "
                  "framework ID " +
                  id));
   }
-  const std::shared_ptr<SchedulerSession> session = known->second;  // The call may end it.
   reply->respond(session->call(call));
 }
 
@@ -103,10 +110,14 @@ void SchedulerApi::subscribe(const HttpRequest& request, const SchedulerCall& ca
     return reply->respond(
         refusal(400, "Subscribe calls should not include the 'Mesos-Stream-Id' header"));
   }
+  const std::string project(request.header("cluster-project"));
+  if (auto problem = project.empty() ? "" : problem_of_project_name(project); !problem.empty()) {
+    return reply->respond(refusal(400, "The header 'Cluster-Project' is invalid: " + problem));
+  }
   auto session = std::make_shared<SchedulerSession>(environment_, format->format,
                                                     caller_of(request), std::move(reply));
   sessions_.insert(session);
-  session->subscribe(call.subscribe());
+  session->subscribe(call.subscribe(), project);
 }
 
 void SchedulerApi::on_agent_lost(const AgentId& agent) {

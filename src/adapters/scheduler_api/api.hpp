@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "adapters/scheduler_api/session.hpp"
 #include "node/gateway/http.hpp"
@@ -46,7 +47,8 @@ class SchedulerApi {
   std::shared_ptr<const MaintenancePlan> maintenance_ = std::make_shared<const MaintenancePlan>();
   const SchedulerSession::Environment environment_;
   std::set<std::shared_ptr<SchedulerSession>> sessions_;
-  std::map<std::string, std::shared_ptr<SchedulerSession>> subscribed_;  // By framework id.
+  // The key has both ids of a framework, because those of two projects may choose the same.
+  std::map<std::pair<std::string, FrameworkId>, std::shared_ptr<SchedulerSession>> subscribed_;
 };
 
 }  // namespace cluster::gateway

@@ -40,7 +40,7 @@ void add_variables(const mesos::ExecutorInfo& executor, const mesos::FrameworkIn
 mesos::ExecutorInfo completed(const mesos::ExecutorInfo& executor,
                               const mesos::FrameworkInfo& framework) {
   mesos::ExecutorInfo complete = executor;
-  if (!complete.has_framework_id()) *complete.mutable_framework_id() = framework.id();
+  *complete.mutable_framework_id() = framework.id();
   return complete;
 }
 

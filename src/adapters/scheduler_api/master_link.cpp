@@ -8,6 +8,8 @@
 
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/task_facts.hpp"
+#include "adapters/scheduler_api/team_rules.hpp"
+#include "base/task/framework_names.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
@@ -52,6 +54,7 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
   std::weak_ptr<Handlers> handlers;
   bool is_private = false;
   Caller caller{};
+  Caller owner{};  // The caller as its token describes it.
   wire::Subscribe call{};
   std::vector<std::string> wanted{};  // The roles in which it gets offers.
   std::list<Role> roles{};            // The first has the framework's own id.
@@ -83,34 +86,17 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
   void subscribe(const MasterParts& parts, wire::Subscribe what, std::vector<std::string> in) {
     call = std::move(what);
     wanted = std::move(in);
-    if (std::string problem = add_principal(parts); !problem.empty()) {
-      return tell(WrongPrincipal{std::move(problem)});
-    }
+    const ClusterState& state = parts.registry.state();
+    // The master refuses a caller whose token is not valid.
+    const auto known = parts.master.identify(caller);
+    owner = known ? *known : Caller();
+    const bool is_proven = !caller.token.empty() || registry::AccessControl(state).is_enforced();
+    if (is_proven && !owner.name.empty()) call.info = with_principal(call.info, owner.name);
     if (!roles.empty()) {
       for (Role& role : roles) subscribe(parts, role);
       return open_others(parts);
     }
-    const FrameworkRecord* known = parts.registry.state().find(call.framework);
-    const std::string first = wanted.empty() ? "*" : wanted.front();
-    open(parts, known != nullptr ? known->role : first, call.framework);
-  }
-
-  // Adds the name that belongs to the framework's credentials to its description. Returns what is
-  // wrong if it has another one.
-  std::string add_principal(const MasterParts& parts) {
-    if (caller.token.empty()) return {};
-    const auto known =
-        registry::AccessControl(parts.registry.state()).identify(caller, parts.host.wall_now());
-    if (!known || known->name.empty()) return {};  // The master decides about it.
-    mesos::FrameworkInfo info;
-    info.ParsePartialFromArray(call.info.data(), static_cast<int>(call.info.size()));
-    if (info.has_principal() && info.principal() != known->name) {
-      return "Authenticated principal '" + known->name + "' does not match principal '" +
-             info.principal() + "' set in FrameworkInfo";
-    }
-    info.set_principal(known->name);
-    call.info = Bytes(info.SerializePartialAsString());
-    return {};
+    open(parts, first_role_of(state, owner, call.framework, wanted), call.framework);
   }
 
   void open(const MasterParts& parts, const std::string& name, const FrameworkId& framework) {
@@ -128,12 +114,8 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
     const FrameworkId whole = roles.front().framework;
     if (!whole) return;
     std::vector<std::string> names = wanted;
-    const std::string prefix = mesos::role_framework_prefix(whole.value());
-    const auto& known = parts.registry.state().frameworks();
-    for (auto at = known.lower_bound(FrameworkId(prefix));
-         at != known.end() && at->first.value().starts_with(prefix); ++at) {
-      if (at->second.state != FrameworkRecord::State::removed) names.push_back(at->second.role);
-    }
+    for (std::string& name : further_roles_of(parts.registry.state(), whole))
+      names.push_back(std::move(name));
     for (const std::string& name : names) {
       if (find(name) != nullptr) continue;
       open(parts, name, FrameworkId(mesos::role_framework_id(whole.value(), name)));
@@ -144,7 +126,12 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
     role.is_subscribed = false;
     wire::Subscribe own = call;
     own.framework = role.framework;
+    // A further role must not select another project than the first.
+    if (&role != &roles.front())
+      own.framework = FrameworkId(framework_id_in(default_project, role.framework.value()));
     own.role = role.name;
+    // A framework without a role would not recognise the reservations of its team's role.
+    own.takes_reserved = call.takes_reserved && role.name != "*";
     parts.master.send(role.id, std::move(own));
   }
 
@@ -164,6 +151,10 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
     if (update != nullptr && node->parts() != nullptr) {
       const ClusterState& state = node->parts()->registry.state();
       news.place = place_of(state, {role.framework, update->status.task});
+    }
+    if (message->is<wire::Offers>() && node->parts() != nullptr) {
+      news.ignores_user =
+          ignores_framework_user(node->parts()->registry.state(), owner, role.framework);
     }
     tell(std::move(news));
   }

@@ -33,7 +33,8 @@ struct TaskPlace {
 struct RoleMessage {
   std::string role;
   wire::SchedulerMessage message;
-  TaskPlace place{};  // For an update.
+  TaskPlace place{};          // For an update.
+  bool ignores_user = false;  // For offers: see `ignores_framework_user`.
 };
 
 // A task about which the framework asked.
@@ -67,13 +68,8 @@ struct ReconciledOperation {
   std::optional<OperationRecord> record;  // None: the operation is unknown.
 };
 
-// The framework names another principal than its credentials. Nothing else follows.
-struct WrongPrincipal {
-  std::string problem;
-};
-
-using LinkEvent = std::variant<RoleMessage, Reconciled, RefusedLaunch, KnownExecutor,
-                               ReconciledOperation, WrongPrincipal>;
+using LinkEvent =
+    std::variant<RoleMessage, Reconciled, RefusedLaunch, KnownExecutor, ReconciledOperation>;
 
 struct AskedTask {
   TaskId task;

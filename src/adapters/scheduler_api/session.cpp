@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "adapters/mesos/ids.hpp"
-#include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_info.hpp"
 #include "adapters/scheduler_api/stream_id.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/task/framework_names.hpp"
 #include "node/gateway/agent_address.hpp"
 #include "runtime/net/threads/alarm.hpp"
 
@@ -56,7 +56,7 @@ SchedulerSession::SchedulerSession(const Environment& environment, mesos::Format
       reply_(std::move(reply)),
       stream_id_(make_stream_id()) {}
 
-void SchedulerSession::subscribe(const SchedulerCall::Subscribe& call) {
+void SchedulerSession::subscribe(const SchedulerCall::Subscribe& call, const std::string& project) {
   std::string problem = problem_of(call.framework_info());
   if (problem.empty()) {
     problem = describe(call.framework_info(), call.suppressed_roles(), call.offer_constraints());
@@ -76,7 +76,9 @@ void SchedulerSession::subscribe(const SchedulerCall::Subscribe& call) {
                                                               if (auto self = weak.lock())
                                                                 self->end();
                                                             }});
-  link_->subscribe(to_subscribe(info_), traits_.roles);
+  wire::Subscribe first = to_subscribe(info_);
+  first.framework = FrameworkId(framework_id_in(project, first.framework.value()));
+  link_->subscribe(std::move(first), traits_.roles);
 }
 
 void SchedulerSession::on_event(LinkEvent event) {
@@ -91,10 +93,6 @@ void SchedulerSession::on_event(LinkEvent event) {
   }
   if (const auto* executor = std::get_if<KnownExecutor>(&event)) return on(*executor);
   if (const auto* refused = std::get_if<RefusedLaunch>(&event)) return on(*refused);
-  if (const auto* wrong = std::get_if<WrongPrincipal>(&event)) {
-    if (reply_) std::exchange(reply_, nullptr)->respond(refusal(400, wrong->problem));
-    return end();
-  }
   on(std::get<RoleMessage>(event));
 }
 
@@ -105,7 +103,7 @@ void SchedulerSession::on(RoleMessage& event) {
   } else if (const auto* error = message.get_if<wire::SchedulerError>()) {
     on(*error);
   } else if (auto* offers = message.get_if<wire::Offers>()) {
-    on(event.role, *offers);
+    on(event.role, *offers, event.ignores_user);
   } else if (const auto* update = message.get_if<wire::Update>()) {
     on(event.role, *update, event.place);
   } else if (const auto* rescind = message.get_if<wire::Rescind>()) {
@@ -131,8 +129,10 @@ void SchedulerSession::on_redirect() {
 void SchedulerSession::on(const wire::Subscribed& subscribed) {
   if (stream_) return;  // The framework's information was changed.
   framework_ = subscribed.framework;
-  id_ = mesos::to_mesos_id(framework_.value());
-  info_.mutable_id()->set_value(id_);
+  // A framework keeps the id that it has chosen. Its executors get the one that agents know.
+  id_ = info_.id().value();
+  info_.mutable_id()->set_value(mesos::to_mesos_id(framework_.value()));
+  if (id_.empty() || id_.starts_with(framework_id_prefix)) id_ = info_.id().value();
   environment_.on_subscribed(shared_from_this());
   open_stream();
 
@@ -186,7 +186,7 @@ bool SchedulerSession::wants(const std::string& role, const wire::Offer& offer) 
          (traits_.takes_gpus || resources.total().scalar("gpus") == Scalar());
 }
 
-void SchedulerSession::on(const std::string& role, wire::Offers& offers) {
+void SchedulerSession::on(const std::string& role, wire::Offers& offers, bool ignores_user) {
   SchedulerEvent event;
   event.set_type(SchedulerEvent::OFFERS);
   wire::Decline declined{.refuse = wants_offers(role) ? unwanted_offer_refusal : Duration()};
@@ -203,7 +203,8 @@ void SchedulerSession::on(const std::string& role, wire::Offers& offers) {
                          .agent = offer.agent,
                          .resources = resources_of(offer, traits_),
                          .can_set_user = std::ranges::binary_search(offer.features, "user"),
-                         .http = http == offer.attributes.end() ? "" : http->second};
+                         .http = http == offer.attributes.end() ? "" : http->second,
+                         .ignores_user = ignores_user};
     for (auto one = executors_.lower_bound({offer.agent, ""});
          one != executors_.end() && one->first.first == offer.agent; ++one) {
       told.add_executor_ids()->set_value(one->first.second);

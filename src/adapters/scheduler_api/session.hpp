@@ -44,14 +44,17 @@ class SchedulerSession : public std::enable_shared_from_this<SchedulerSession> {
 
   SchedulerSession(const Environment&, mesos::Format, Caller, std::shared_ptr<HttpReply>);
 
-  void subscribe(const SchedulerCall::Subscribe&);
+  // `project` is empty unless the request selects one.
+  void subscribe(const SchedulerCall::Subscribe&, const std::string& project);
   // Performs a call that was checked. Returns the response.
   HttpResponse call(const SchedulerCall&);
   void tell_lost(const AgentId&);
   void follow(std::shared_ptr<const MaintenancePlan>);
   void end();
 
-  const std::string& framework_id() const { return id_; }  // As Mesos' clients know it.
+  const std::string& framework_id() const { return id_; }  // As the framework knows it.
+  // It differs by the project if the framework has chosen its id.
+  const FrameworkId& cluster_id() const { return framework_; }
   const std::string& stream_id() const { return stream_id_; }
 
  private:
@@ -61,6 +64,7 @@ class SchedulerSession : public std::enable_shared_from_this<SchedulerSession> {
     AgentResources resources;  // Operations and launches of one call have left this.
     bool can_set_user = false;
     std::string http{};  // Where the agent serves HTTP.
+    bool ignores_user = false;
   };
   struct Group {
     std::string name{};      // Its tasks end together; empty: each for itself.
@@ -87,7 +91,7 @@ class SchedulerSession : public std::enable_shared_from_this<SchedulerSession> {
   void on(RoleMessage&);
   void on(const wire::Subscribed&);
   void on(const wire::SchedulerError&);
-  void on(const std::string& role, wire::Offers&);
+  void on(const std::string& role, wire::Offers&, bool ignores_user);
   void on(const std::string& role, const wire::Update&, const TaskPlace&);
   void on(const std::string& role, const wire::OperationUpdate&);
   void on(const wire::ExecutorMessage&);

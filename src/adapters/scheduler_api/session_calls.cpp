@@ -168,6 +168,7 @@ std::string SchedulerSession::describe(
   }
   filters_ = std::move(filters);
   info_ = info;
+  if (framework_) info_.mutable_id()->set_value(mesos::to_mesos_id(framework_.value()));
   traits_ = std::move(traits);
   suppressed_ = {suppressed_roles.begin(), suppressed_roles.end()};
   return {};

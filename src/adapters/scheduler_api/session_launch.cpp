@@ -146,7 +146,8 @@ std::string SchedulerSession::try_launch(const mesos::TaskInfo& task, const Offe
                           .can_set_user = offer.can_set_user,
                           .agent = offer.agent,
                           .http = offer.http,
-                          .executor = group.executor};
+                          .executor = group.executor,
+                          .ignores_user = offer.ignores_user};
   auto spec = to_task_spec(task, origin);
   if (!spec) return spec.error().context;
   const bool is_repeated = std::ranges::any_of(

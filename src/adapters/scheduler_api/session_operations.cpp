@@ -57,8 +57,7 @@ std::string SchedulerSession::try_operate(const Offered& operation, OfferNote& o
   const std::string& id = operation.id().value();
   if (operation.has_id()) {
     // The last one stands for all of them, which are performed in order.
-    const std::string whole = mesos::to_cluster_id(id_);
-    records->back().id = OperationId(mesos::operation_record_id(whole, id));
+    records->back().id = OperationId(mesos::operation_record_id(framework_.value(), id));
     if (!rules::is_id(records->back().id.value())) {
       return "The operation's id is too long for this cluster: " + id;
     }

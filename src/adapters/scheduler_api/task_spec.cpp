@@ -133,7 +133,10 @@ Result<void> read_command(const mesos::CommandInfo& command, const mesos::Contai
   }
   if (auto read = read_environment(command.environment(), spec); !read) return read;
 
-  if (command.has_user()) {
+  if (origin.ignores_user && !has_image) {
+    // Many frameworks repeat their own user in each command.
+    if (command.user() != origin.framework.user()) spec.settings.user = command.user();
+  } else if (command.has_user()) {
     spec.settings.user = command.user();
   } else if (!has_image && origin.can_set_user && origin.framework.user() != "root") {
     // An image has users of its own.

@@ -19,8 +19,9 @@ struct TaskOrigin {
   std::string role{};         // The offer's.
   bool can_set_user = false;  // The agent can run tasks as any user.
   AgentId agent{};
-  std::string http{};      // Where the agent serves HTTP: "10.0.0.7:5051"; empty: unknown.
-  std::string executor{};  // The id of the executor of its group; empty: it is in no group.
+  std::string http{};         // Where the agent serves HTTP: "10.0.0.7:5051"; empty: unknown.
+  std::string executor{};     // The id of the executor of its group; empty: it is in no group.
+  bool ignores_user = false;  // The framework's user is no user of the machine for its tasks.
 };
 
 // For a task with a command of its own. The error is for the framework.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.hpp"
+#include "base/task/framework_names.hpp"
 
 namespace cluster::scheduler {
 
@@ -63,7 +64,8 @@ void ClientCore::on(Time now, const SessionInput& input, ClientEffects& effects)
   if (std::holds_alternative<SessionOpened>(input)) {
     if (state_ != State::dialing) return;
     state_ = State::subscribing;
-    effects.now.emplace_back(Send{wire::Subscribe{.framework = framework_,
+    const FrameworkId id(framework_id_in(options_.project, framework_.value()));
+    effects.now.emplace_back(Send{wire::Subscribe{.framework = id,
                                                   .name = options_.name,
                                                   .role = options_.role,
                                                   .failover_timeout = options_.failover_timeout,

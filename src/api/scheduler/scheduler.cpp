@@ -5,6 +5,7 @@
 #include <atomic>
 #include <mutex>
 
+#include "api/model/project.hpp"
 #include "api/scheduler/client_driver.hpp"
 #include "base/reasons/sentences.hpp"
 #include "base/task/spec_rules.hpp"
@@ -19,6 +20,9 @@ std::string problem_of_scheduler(const SchedulerOptions& options) {
     if (master.host.empty() || master.port == 0) {
       return "\"" + to_string(master) + "\" is no master's address; it needs a host and a port";
     }
+  }
+  if (!options.project.empty()) {
+    if (auto problem = problem_of_project_name(options.project); !problem.empty()) return problem;
   }
   const auto& [least, most] = options.offer_size;
   if (std::string problem = rules::problem_of_offer_size(least, most); !problem.empty()) {

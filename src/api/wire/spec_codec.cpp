@@ -211,14 +211,33 @@ Result<JobSpec> decode_job_spec(ByteView bytes) {
                                   [](auto root, Decoding& d) { return read(d, root); });
 }
 
+namespace {
+
+// The tasks of a project's framework, and the volumes in its offers, have ids without a prefix.
+std::string problem_in_framework(TaskSettings settings) {
+  for (VolumeMount& volume : settings.volumes) {
+    if (volume.kind == VolumeKind::persistent)
+      volume.source = qualified_name(settings.project, volume.source);
+  }
+  for (StageFiles& files : settings.files_from)
+    files.task = qualified_name(settings.project, files.task);
+  return cluster::problem_of(settings);
+}
+
+}  // namespace
+
 std::string problem_of(const TaskSpec& task) {
   if (task.settings.identity && !task.job)
     return "identity is set, which only the tasks of jobs can have";
   const std::string& project = task.settings.project;
-  if (!project.empty() && (!task.job || project_of_name(task.id.value()) != project)) {
+  // The master sets the project of a framework's task together with its role.
+  const bool is_of_framework = !project.empty() && !task.job && !task.job_role.empty();
+  if (!project.empty() && !is_of_framework &&
+      (!task.job || project_of_name(task.id.value()) != project)) {
     return "project is set, which only the tasks of that project's jobs can have";
   }
-  const auto rule = project.empty() ? rules::problem_of_id : rules::problem_of_scoped_id;
+  const auto rule =
+      project.empty() || is_of_framework ? rules::problem_of_id : rules::problem_of_scoped_id;
   if (auto problem = rule("the task's id", task.id.value()); !problem.empty()) {
     return problem;
   }
@@ -229,7 +248,10 @@ std::string problem_of(const TaskSpec& task) {
       !problem.empty()) {
     return problem;
   }
-  if (auto problem = problem_of(task.settings); !problem.empty()) return problem;
+  if (auto problem =
+          is_of_framework ? problem_in_framework(task.settings) : problem_of(task.settings);
+      !problem.empty())
+    return problem;
   if (auto problem = problem_of_memory(task.settings, task.resources); !problem.empty()) {
     return problem;
   }

@@ -6,6 +6,7 @@
 
 #include "base/task/device_setting.hpp"
 #include "base/task/external_volumes.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/process_model.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
@@ -211,7 +212,8 @@ const std::vector<std::string>& all_needs() {
                                 need_of_start_intervals,
                                 need_of_service_ports,
                                 need_of_host_ports,
-                                need_of_near_instances};
+                                need_of_near_instances,
+                                need_of_framework_projects};
     for (const ShapeMember& setting : all_settings()) {
       if (const auto need = need_of_setting(setting.key()); !need.empty()) needs.emplace(need);
     }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/task/framework_names.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/text/line_pattern.hpp"
 #include "client/history/log_merger.hpp"
@@ -51,8 +52,9 @@ Op<LogTasks> next_searched_tasks(Call call, std::shared_ptr<SearchState> state) 
   auto tasks = co_await call.ask<wire::TaskRows>(list);
   if (!tasks) co_return tasks.error();
   state->pause += all_tasks_pause_per_task * std::ssize(tasks->rows);
-  std::erase_if(tasks->rows,
-                [&](const wire::TaskRow& row) { return !call.shows(row.key.task.value()); });
+  std::erase_if(tasks->rows, [&](const wire::TaskRow& row) {
+    return !call.shows(name_in_framework(row.key.framework.value(), row.key.task.value()));
+  });
   co_return LogTasks{.rows = std::move(tasks->rows)};
 }
 

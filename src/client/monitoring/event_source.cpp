@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/admin/event_cursor.hpp"
+#include "base/task/framework_names.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {
@@ -11,7 +12,10 @@ namespace {
 
 // Agents, frameworks and roles concern every project.
 bool is_in_scope(const Call& call, const wire::ChangedRow& row) {
-  if (row.table == "tasks") return call.shows(row.key.substr(row.key.find('/') + 1));
+  if (row.table == "tasks") {
+    const std::size_t slash = row.key.find('/');
+    return call.shows(name_in_framework(row.key.substr(0, slash), row.key.substr(slash + 1)));
+  }
   return (row.table != "jobs" && row.table != "services" && row.table != "schedules") ||
          call.shows(row.key);
 }

@@ -3,6 +3,7 @@
 
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/task/framework_names.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
 
@@ -58,7 +59,7 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
     summary->utilization.reclaimed += row.utilization.reclaimed;
   }
   for (const auto& row : tasks->rows) {
-    if (!call.shows(row.key.task.value())) continue;
+    if (!call.shows(name_in_framework(row.key.framework.value(), row.key.task.value()))) continue;
     bool waits = row.agent.empty() && !is_terminal(row.status.state);
     ++summary->tasks[waits ? "waiting" : std::string(to_string(row.status.state))];
   }

@@ -8,6 +8,7 @@
 #include "api/wire/service_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/app_task_id.hpp"
+#include "base/task/framework_names.hpp"
 #include "client/lookups/missing_feature.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
@@ -71,7 +72,8 @@ const wire::TaskRow* find_latest_task(const std::vector<wire::TaskRow>& rows,
   const wire::TaskRow* found = nullptr;
   for (const wire::TaskRow& row : rows) {
     const bool has_id = row.job ? is_id_of_app_task(wanted.task.value(), row.key.task)
-                                : row.key.task == wanted.task;
+                                : row.key.task.value() == id_in_framework(row.key.framework.value(),
+                                                                          wanted.task.value());
     const bool is_meant =
         has_id && (wanted.framework.empty() || row.key.framework == wanted.framework);
     if (is_meant && (found == nullptr || row.launched_at >= found->launched_at)) found = &row;
@@ -97,7 +99,9 @@ const wire::TaskRow* find_task_of_instance(const std::vector<wire::TaskRow>& row
 TaskKey task_key_of(const std::string& text) {
   const std::size_t slash = text.rfind('/');
   if (slash == std::string::npos) return {.framework = {}, .task = TaskId(text)};
-  return {.framework = FrameworkId(text.substr(0, slash)), .task = TaskId(text.substr(slash + 1))};
+  // The selected project precedes the whole text, but the framework's id names it already.
+  const std::string framework(id_in_framework(unqualified_name(text), text.substr(0, slash)));
+  return {.framework = FrameworkId(framework), .task = TaskId(text.substr(slash + 1))};
 }
 
 std::string qualified_task(const std::string& project, const std::string& text) {

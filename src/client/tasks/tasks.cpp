@@ -8,6 +8,7 @@
 #include "api/wire/monitor_messages.hpp"
 #include "base/reasons/statement.hpp"
 #include "base/task/app_task_id.hpp"
+#include "base/task/framework_names.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
@@ -24,7 +25,9 @@ constexpr Duration usage_timeout_max = std::chrono::seconds(6);
 // Keeps the tasks of the call's project, with the latest `ended_max` of those that have ended.
 void keep_tasks_of_project(const Call& call, std::vector<wire::TaskRow>& rows,
                            std::size_t ended_max) {
-  std::erase_if(rows, [&](const wire::TaskRow& row) { return !call.shows(row.key.task.value()); });
+  std::erase_if(rows, [&](const wire::TaskRow& row) {
+    return !call.shows(name_in_framework(row.key.framework.value(), row.key.task.value()));
+  });
   std::set<std::pair<WallTime, TaskKey>> latest;
   for (const wire::TaskRow& row : rows) {
     if (is_terminal(row.status.state)) latest.emplace(row.status.at, row.key);
@@ -132,7 +135,9 @@ Op<UsageReport> usage_call(Call call, UsageOptions options) {
     auto usage = admin::expect<wire::UsageRows>(std::move(entry.response));
     if (!usage) co_return usage.error();
     std::erase_if(usage->rows, [&](const TaskUsage& task) {
-      return jobs.empty() ? !call.shows(task.task.value()) : !jobs.contains(task.job);
+      return jobs.empty()
+                 ? !call.shows(name_in_framework(task.framework.value(), task.task.value()))
+                 : !jobs.contains(task.job);
     });
     report.agents.push_back({entry.agent.id.value(), entry.agent.hostname, std::move(usage->rows)});
   }

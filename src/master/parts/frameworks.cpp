@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/task_needs.hpp"
 #include "master/parts/absences.hpp"
-#include "master/parts/access.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/offers.hpp"
@@ -17,16 +17,20 @@
 #include "master/parts/reserves.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/parts/tasks.hpp"
-#include "master/parts/validation.hpp"
 #include "master/saturating.hpp"
+#include "master/state/framework_teams.hpp"
 #include "master/state/resumption.hpp"
 
 namespace cluster::master {
 namespace {
 
-// Prefix of the ids that `new_id` creates. An id of this form that is not recorded was never given
-// out, or has been forgotten since.
-constexpr std::string_view given_prefix = "framework-";
+// True for the form of the ids that `new_id` creates. Such an id that is not recorded was never
+// given out, or has been forgotten since.
+bool is_given_id(std::string_view id) {
+  const std::size_t start = framework_id_in(project_of_framework(id)).size();
+  if (start == 0) return id.starts_with(framework_id_prefix);
+  return id.size() > start && id.find_first_not_of("0123456789", start) == id.npos;
+}
 
 FrameworkRecord record_of(const wire::Subscribe& call, const FrameworkId& id, WallTime since,
                           std::uint32_t format) {
@@ -55,34 +59,25 @@ void Frameworks::start(Timestamp at) {
   }
 }
 
-FrameworkId Frameworks::new_id() {
+FrameworkId Frameworks::new_id(std::string_view project) {
+  const std::string prefix =
+      project.empty() ? std::string(framework_id_prefix) : framework_id_in(project);
   last_number_ = std::max(last_number_, parts_.state.frameworks_made());
   FrameworkId id;
   do {
     char text[40];
-    std::snprintf(text, sizeof text, "%s%06llu", given_prefix.data(),
-                  static_cast<unsigned long long>(++last_number_));
-    id = FrameworkId(text);
+    std::snprintf(text, sizeof text, "%06llu", static_cast<unsigned long long>(++last_number_));
+    id = FrameworkId(prefix + text);
   } while (parts_.state.find(id) || frameworks_.contains(id));
   return id;
 }
 
-void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& call, Effects& effects) {
-  if (std::string problem = problem_of(call); !problem.empty()) {
-    return end_session(at, id, Errc::invalid_argument, std::move(problem), effects);
-  }
+void Frameworks::subscribe(Timestamp at, SessionId id, const wire::Subscribe& call, Caller shown,
+                           Caller caller, Effects& effects) {
   Session& session = *parts_.sessions.find(id);
   if (session.framework && session.framework != call.framework) {
     return end_session(at, id, Errc::protocol,
                        "the session belongs to framework " + session.framework.value(), effects);
-  }
-  Caller shown = session.peer.caller;
-  if (!call.token.empty()) shown.token = call.token;
-  auto caller = admit(at, shown, call.framework, call.role);
-  if (!caller) {
-    std::string why = std::move(caller).error().context;
-    parts_.refusals.record(at, shown, "subscribe framework " + call.name, why, effects);
-    return end_session(at, id, Errc::permission, std::move(why), effects);
   }
   const FrameworkRecord* record = parts_.state.find(call.framework);
   const auto known = frameworks_.find(call.framework);
@@ -90,13 +85,15 @@ void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& call, Eff
   if (is_going || (record && record->state == FrameworkRecord::State::removed)) {
     return end_session(at, id, Errc::closed, "the framework was removed", effects);
   }
-  if (!record && known == frameworks_.end() && call.framework.value().starts_with(given_prefix)) {
+  if (!record && known == frameworks_.end() && is_given_id(call.framework.value())) {
     return end_session(at, id, Errc::not_found,
                        "no framework " + call.framework.value() + "; subscribe without an id",
                        effects);
   }
 
-  const FrameworkId framework = call.framework ? call.framework : new_id();
+  const std::string_view project = project_of_framework(call.framework.value());
+  const bool needs_id = call.framework.value() == framework_id_in(project);
+  const FrameworkId framework = needs_id ? new_id(project) : call.framework;
   Framework& link = frameworks_[framework];
   if (parts_.sessions.drop_if_older(at, id, link.newest_session, effects)) return;
   if (link.session && link.session != id) {
@@ -116,7 +113,7 @@ void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& call, Eff
   link.takes_reserved = call.takes_reserved;
   link.leaves_revocable = call.leaves_revocable;
   link.offer_size = call.offer_size;
-  set_caller(link, std::move(shown), *std::move(caller));
+  set_caller(link, std::move(shown), std::move(caller));
   ++parts_.counters.subscriptions;
   const std::uint32_t format = parts_.state.format();
   if (!link.registering && record && *record == record_of(call, framework, record->since, format)) {
@@ -270,6 +267,7 @@ void Frameworks::check(Timestamp at, Effects& effects) {
   std::vector<FrameworkId> overdue;
   bool has_expired_token = false;
   for (auto& [id, link] : frameworks_) {
+    if (registry::is_of_removed_project(parts_.state, id)) overdue.push_back(id);
     if (link.session) {
       has_expired_token = has_expired_token || link.token_ends <= at.wall;
       continue;

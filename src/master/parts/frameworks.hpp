@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "master/live_view.hpp"
 #include "master/parts/parts.hpp"
@@ -93,7 +94,12 @@ class Frameworks {
     std::optional<FrameworkRecord> registering;  // Set while its command is in progress.
   };
 
-  FrameworkId new_id();
+  FrameworkId new_id(std::string_view project);
+  // Continues a subscription that is admitted, and has its team's id and role.
+  void subscribe(Timestamp, SessionId, const wire::Subscribe&, Caller shown, Caller, Effects&);
+  Result<Caller> identified(Timestamp, const Caller& shown) const;
+  // Like `admit`, but first gives the call the project and the role of the caller's team.
+  Result<Caller> admit_to_team(Timestamp, const Caller& shown, wire::Subscribe&) const;
   // Identifies the caller. Fails with `permission` if it may not run this framework in this role.
   Result<Caller> admit(Timestamp, const Caller& shown, const FrameworkId&,
                        const std::string& role) const;

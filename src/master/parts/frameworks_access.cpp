@@ -5,8 +5,10 @@
 #include "master/parts/access.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/sessions.hpp"
+#include "master/parts/validation.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/framework_teams.hpp"
 #include "master/state/host_policy.hpp"
 
 namespace cluster::master {
@@ -20,6 +22,37 @@ WallTime end_of_token(const ClusterState& state, const std::string& token) {
 
 }  // namespace
 
+void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& sent, Effects& effects) {
+  Caller shown = parts_.sessions.find(id)->peer.caller;
+  if (!sent.token.empty()) shown.token = sent.token;
+  wire::Subscribe call = sent;
+  auto caller = admit_to_team(at, shown, call);
+  if (std::string problem = problem_of(call); !problem.empty()) {
+    return end_session(at, id, Errc::invalid_argument, std::move(problem), effects);
+  }
+  if (caller) return subscribe(at, id, call, std::move(shown), *std::move(caller), effects);
+  const Error& error = caller.error();
+  if (error.code == Errc::permission)
+    parts_.refusals.record(at, shown, "subscribe framework " + call.name, error.context, effects);
+  end_session(at, id, error.code, error.context, effects);
+}
+
+Result<Caller> Frameworks::identified(Timestamp at, const Caller& shown) const {
+  if (!registry::AccessControl(parts_.state).is_enforced()) return shown;
+  return identify(parts_.state, parts_.options, shown, at.wall);
+}
+
+Result<Caller> Frameworks::admit_to_team(Timestamp at, const Caller& shown,
+                                         wire::Subscribe& call) const {
+  auto caller = identified(at, shown);
+  if (!caller) return caller;
+  auto resolved = registry::resolve_framework(parts_.state, *caller, {call.framework, call.role});
+  if (!resolved) return std::move(resolved).error();
+  call.framework = resolved->id;
+  call.role = resolved->role;
+  return admit(at, shown, call.framework, call.role);
+}
+
 Result<Caller> Frameworks::admit(Timestamp at, const Caller& shown, const FrameworkId& id,
                                  const std::string& role) const {
   const registry::AccessControl access(parts_.state);
@@ -29,12 +62,7 @@ Result<Caller> Frameworks::admit(Timestamp at, const Caller& shown, const Framew
   if (id == jobs_framework()) {
     return Error{Errc::permission, "framework " + id.value() + " belongs to the masters"};
   }
-  std::string refusal =
-      access.refusal(*caller, Right::framework, {.role = role, .job = id.value(), .user = {}});
-  // With rights for another role nobody may take the framework over.
-  if (const FrameworkRecord* known = parts_.state.find(id); refusal.empty() && known != nullptr) {
-    refusal = access.refusal(*caller, Right::framework, registry::object_of(parts_.state, id));
-  }
+  std::string refusal = registry::refusal_of_framework(parts_.state, *caller, {id, role});
   if (refusal.empty()) return caller;
   return Error{Errc::permission, std::move(refusal)};
 }
@@ -58,7 +86,11 @@ std::string Frameworks::refusal_of_launch(const FrameworkId& id,
   const auto needs = registry::needs_of(settings, registry::object_of(parts_.state, id));
   const registry::AccessControl access(parts_.state);
   for (const registry::AccessNeed& need : needs) {
-    std::string refusal = access.refusal(caller_of(id), need.right, need.object);
+    const bool is_project_secret = need.right == Right::secrets && !need.object.job.empty();
+    const AccessObject object =
+        is_project_secret ? registry::object_of_secret(parts_.state.tables(), need.object.job)
+                          : need.object;
+    std::string refusal = access.refusal(caller_of(id), need.right, object);
     if (!refusal.empty()) return refusal;
   }
   if (!lacks_host_right(id)) return "";

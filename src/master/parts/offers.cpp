@@ -9,6 +9,7 @@
 #include "api/model/holdings.hpp"
 #include "api/model/host_privileges.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/usage.hpp"
 #include "master/parts/access.hpp"
@@ -21,6 +22,7 @@
 #include "master/parts/validation.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "master/saturating.hpp"
+#include "master/state/framework_teams.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/size_rules.hpp"
 #include "master/state/task_volumes.hpp"
@@ -91,6 +93,11 @@ void Offers::make(Timestamp at, Effects& effects) {
     if (!session || outstanding_.size_of(grant.framework) >= parts_.options.limits.offers_max) {
       if (session) ++parts_.counters.limits_hit;
       recover(made, parts_.options.ping_interval, at);
+      continue;
+    }
+    if (!project_of_framework(grant.framework.value()).empty() &&
+        !unmet_need({need_of_framework_projects}, parts_.agents.features(grant.agent)).empty()) {
+      recover(made, parts_.options.agent_timeout, at);
       continue;
     }
     const AgentRecord* agent = parts_.state.find(grant.agent);
@@ -268,6 +275,13 @@ std::string Offers::problem_of(const Accepted& accepted, const OperationRecord& 
   }
   const Holders& holders = operation.reservation.holders;
   const std::string& role = parts_.frameworks.role_of(accepted.framework);
+  // A reserved volume adopts the data of its name, which may be that of the default project.
+  if (operation.kind == Kind::create_volume &&
+      !project_of_framework(accepted.framework.value()).empty()) {
+    const VolumeCopy* copy = parts_.agents.volumes().find(accepted.agent, volume.id.value());
+    if (copy != nullptr && copy->identity.role != role)
+      return "the agent has a volume " + volume.id.value() + " of another role; choose another id";
+  }
   if (operation.kind == Kind::reserve && !holders.empty() && holders.back().role != role) {
     return "a framework of role " + role + " cannot reserve for " + holders.back().role;
   }
@@ -374,11 +388,18 @@ void Offers::launch(Timestamp at, Accepted& from, const Bytes& sent, const TaskD
     return parts_.frameworks.refuse_call(from.framework, spec.error().code, spec.error().context,
                                          effects);
   }
+  const bool has_project = !project_of_framework(from.framework.value()).empty();
+  if (has_project) {
+    registry::move_into_project(*spec, {from.framework, parts_.frameworks.role_of(from.framework)},
+                                details.volumes);
+  }
   const bool is_confined =
-      spec->settings.confined || parts_.frameworks.lacks_host_right(from.framework);
+      spec->settings.confined ||
+      registry::confines_framework(parts_.state, parts_.frameworks.caller_of(from.framework),
+                                   from.framework);
   if (is_confined) confine_framework_task(spec->settings, spec->resources);
   // The original bytes may contain fields that this version does not know, and cannot classify.
-  const Bytes bytes = is_confined ? wire::encode(*spec) : sent;
+  const Bytes bytes = is_confined || has_project ? wire::encode(*spec) : sent;
   AgentResources part{.unreserved = spec->resources, .reserved = details.reserved};
   for (const Reservation& one : details.reserved) {
     if (part.unreserved.compatible(one.resources)) part.unreserved -= one.resources;
@@ -445,6 +466,7 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
     problem = unmet_need(needs_of(spec.settings), parts_.agents.features(agent));
     if (!problem.empty()) problem = "agent " + agent.value() + " cannot run it: " + problem;
   }
+  if (problem.empty()) problem = registry::problem_of_framework_project(parts_.state, framework);
   if (problem.empty()) problem = problem_of_secrets(parts_, agent, spec.settings);
   if (problem.empty()) problem = registry::foreign_volume(parts_.state, spec);
   if (problem.empty()) problem = reserved_volume(parts_.state.find(agent), spec, part);

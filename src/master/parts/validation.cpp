@@ -4,6 +4,7 @@
 #include "api/model/job.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_json.hpp"
 
@@ -53,6 +54,9 @@ std::string problem_of_launch(const TaskSpec& spec, const FrameworkId& framework
   if (std::string problem = wire::problem_of(spec); !problem.empty()) return problem;
   if (spec.job && framework != jobs_framework()) {
     return "only the job scheduler's tasks belong to jobs";
+  }
+  if (!spec.job && spec.settings.project != project_of_framework(framework.value())) {
+    return "project is set, but a framework's tasks are in its own project; leave it out";
   }
   if (spec.settings.network.mode == NetworkMode::cluster && framework != jobs_framework()) {
     return "network.mode is \"cluster\", which only the tasks of jobs can have; use \"bridge\"";

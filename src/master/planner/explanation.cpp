@@ -12,6 +12,7 @@
 #include "api/model/restart_policy.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/reasons/sentences.hpp"
+#include "base/task/framework_names.hpp"
 #include "cluster/text.hpp"
 #include "master/jobs/homes.hpp"
 #include "master/machine_maintenance.hpp"
@@ -559,11 +560,9 @@ class Explainer {
   }
 
   std::optional<Explanation> of_task(const std::string& name) {
-    const auto may_view_task = [&](const TaskRecord& task) {
-      const FrameworkRecord* framework = nullptr;
-      for (const auto& [id, row] : facts_.state.frameworks) {
-        if (id == task.key.framework) framework = &row;
-      }
+    const auto is_meant = [&](const TaskRecord& task) {
+      if (task.key.task.value() != id_in_framework(task.key.framework.value(), name)) return false;
+      const FrameworkRecord* framework = facts_.state.frameworks.get(task.key.framework);
       return facts_.rights.allows(Right::view,
                                   registry::object_of(facts_.state, task.job, framework));
     };
@@ -580,16 +579,14 @@ class Explainer {
     auto live = facts_.live.tasks.begin();
     for (const auto& [key, task] : facts_.state.tasks) {
       while (live != facts_.live.tasks.end() && live->first < key) ++live;
-      if (key.task.value() != name || !may_view_task(task)) continue;
+      if (!is_meant(task)) continue;
       if (is_terminal(task.status.state)) return of_ended(task);
       const bool is_reported =
           live != facts_.live.tasks.end() && live->first == key && live->second.latest;
       return of_open(task, is_reported ? *live->second.latest : task.status);
     }
     const TaskHistory& history = facts_.state.history;
-    const auto ended = std::find_if(history.rbegin(), history.rend(), [&](const TaskRecord& task) {
-      return task.key.task.value() == name && may_view_task(task);
-    });
+    const auto ended = std::find_if(history.rbegin(), history.rend(), is_meant);
     return ended == history.rend() ? std::nullopt : std::optional(of_ended(*ended));
   }
 

@@ -130,9 +130,16 @@ bool CallerRights::may_allow_jobs(Right right, std::string_view project,
 
 std::string CallerRights::only_project() const {
   std::string_view only = project_;
+  const auto concerns_jobs = [](const Part& part) {
+    return std::ranges::any_of(part.grant.rights, [](const std::string& name) {
+      return name != "keys" && name != "framework";
+    });
+  };
+  const bool has_jobs = std::ranges::any_of(parts_, concerns_jobs);
   for (const Part& part : parts_) {
     // The key-value store has no projects.
     if (!project_.empty() || part.grant.rights == std::vector<std::string>{"keys"}) continue;
+    if (has_jobs && !concerns_jobs(part)) continue;
     const std::string_view project = project_of_name(part.grant.job);
     if (project.empty() || (!only.empty() && only != project)) return {};
     only = project;

@@ -4,6 +4,7 @@
 
 #include "api/model/job_task_ids.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/text/base64.hpp"
 
 namespace cluster::registry {
@@ -13,7 +14,8 @@ AccessObject object_of(const JobSpec& job) {
 }
 
 AccessObject object_of(const FrameworkRecord& framework) {
-  return {.role = framework.role, .job = framework.id.value()};
+  const std::string& id = framework.id.value();
+  return {.role = framework.role, .job = name_in_framework(id, id)};
 }
 
 JobSpec scheduled_job_of(const ScheduleRecord& schedule) {

@@ -10,6 +10,7 @@
 #include "api/model/task_ends.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "base/check.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
 
@@ -108,6 +109,7 @@ bool is_cluster_event(const EventFacts& event) {
 }
 
 std::string_view project_of_event(const EventFacts& event) {
+  if (event.service.empty() && event.job.empty()) return project_of_framework(event.framework);
   return project_of_name(event.service.empty() ? event.job : event.service);
 }
 

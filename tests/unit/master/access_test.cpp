@@ -1,7 +1,10 @@
 // Tests permissions at the leading master: who may be a framework or an agent, and what agents are
 // told about others.
 #include "api/model/caller.hpp"
+#include "api/model/project.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/task/framework_names.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/host_policy.hpp"
 #include "tests/unit/master/world.hpp"
@@ -190,6 +193,48 @@ TEST_CASE("nobody takes over a framework of another role, or that of the masters
              Contains("belongs to the masters"));
   CHECK(world.is_subscribed(world.subscribe(master_peer, "*", "", "jobs")));
   CHECK(world.is_subscribed(world.subscribe({}, "*", own_token, "jobs")));
+}
+
+TEST_CASE("the tasks of a project's framework use only that project's volumes",
+          "[master][access]") {
+  RightsWorld world;
+  world.apply(RaiseFormat{.format = 12});
+  world.apply(documents::projects.write("blog", {.name = "blog", .role = "web"}, 0));
+  const SessionId session = world.subscribe(alice_peer, "*", "", framework_id_in("blog"));
+  world.register_agent(master_peer, "earlier");
+  CHECK(world.offers(session).empty());
+  auto agent = world.description("a", "cpus:4;mem:1000");
+  agent.features = {{.name = "project"}, {.name = need_of_framework_projects}, {.name = "volumes"}};
+  world.agent_says(world.open(Lane::agent, master_peer), agent);
+  world.apply_all();
+  std::vector<TaskSpec> tasks;
+  for (const char* name : {"data", "default~data", "shop~data"}) {
+    tasks.push_back(task_spec("t" + std::to_string(tasks.size())));
+    tasks.back().settings.volumes = {
+        {.kind = VolumeKind::persistent, .source = name, .target = "data"}};
+  }
+
+  world.accept(session, world.offers(session).at(0).id, tasks);
+
+  const auto launches = world.proposals<LaunchTask>();
+  REQUIRE(launches.size() == 1);
+  const auto launched = wire::decode_task_spec(launches[0].task.spec.view());
+  CHECK(launched->settings.volumes.at(0).source == "blog~data");
+  CHECK(launched->job_role == "web");
+}
+
+TEST_CASE("a framework cannot put a task into another project", "[master][access]") {
+  RightsWorld world;
+  world.register_agent(master_peer);
+  const SessionId session = world.subscribe(alice_peer);
+  TaskSpec task = task_spec("t");
+  task.settings.project = "shop";
+  task.job_role = "web";
+
+  world.accept(session, world.offers(session).at(0).id, {task});
+
+  CHECK_THAT(world.heard<wire::Update>(session).at(0).status.message,
+             Contains("in its own project"));
 }
 
 TEST_CASE("tasks as a named user, and tasks with secrets, need a right of their own",

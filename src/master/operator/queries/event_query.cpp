@@ -5,6 +5,7 @@
 #include <span>
 #include <tuple>
 
+#include "base/task/framework_names.hpp"
 #include "cluster/project_names.hpp"
 #include "master/operator/request.hpp"
 #include "master/state/event_rules.hpp"
@@ -81,8 +82,9 @@ bool may_see_event(const EventFacts& event, const registry::CallerRights& rights
   if (registry::is_cluster_event(event)) return true;
   const std::string& job = event.job.empty() ? event.service : event.job;
   return rights.allows(
-      Right::view,
-      {.role = event.role, .job = job.empty() ? event.framework : job, .is_job = !job.empty()});
+      Right::view, {.role = event.role,
+                    .job = job.empty() ? name_in_framework(event.framework, event.framework) : job,
+                    .is_job = !job.empty()});
 }
 
 // The name of a job is free text, and may look like one of another project.

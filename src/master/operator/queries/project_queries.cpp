@@ -12,8 +12,10 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/project_scope.hpp"
 #include "base/metrics/metrics.hpp"
+#include "base/task/framework_names.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/framework_teams.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/totals.hpp"
@@ -60,7 +62,7 @@ wire::ProjectRows projects_having(const View& view, const std::string& name,
   for (const auto& [id, framework] : view.state.frameworks) {
     if (view.state.tasks.get(TaskKey{id, TaskId(name)}) != nullptr &&
         rights.allows(Right::view, registry::object_of(framework)))
-      current.emplace(default_project);
+      current.insert(shown_project_of(name_in_framework(id.value(), name)));
   }
   wire::ProjectRows response;
   for (const std::string& project : current.empty() ? ended : current)
@@ -69,7 +71,10 @@ wire::ProjectRows projects_having(const View& view, const std::string& name,
 }
 
 ProjectState state_of_project(const View& view, const ProjectRecord& project) {
-  if (project.is_removed) return ProjectState::removed;
+  if (project.is_removed) {
+    const bool has_work = registry::find_working_framework(view.state, project.name) != nullptr;
+    return has_work ? ProjectState::removing : ProjectState::removed;
+  }
   if (registry::project_gate(view.state, project.name) == ProjectGate::open)
     return ProjectState::active;
   const auto migration = documents::migrations.find(view.state, project.name);

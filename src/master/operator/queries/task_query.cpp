@@ -11,6 +11,7 @@
 #include "api/lists/standing.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/text/json_text.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/operator/request.hpp"
@@ -28,13 +29,17 @@ bool may_view(const ClusterState& state, const CallerRights& rights, const TaskR
       Right::view, registry::object_of(state.tables(), task.job, state.find(task.key.framework)));
 }
 
+bool is_wanted_task(const TaskKey& wanted, const TaskKey& key) {
+  return (!wanted.framework || key.framework == wanted.framework) &&
+         key.task.value() == id_in_framework(key.framework.value(), wanted.task.value());
+}
+
 // Returns the last task with this key that has ended, or null.
 const TaskRecord* find_ended(const ClusterState& state, const CallerRights& rights,
                              const TaskKey& wanted) {
   const TaskHistory& history = state.history();
   const auto found = std::find_if(history.rbegin(), history.rend(), [&](const TaskRecord& row) {
-    const bool is_framework = !wanted.framework || row.key.framework == wanted.framework;
-    return is_framework && row.key.task == wanted.task && may_view(state, rights, row);
+    return is_wanted_task(wanted, row.key) && may_view(state, rights, row);
   });
   return found == history.rend() ? nullptr : &*found;
 }
@@ -85,8 +90,7 @@ wire::AdminBody answer_if_launched(const TaskKey& wanted, const View& view,
   const TasksOfView tasks(view, rights);
   std::optional<KnownTask> found;
   tasks.each({.waiting = false}, [&](const KnownTask& task) {
-    const bool is_framework = !wanted.framework || task.key().framework == wanted.framework;
-    if (is_framework && task.key().task == wanted.task) found = task;
+    if (is_wanted_task(wanted, task.key())) found = task;
     return !found;
   });
   if (!found) return wire::Failure{no_task(wanted)};
@@ -130,14 +134,16 @@ Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& call
 Result<TaskKey> find_task(const ClusterState& state, const CallerRights& rights,
                           const TaskKey& wanted) {
   std::vector<TaskKey> found;
-  const auto add = [&](const TaskKey& key) {
+  const auto add = [&](const FrameworkId& framework) {
+    const TaskKey key{framework,
+                      TaskId(std::string(id_in_framework(framework.value(), wanted.task.value())))};
     const TaskRecord* task = state.find(key);
     if (task != nullptr && may_view(state, rights, *task)) found.push_back(key);
   };
   if (wanted.framework) {
-    add(wanted);
+    add(wanted.framework);
   } else {
-    for (const auto& [framework, record] : state.frameworks()) add({framework, wanted.task});
+    for (const auto& [framework, record] : state.frameworks()) add(framework);
   }
   if (found.size() == 1) return found.front();
   if (found.empty()) {

@@ -5,6 +5,7 @@
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/task/framework_names.hpp"
 #include "master/operator/changes/instance_waits.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -55,7 +56,8 @@ void kill_task(const Call& call, const wire::KillTaskRequest& kill) {
   std::vector<TaskKey> found;
   reasons::Statement refusal;  // For a task that the caller may see, but not kill.
   for (const auto& [framework, record] : call.state.frameworks()) {
-    const TaskKey key{framework, kill.task};
+    const TaskKey key{framework,
+                      TaskId(std::string(id_in_framework(framework.value(), kill.task.value())))};
     const bool is_named = kill.framework.empty() || kill.framework == framework;
     if (!is_named || !call.core.is_alive(key)) continue;
     // Until its launch is committed, nobody knows the job of a task.

@@ -18,6 +18,7 @@
 #include "master/controllers/schedules/followers.hpp"
 #include "master/jobs/colocation_pages.hpp"
 #include "master/service_rules/changes.hpp"
+#include "master/state/framework_teams.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {
@@ -49,6 +50,7 @@ class ProjectReader {
     check_backup_place("the project", project->backup);
     if (is_planned()) check_dependents();
     read_jobs();
+    check_frameworks();
     read_agents();
     check_recoveries();
     bind_instances();
@@ -174,6 +176,18 @@ class ProjectReader {
         }
       }
     }
+  }
+
+  // A framework cannot move, and its tasks may write to the volumes.
+  void check_frameworks() {
+    const auto* framework = registry::find_working_framework(state_.tables(), project_);
+    if (framework == nullptr) return;
+    report_.batch = framework->id.value();
+    if (gate() == ProjectGate::fenced) report_.task = report_.batch;
+    if (gate() != ProjectGate::open) return;
+    report_.problems.push_back(
+        "a framework does not move; end it, or run `cluster frameworks remove " + report_.batch +
+        "`");
   }
 
   // The state forgets tasks that were lost with an agent, so every silent agent may run a writer.

@@ -17,6 +17,7 @@
 #include "master/operator/project_admission.hpp"
 #include "master/operator/queries/project_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/state/framework_teams.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {
@@ -70,6 +71,8 @@ std::string remains_of_project(const ClusterState& state, const std::string& pro
       if (is_in_project(project, client)) return id.value() + " has " + client + " in allow_from";
     }
   }
+  if (const auto* framework = registry::find_working_framework(state.tables(), project))
+    return "its framework " + framework->id.value() + " has not ended";
   for (const auto& [name, secret] : state.secrets()) {
     if (is_in_project(project, name)) return "it still has the secret " + name;
   }
