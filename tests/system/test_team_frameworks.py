@@ -1,7 +1,10 @@
 """Unchanged frameworks of Mesos belong to their caller's team, and the operator API shows each team its own."""
+import http.client
 import json
+import ssl
 
 import team_cluster
+from executor_probe import launch_two
 from harness import until
 from mesos_clients import EventStream, Framework, scalar, send, status_of
 
@@ -21,6 +24,7 @@ class TeamFrameworkTest(team_cluster.TeamTest):
             cls.admin("quota", "set", role, "--limit", "cpus:1;mem:1024")
 
     def tearDown(self):
+        self.doCleanups()
         for framework in self.roles(self.admin):
             self.admin("frameworks", "remove", framework)
         until(lambda: self.admin.json("agents")[0]["tasks"] == 0, 30, "the tasks have ended")
@@ -81,6 +85,12 @@ class TeamFrameworkTest(team_cluster.TeamTest):
             framework.call("RECONCILE")
             self.assert_runs(framework.take("UPDATE")["status"])
         self.assertEqual(self.roles(self.admin), before)
+
+    def test_custom_executors_run_in_the_project(self):
+        context = ssl.create_default_context(cafile=self.bob.authority)
+        reports = launch_two(self, lambda: http.client.HTTPSConnection(team_cluster.ADDRESS, 5050, context=context, timeout=120),
+                             "*", {"Authorization": "Bearer " + self.bob("tokens", "make").stdout.strip()})
+        self.assertIn(reports[0]["framework"], self.roles(self.bob))
 
     def test_two_teams_choose_the_same_id(self):
         for number, user in enumerate((self.alice, self.bob, self.alice)):

@@ -133,12 +133,16 @@ Result<FrameworkIdentity> choose_team(const ClusterState& state, const Caller& c
 
 Result<FrameworkIdentity> resolve_in_project(const ClusterState& state, const Caller& caller,
                                              FrameworkIdentity framework) {
+  // A framework learns of its removal even if its project has ended too.
+  const FrameworkRecord* known = state.find(framework.id);
+  if (known != nullptr && known->state == FrameworkRecord::State::removed)
+    return FrameworkIdentity{known->id, known->role};
   const std::string project(project_of_framework(framework.id.value()));
   const std::string role =
       find_project(state.tables(), project).value_or(ProjectRecord{.role = "*"}).role;
   if (auto refusal = refusal_of_framework(state, caller, {framework.id, role}); !refusal.empty())
     return Error{Errc::permission, std::move(refusal)};
-  if (state.find(framework.id) == nullptr) {
+  if (known == nullptr) {
     if (auto problem = problem_of_framework_project(state, framework.id); !problem.empty())
       return Error{Errc::invalid_argument, std::move(problem)};
   }
