@@ -4,6 +4,8 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "cluster/resources.hpp"
@@ -11,15 +13,31 @@
 
 namespace cluster {
 
+struct AgentOptions;
+
 // The values for `AgentOptions::resources` and `AgentOptions::reserved`.
 struct OfferedResources {
   Resources unreserved{};
   std::map<std::string, Resources> reserved{};  // By role.
+  std::set<std::string> names{};                // All that are listed, also with an amount of 0.
 
   // Parses "cpus(eng):4;cpus:8;mem:2GiB", or the JSON array that Mesos' agents take. Errors are
   // `invalid_argument` and say where.
   static Result<OfferedResources> parse(const std::string& text);
 };
+
+struct OfferOptions {
+  // Default: true, unless that changes the offer of an agent whose directory has never detected.
+  std::optional<bool> detects{};
+  bool is_dry_run =
+      false;  // Neither creates the directory, nor notes in it that the agent detects.
+};
+
+// Sets the agent's `resources` and `reserved` as `--resources` does: the cpus, mem, disk, gpus and
+// ports that `text` lists for no role are those of the machine. Set `directory` and the options for
+// GPUs first. Returns a warning if an existing agent keeps its offer instead, else "".
+Result<std::string> offer_resources(AgentOptions& agent, const std::string& text,
+                                    const OfferOptions& options = {});
 
 // Describes the contents of `NodeOptions::directory`.
 struct NodeDirectory {

@@ -6,6 +6,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_text.hpp"
 #include "cluster/node_setup.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster {
 namespace {
@@ -29,6 +30,7 @@ std::string add_offered(OfferedResources& all, const std::string& role, const Re
 // Errors tell the column, so each role gets the whole text, with blanks for what others have.
 Result<OfferedResources> parse_offered_text(const std::string& text) {
   std::map<std::string, std::string> texts = {{unreserved_role, std::string(text.size(), ' ')}};
+  OfferedResources all;
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t end = std::min(text.find(';', at), text.size());
     std::string entry = text.substr(at, end - at);
@@ -42,12 +44,13 @@ Result<OfferedResources> parse_offered_text(const std::string& text) {
       role = entry.substr(open + 1, close - open - 1);
       std::fill_n(entry.begin() + static_cast<std::ptrdiff_t>(open), close + 1 - open, ' ');
     }
+    const auto name = without_spaces(std::string_view(entry).substr(0, entry.find(':')));
+    if (!name.empty()) all.names.emplace(name);
     std::string& its = texts.try_emplace(role, text.size(), ' ').first->second;
     its.replace(at, entry.size(), entry);
     if (end < text.size()) its[end] = ';';
     at = end + 1;
   }
-  OfferedResources all;
   for (const auto& [role, its] : texts) {
     auto part = Resources::parse(its);
     if (!part) return std::move(part).error();
@@ -95,7 +98,9 @@ Result<OfferedResources> parse_offered_json(const std::string& text) {
       const ResourceValue value = offered_value(one);
       if (!is_amount(value)) return refuse_offered(what + "an amount or a range is below 0");
       Resources part;
-      part.set(one.at("name").get<std::string>(), value);
+      const auto name = one.at("name").get<std::string>();
+      all.names.insert(name);
+      part.set(name, value);
       std::string problem = add_offered(all, offered_role(one), part);
       if (!problem.empty()) return refuse_offered(what + problem);
     } catch (const ResourceJson::exception&) {
