@@ -16,6 +16,7 @@
 #include "node/gateway/web/api.hpp"
 #include "node/gateway/web/site.hpp"
 #include "runtime/http/server.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster {
 namespace gateway {
@@ -36,6 +37,12 @@ class MasterGateway final : public Gateway {
                    "this build cannot register masters in ZooKeeper: it has no APIs of Mesos"};
     }
     node_ = std::make_shared<NodeSide>(host);
+    // An enrolled node wants a token also without TLS, even if all grants have been removed.
+    runtime::run_on_node(host, [&] {
+      const auto certificates = host.transport().certificate_source();
+      if (certificates && certificates->revokes_connections())
+        rules_.needs_proof = !options_.needs_certificate;
+    });
     const auto tls = server_tls(options_, host);
     if (!tls) return tls.error();
     auto server =
@@ -204,7 +211,7 @@ class MasterGateway final : public Gateway {
 
   const GatewayOptions options_;
   const std::vector<std::unique_ptr<HttpApi>> apis_;
-  const AdmissionRules rules_;
+  AdmissionRules rules_;
   const OwnNames own_names_;
   std::unique_ptr<http::HttpServer> server_;
   std::shared_ptr<OidcLogin> oidc_;  // None without a provider.
