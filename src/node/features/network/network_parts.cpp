@@ -181,4 +181,9 @@ Result<std::unique_ptr<NodeNetwork>> make_network_parts(runtime::Host& host, Nod
       std::make_unique<NetworkParts>(host, options, *std::move(ingress)));
 }
 
+Result<void> check_service_addresses(const std::string& text) {
+  if (const auto block = service_block_of(text); !block) return block.error();
+  return {};
+}
+
 }  // namespace cluster::node
