@@ -56,12 +56,4 @@ bool has_byte_order_mark(std::string_view bytes) {
          bytes.starts_with("\xfe\xff");
 }
 
-Result<std::string> read_secret(const std::string& path) {
-  auto secret = read_bytes(path);
-  if (secret && has_byte_order_mark(*secret)) secret = text_in(path, *std::move(secret));
-  if (!secret) return secret;
-  while (secret->ends_with('\n') || secret->ends_with('\r')) secret->pop_back();
-  return secret;
-}
-
 }  // namespace cluster::app

@@ -15,10 +15,6 @@ Result<std::string> read_bytes(const std::string& path);
 // with "FILE:LINE:COLUMN: ".
 Result<std::string> read_text(const std::string& path);
 
-// Returns the secret in a file, without the line breaks at its end. Secrets may be any bytes, so
-// they are converted only if a byte-order mark says that they are text.
-Result<std::string> read_secret(const std::string& path);
-
 // True if the bytes begin as UTF-8 or UTF-16 with a byte-order mark, which Windows' editors write.
 bool has_byte_order_mark(std::string_view bytes);
 

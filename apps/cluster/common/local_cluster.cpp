@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "cluster/certificates.hpp"
+#include "cluster/gpus.hpp"
 #include "cluster/node_setup.hpp"
 #include "host_name.hpp"
 #include "json.hpp"
@@ -163,6 +164,12 @@ std::vector<std::string> LocalCluster::arguments_of(const LocalDaemon& daemon) c
   }
   all.insert(all.end(), daemon.settings.begin(), daemon.settings.end());
   if (is_agent) {
+    // Only the agent that lists the GPUs may offer them, or several would hand out the same ones.
+    const auto listed = Resources::parse(daemon.value_of("--resources"));
+    if (listed && !listed->empty() && !detect_gpus().all.empty()) {
+      std::string& resources = std::ranges::find(all, "--resources")[1];
+      if (resources.find("gpus:") == std::string::npos) resources += ";gpus:0";
+    }
     // People know the agent by its name, and frameworks connect to its machine.
     add({"--hostname", daemon.name, "--attribute", "hostname=" + own_host_name(), "--listen",
          to_string(daemon.endpoint), "--masters", list_of(masters, false)});

@@ -15,6 +15,7 @@
 #include "cluster/certificates.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
+#include "host_name.hpp"
 #include "local/local_provider.hpp"
 #include "program_version.hpp"
 #include "signals.hpp"
@@ -43,11 +44,25 @@ void warn_of_role(const Security& security, bool is_master) {
   }
 }
 
-LogLevel level_of(const std::string& name) {
-  for (const auto known : {LogLevel::debug, LogLevel::warning, LogLevel::error}) {
-    if (name == to_string(known)) return known;
-  }
-  return LogLevel::info;
+void complete_agent(AgentOptions& agent) {
+  std::error_code ignored;
+  agent.confinement.program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  // Frameworks of Mesos connect to the host name that they are told.
+  const bool is_named = agent.attributes.contains("hostname") || resolves(agent.hostname);
+  if (!is_named) agent.attributes["hostname"] = own_host_name();
+}
+
+Result<NodeOptions> daemon_node_options(const ConfiguredNode& configured,
+                                        const Security& security) {
+  const Tls* tls = std::get_if<Tls>(&security);
+  auto options = configured.options(tls == nullptr ? Tls() : *tls);
+  if (!options) return options;
+  if (options->agent) complete_agent(*options->agent);
+  options->version = program_version();
+  options->machine_providers = [directory = options->directory](const std::string& name) {
+    return find_machine_provider(directory, name);
+  };
+  return options;
 }
 
 bool has_room_for_log(const std::string& directory) {
@@ -107,33 +122,6 @@ void add_log_level(CliCommand command, std::string& level) {
       .shows_default();
 }
 
-void add_size_limits(CliCommand command, ClusterSizeLimits& limits) {
-  const auto add = [&](const char* option, std::uint32_t& limit, const std::string& what,
-                       const char* first) {
-    command.number(
-        option, limit,
-        "Refuse more " + what + "; 0: keep the cluster's limit, which is " + first + " at first", 0,
-        1'000'000'000);
-  };
-  add("--max-agents", limits.agents, "agents", "10000");
-  add("--max-services", limits.services, "services", "10000");
-  add("--max-instances", limits.instances, "instances of services", "150000");
-  add("--max-jobs", limits.jobs, "unfinished jobs", "50000");
-  add("--max-tasks", limits.tasks, "unfinished tasks", "1000000");
-}
-
-void add_log_reserve(CliCommand command, std::uint64_t& bytes, const std::string& default_text) {
-  command.size("--log-reserve", bytes,
-               "Disk space that the master allocates in advance, to continue on a full disk: 0, or "
-               "at least 64MiB; default: " +
-                   default_text);
-}
-
-void add_dns_option(CliCommand command, std::string& listen) {
-  command.option("--dns", listen,
-                 "HOST:PORT at which to answer DNS queries about services, as `cluster dns` does");
-}
-
 Result<DnsServer> start_dns(const Client& client, const std::string& listen,
                             DnsServerOptions options) {
   auto endpoint = parse_endpoint(listen);
@@ -142,27 +130,26 @@ Result<DnsServer> start_dns(const Client& client, const std::string& listen,
   return DnsServer::start(client, options);
 }
 
-int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
+int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   auto security = daemon_security(daemon.security);
   if (!security) return fail(security.error());
-  warn_of_role(*security, options.is_member);
+  auto options = daemon_node_options(configured, *security);
+  if (!options) return fail(options.error());
+  warn_of_role(*security, options->is_member);
   // Must come first, so that the signals are blocked in the runtime's threads too.
   SignalWait signals;
   StderrSink sink;
-  const LogLevel log_level = level_of(daemon.log_level);
+  const LogLevel log_level = configured.log_level;
   Logger logger(sink, "cluster", log_level);
   auto runtime = Runtime::threads({.security = *security,
                                    .log_sink = &sink,
                                    .log_level = log_level,
                                    .deliver_on_node_thread = true});
-  options.version = program_version();
-  const std::string directory =
-      options.directory.empty() && options.agent ? options.agent->directory : options.directory;
-  options.machine_providers = [directory](const std::string& name) {
-    return find_machine_provider(directory, name);
-  };
-  const bool has_both_parts = options.is_member && options.agent;
-  auto node = Node::open(runtime, std::move(options));
+  const std::string& directory = configured.node.directory;
+  const bool has_both_parts = options->is_member && options->agent;
+  for (const std::string& warning : configured.warnings)
+    logger.warning("check the settings", "why", warning);
+  auto node = Node::open(runtime, *std::move(options));
   if (!node) return fail(node.error());
 
   std::atomic<bool> kill_tasks = false, failed = false, is_asked_to_stop = false,
@@ -182,12 +169,12 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
   // This client has its own runtime, so that large lists of instances do not delay the node.
   std::unique_ptr<CliClient> dns_client;
   std::optional<DnsServer> dns;
-  if (!daemon.dns.empty()) {
+  if (configured.dns) {
     auto client =
         CliClient::open(cluster_at(directory), ClientOptions{}.timeout, /*is_quiet=*/true, &sink);
     if (!client) return fail(client.error());
     dns_client = *std::move(client);
-    auto started = start_dns(*dns_client, daemon.dns);
+    auto started = DnsServer::start(*dns_client, {.listen = *configured.dns});
     if (!started) return fail(started.error());
     dns.emplace(*std::move(started));
   }

@@ -6,8 +6,8 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "ingress_settings.hpp"
 #include "local_cluster.hpp"
+#include "setting_options.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -16,17 +16,18 @@ namespace {
 
 struct IngressCommandOptions {
   ConnectOptions client;
-  IngressSettings settings;
+  SettingOptions given{NodeKind::ingress};
   std::string state;
 };
 
 int cmd_ingress(const IngressCommandOptions& options) {
   SignalWait signals;  // Before any thread starts.
   StderrSink sink;
-  auto settings = ingress_options_of(
-      options.settings,
-      chosen_directory(options.state.empty() ? default_directory() + "-ingress" : options.state));
-  if (!settings) return fail(settings.error());
+  const std::string directory =
+      chosen_directory(options.state.empty() ? default_directory() + "-ingress" : options.state);
+  auto configured = options.given.settings().configure({.directory = directory});
+  if (!configured) return fail(configured.error());
+  auto& settings = configured->node.ingress;
   settings->on_listening = [&settings] {
     std::printf("publishing services at %s%s\n", to_string(settings->http).c_str(),
                 settings->https ? (" and, with TLS, " + to_string(*settings->https)).c_str() : "");
@@ -51,7 +52,7 @@ void add_ingress(CliCommand program) {
   const CliCommand command =
       program.add("ingress", "Route external traffic to services, until SIGTERM",
                   [options] { return cmd_ingress(*options); });
-  add_ingress_settings(command, options->settings);
+  options->given.add_to(command);
   command
       .option("--state", options->state,
               "Directory for the files of HAProxy; each ingress of a machine needs one of its own")

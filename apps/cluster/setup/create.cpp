@@ -7,11 +7,11 @@
 #include <chrono>
 #include <memory>
 #include <optional>
-#include <thread>
 
 #include "client.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
+#include "daemons/setting_options.hpp"
 #include "host_name.hpp"
 #include "join_token.hpp"
 #include "json.hpp"
@@ -20,18 +20,16 @@
 #include "machine_node.hpp"
 #include "network_warnings.hpp"
 #include "node_unit.hpp"
-#include "signals.hpp"
+#include "node_waiting.hpp"
+#include "settings_change.hpp"
 #include "system.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-constexpr Duration first_contact_timeout = std::chrono::seconds(6);
-
 struct SetupCommand {
-  MachineSettings parsed;  // The stored options are missing here, so only `given` is used.
-  std::vector<std::string> given;
+  SettingOptions given{NodeKind::machine};
   std::string directory;
   Enrollment enrollment;
   std::string token;
@@ -43,21 +41,9 @@ struct SetupCommand {
 
 bool is_any_address(const std::string& host) { return host.empty() || is_wildcard_host(host); }
 
-bool hides_advertised_address(const MachineSettings& settings) {
-  return !is_any_address(settings.listen) && !settings.advertise.empty() &&
-         settings.advertise != settings.listen;
-}
-
-// Returns what a node lacks, or "" once it works.
-std::string lack_of_node(const Result<NodeStatus>& status) {
-  if (!status) return status.error().context;
-  if (status->state != NodeState::serving) {
-    return fmt::format("{}: {}{}{}", to_string(status->state), status->reason,
-                       status->advice.empty() ? "" : "; ", status->advice);
-  }
-  return status->agent && !status->agent->is_registered
-             ? "its agent is not registered: " + status->agent->problem
-             : "";
+bool hides_advertised_address(const NodeOptions& node) {
+  const std::string& advertised = node.enrollment.advertise.host;
+  return !is_any_address(node.listen.host) && !advertised.empty() && advertised != node.listen.host;
 }
 
 Result<Json> create_first_tokens(const Client& client) {
@@ -109,6 +95,7 @@ class MachineSetup {
       return fail(enrolled.error());
     }
     const int code = start();
+    if (has_failed_ && !is_new_) undo_settings_change(directory_, change_, uses_unit_);
     if (has_served_ || !was_unused) return code;
     const auto undone = leave_cluster(directory_, {.deletes_data = true, .is_forced = true});
     complain(undone ? "the setup of this machine was undone" : sentence_of(undone.error()));
@@ -139,20 +126,7 @@ class MachineSetup {
   }
 
   Result<void> enroll() {
-    const auto stored = directory_.read_options();
-    if (!stored) return stored.error();
-    const auto words = merge_options(*stored, command_.given);
-    auto settings = parse_machine_settings(directory_, words);
-    if (!settings) return std::move(settings).error();
-    settings_ = *std::move(settings);
-
     is_new_ = !Credentials::exist_in(directory_.path());
-    if (is_new_ && is_master_ && !command_.enrollment.create &&
-        hides_advertised_address(settings_)) {
-      return Error{Errc::invalid_argument,
-                   "a joining master announces the address of --listen; leave --listen out to use "
-                   "another --advertise"};
-    }
     std::vector<Endpoint> former_masters;
     if (const auto former = Credentials::open(directory_.path())) {
       if ((former->identity().kind == IdentityKind::master) != is_master_) {
@@ -161,60 +135,49 @@ class MachineSetup {
                                  is_master_ ? "an agent" : "a master")};
       }
       former_masters = former->masters();
-      if (auto checked = check_address_change(*stored, *former); !checked) return checked;
     }
-    auto ready =
-        check_machine_settings(settings_, is_master_, /*checks_ports=*/!directory_.running_node());
-    if (ready) ready = check_machine_ingress(directory_, settings_);
-    if (ready && directory_.is_unused()) ready = directory_.write_options(words);
-    if (!ready) return ready;
+    auto change = plan_settings_change(directory_, command_.given.words(), is_master_);
+    if (!change) return std::move(change).error();
+    change_ = *std::move(change);
+    const NodeOptions& node = change_.configured.node;
+    if (is_new_ && is_master_ && !command_.enrollment.create && hides_advertised_address(node)) {
+      return Error{Errc::invalid_argument,
+                   "a joining master announces the address of --listen; leave --listen out to use "
+                   "another --advertise"};
+    }
+    if (directory_.is_unused()) {
+      if (auto saved = change_.wanted.save(directory_.path()); !saved) return saved;
+    }
 
     const auto credentials = command_.enrollment
                                  ? Credentials::enroll(directory_.path(), enrollment())
                                  : Credentials::open(directory_.path());
     if (!credentials) return credentials.error();
     identity_ = credentials->identity();
-    if (is_new_ && settings_.agent.hostname.empty() && !settings_.no_agent &&
-        !credentials->namesake().empty()) {
+    if (is_new_ && node.agent && node.agent->hostname.empty() && !credentials->namesake().empty()) {
       complain(
           fmt::format("warning: agent {} has the host name {} too, so placement rules take both "
                       "for one machine; repeat this command with --hostname NAME",
                       credentials->namesake(), identity_.hostname));
     }
     endpoint_ = credentials->endpoint();
-    const bool has_new_options = words != merge_options(*stored, {});
+    const bool has_new_options = change_.wanted != change_.stored;
     // A node finds other masters by itself, unless all that it knows are gone.
     const bool knows_a_master =
         std::ranges::find_first_of(former_masters, credentials->masters()) != former_masters.end();
-    is_changed_ = has_new_options || !knows_a_master;
+    is_changed_ = has_new_options || change_.wanted != change_.running || !knows_a_master;
     return has_new_options || !path_exists(directory_.options_path())
-               ? directory_.write_options(words)
+               ? change_.wanted.save(directory_.path())
                : Result<void>();
-  }
-
-  // A master that moves unannounced is cut off, which may cost the quorum.
-  Result<void> check_address_change(const std::vector<std::string>& stored,
-                                    const Credentials& credentials) const {
-    const auto former = parse_machine_settings(directory_, stored);
-    if (!is_master_ || !former ||
-        (former->port == settings_.port && former->advertise == settings_.advertise))
-      return {};
-    for (const Endpoint& master : credentials.masters()) {
-      if (master.port == settings_.port &&
-          (settings_.advertise.empty() || master.host == settings_.advertise))
-        return {};
-    }
-    return Error{Errc::failed,
-                 "this changes a master's address; first announce it with `cluster members move " +
-                     credentials.identity().name + " HOST:PORT`"};
   }
 
   Enrollment enrollment() const {
     Enrollment wanted = command_.enrollment;
     if (!is_master_) return wanted;
-    std::string host = settings_.advertise.empty() ? settings_.listen : settings_.advertise;
+    std::string host = setting_of(change_.wanted, "advertise");
+    if (host.empty()) host = setting_of(change_.wanted, "listen");
     if (wanted.create && is_any_address(host)) host = own_address();
-    wanted.advertise = {host, settings_.port};
+    wanted.advertise = {host, change_.configured.node.listen.port};
     return wanted;
   }
 
@@ -239,15 +202,18 @@ class MachineSetup {
   int run_in_foreground() {
     if (!command_.foreground)
       complain("the node runs in the foreground, because a service needs root and systemd");
-    settings_.daemon.on_open = [this]() -> Result<void> {
+    has_failed_ = true;  // Until the node is open.
+    DaemonOptions daemon;
+    daemon.on_open = [this]() -> Result<void> {
       auto reported = report_when_serving();
       if (!reported && is_new_) return reported;
       // A restarted node must keep running: the other masters may be waiting for it.
       if (!reported) complain(sentence_of(reported.error()));
+      has_failed_ = false;
       directory_.end_change();
       return {};
     };
-    return run_machine(directory_, settings_);
+    return run_machine(directory_, change_.wanted, daemon);
   }
 
   // A firewall may let a new master call the leader, but not the leader call back.
@@ -269,46 +235,21 @@ class MachineSetup {
                      "; open that port in the firewall, or name another address with --advertise"};
   }
 
-  Result<void> wait_until_serving(const Client& client) const {
-    const auto deadline = std::chrono::steady_clock::now() + command_.timeout;
-    auto check_at = deadline;
-    for (;;) {
-      const auto status = client.with({.timeout = std::chrono::seconds(1)}).node_status().get();
-      const std::string lack = lack_of_node(status);
-      if (lack.empty()) return {};
-      const auto now = std::chrono::steady_clock::now();
-      if (is_new_ && is_master_ && status && status->voters == 0) {
-        check_at = std::min(check_at, now + first_contact_timeout);
-        if (now >= check_at) {
-          if (auto reached = check_reached_by_leader(); !reached) return reached;
-          check_at = deadline;
-        }
-      }
-      if (is_stop_pending())
-        return Error{Errc::cancelled, "interrupted while the node was starting"};
-      if (!status && uses_unit_ && !is_unit_active())
-        return Error{Errc::failed, "the node has exited"};
-      if (status && status->state == NodeState::failed)
-        return Error{Errc::failed, "the node does not serve: " + lack};
-      if (now > deadline) {
-        return Error{Errc::failed, fmt::format("the node does not serve within --timeout {}: {}",
-                                               to_text(command_.timeout), lack)};
-      }
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-  }
-
   Result<void> report_when_serving() {
     const auto client =
         CliClient::open(cluster_at(directory_.path()), command_.timeout, /*is_quiet=*/true);
     if (!client) return client.error();
-    if (auto serving = wait_until_serving(**client); !serving) return serving;
+    NodeWait wait{.timeout = command_.timeout, .uses_unit = uses_unit_};
+    if (is_new_ && is_master_) wait.check_contact = [this] { return check_reached_by_leader(); };
+    auto serving = wait.until_serving(**client);
+    has_failed_ = wait.has_failed;
+    if (!serving) return serving;
     const bool is_founder = command_.enrollment.create;
     const auto tokens =
         is_founder && is_new_ ? create_first_tokens(**client) : Result<Json>(Json::object());
     if (!tokens) return tokens.error();
     has_served_ = true;
-    if (settings_.runs_ingress) warn_of_denied_ingress(**client);
+    if (change_.configured.node.ingress) warn_of_denied_ingress(**client);
     if (!is_founder) warn_of_task_network(**client);
     const std::string kind = is_master_ ? "master" : "agent";
     if (command_.json) {
@@ -332,12 +273,13 @@ class MachineSetup {
   const bool is_master_;
   bool uses_unit_;
   MachineDirectory directory_;
-  MachineSettings settings_;
+  SettingsChange change_;
   IdentityInfo identity_;
   Endpoint endpoint_;
   bool is_new_ = false;  // This command has enrolled the machine.
   bool is_changed_ = false;
   bool has_served_ = false;
+  bool has_failed_ = false;
 };
 
 std::optional<IdentityKind> enrolled_kind(const std::string& directory) {
@@ -372,9 +314,8 @@ int cmd_join(SetupCommand command) {
 }
 
 void add_setup_options(CliCommand command, SetupCommand& options, const std::string& examples) {
-  add_machine_settings(command, options.parsed);
+  options.given.add_to(command);
   command.one_value_at_a_time();  // The token may follow a list.
-  command.note_words(options.given);
   add_machine_directory(command, options.directory);
   command
       .option("--host", options.enrollment.hosts,
@@ -388,7 +329,7 @@ void add_setup_options(CliCommand command, SetupCommand& options, const std::str
                  "\n"
                  "For root it installs and starts cluster-node.service; without systemd it runs "
                  "until SIGTERM.\n"
-                 "Repeat it, also without a token, to change options; the others stay.\n"
+                 "Repeat it, also without a token, or use `cluster node set` to change options.\n"
                  "`cluster leave` undoes it.");
 }
 

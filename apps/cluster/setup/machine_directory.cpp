@@ -5,7 +5,6 @@
 #include <unistd.h>
 #include <cerrno>
 #include <filesystem>
-#include <sstream>
 
 #include "cluster/credentials.hpp"
 #include "contexts.hpp"
@@ -23,6 +22,8 @@ namespace fs = std::filesystem;
 // These bytes of node.lock are locked with `fcntl`, which also tells who holds a lock.
 constexpr int changing_byte = 0;
 constexpr int running_byte = 1;
+
+constexpr const char* running_settings_file = "node.conf.running";
 
 struct flock byte_lock(short type, int byte) {
   return {.l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
@@ -66,7 +67,7 @@ Result<void> MachineDirectory::begin_change() {
   std::error_code failure;
   fs::create_directories(path_, failure);
   if (failure) return Error{Errc::permission, "cannot create " + path_ + ": " + failure.message()};
-  return lock(changing_byte, "another `cluster create`, `join` or `leave`");
+  return lock(changing_byte, "another `cluster create`, `join`, `node set` or `leave`");
 }
 
 void MachineDirectory::end_change() {
@@ -74,7 +75,13 @@ void MachineDirectory::end_change() {
   ::fcntl(lock_file_, F_SETLK, &range);
 }
 
-Result<void> MachineDirectory::mark_running() { return lock(running_byte, "another node"); }
+Result<void> MachineDirectory::mark_running(const NodeSettings& settings) {
+  if (auto locked = lock(running_byte, "another node"); !locked) return locked;
+  // The node must also start on a full disk.
+  if (!settings.save(path_, running_settings_file))
+    ::unlink((path_ + "/" + running_settings_file).c_str());
+  return {};
+}
 
 Result<void> MachineDirectory::lock(int byte, const std::string& holder) {
   const std::string file = path_ + "/node.lock";
@@ -88,27 +95,26 @@ Result<void> MachineDirectory::lock(int byte, const std::string& holder) {
 
 std::optional<Process> MachineDirectory::running_node() const {
   auto range = byte_lock(F_WRLCK, running_byte);
-  if (::fcntl(lock_file_, F_GETLK, &range) != 0 || range.l_type == F_UNLCK) return std::nullopt;
+  const int file =
+      lock_file_ >= 0 ? lock_file_ : ::open((path_ + "/node.lock").c_str(), O_RDONLY | O_CLOEXEC);
+  const bool is_locked = ::fcntl(file, F_GETLK, &range) == 0 && range.l_type != F_UNLCK;
+  if (file != lock_file_) ::close(file);
+  if (!is_locked) return std::nullopt;
   return Process{.pid = range.l_pid, .start_time = start_time_of(range.l_pid).value_or(0)};
 }
 
-Result<std::vector<std::string>> MachineDirectory::read_options() const {
-  std::vector<std::string> words;
-  if (!path_exists(options_path())) return words;
-  const auto text = read_text(options_path());
-  if (!text) return text.error();
-  std::istringstream lines(*text);
-  for (std::string line; std::getline(lines, line);) {
-    const std::string_view word = without_spaces(line);
-    if (!word.empty() && !word.starts_with('#')) words.emplace_back(word);
-  }
-  return words;
+Result<void> MachineDirectory::check_is_set_up() const {
+  if (path_exists(options_path())) return {};
+  if (errno == EACCES) return failure_of_system("cannot read " + options_path());
+  return Error{Errc::not_found,
+               "there is no node in " + path_ + "; run `cluster create` or `cluster join` first"};
 }
 
-Result<void> MachineDirectory::write_options(const std::vector<std::string>& words) const {
-  std::string text = "# Options of `cluster create` or `join`, one on each line: --NAME=VALUE\n";
-  for (const std::string& word : words) text += word + "\n";
-  return replace_file(options_path(), text);
+std::optional<NodeSettings> MachineDirectory::running_settings() const {
+  const auto text = read_text(path_ + "/" + running_settings_file);
+  if (!text || !running_node()) return std::nullopt;
+  const auto settings = NodeSettings::parse(*text);
+  return settings ? std::optional(*settings) : std::nullopt;
 }
 
 Result<void> MachineDirectory::remove() const {

@@ -1,12 +1,12 @@
 // The directory of a machine that `create` or `join` has set up. Beside the node's own files it has
-// node.conf, with one option on each line, and node.lock.
+// node.conf, with one option on each line, its copy node.conf.running, and node.lock.
 #pragma once
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "cli.hpp"
+#include "cluster/node_settings.hpp"
 #include "cluster/result.hpp"
 #include "process.hpp"
 
@@ -31,12 +31,13 @@ class MachineDirectory {
   // Creates the directory, and keeps other `create`, `join` and `leave` commands away.
   Result<void> begin_change();
   void end_change();
-  Result<void> mark_running();  // Until this object is destroyed.
-  // Returns the other process that runs the node. Requires `begin_change`.
+  Result<void> mark_running(const NodeSettings&);  // Until this object is destroyed.
+  // Returns the other process that runs the node.
   std::optional<Process> running_node() const;
 
-  Result<std::vector<std::string>> read_options() const;  // Empty if there is no file.
-  Result<void> write_options(const std::vector<std::string>& words) const;
+  Result<void> check_is_set_up() const;
+  // Returns the settings with which the running node has started, if it has noted them.
+  std::optional<NodeSettings> running_settings() const;
 
   // Deletes everything. After an interruption, node.conf still marks the rest.
   Result<void> remove() const;
