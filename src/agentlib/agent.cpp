@@ -168,10 +168,7 @@ std::function<void(const std::vector<AgentProblem>&)> AgentParts::network_observ
 ExecutorPort& AgentParts::executors(Agent& agent) { return *agent.impl_->driver; }
 TaskCommands& AgentParts::commands(Agent& agent) { return *agent.impl_->commands; }
 const AgentCore& AgentParts::core(const Agent& agent) { return agent.impl_->driver->core(); }
-void AgentParts::check(Agent& agent, const Caller& caller, Right right, const TaskKey& task,
-                       std::function<void(std::string refusal)> on_verdict) {
-  agent.impl_->gate->check(caller, right, task, std::move(on_verdict));
-}
+AccessGate& AgentParts::gate(Agent& agent) { return *agent.impl_->gate; }
 void AgentParts::report(Agent& agent, const Caller& caller, const TaskKey& task,
                         const std::vector<std::string>& words) {
   agent.impl_->gate->report({.right = Right::exec,

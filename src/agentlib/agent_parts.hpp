@@ -16,8 +16,9 @@
 namespace cluster {
 
 namespace agentlib {
+class AccessGate;
 class AgentCore;
-}
+}  // namespace agentlib
 
 // Everything is valid until the agent is destroyed.
 struct AgentParts {
@@ -36,11 +37,7 @@ struct AgentParts {
   // Has the tasks, and what the agent reports about itself. It changes with each input: do not keep
   // pointers into it.
   static const agentlib::AgentCore& core(const Agent&);
-  // Asks the leading master whether the caller may do this with a task, or with the whole agent if
-  // `task` is empty. `refusal` says why not; "": it may. The answer may come inside this call, and
-  // never comes if the agent is destroyed first.
-  static void check(Agent&, const Caller&, Right, const TaskKey& task,
-                    std::function<void(std::string refusal)> on_verdict);
+  static agentlib::AccessGate& gate(Agent&);
   // Audits that the caller was admitted to do this, with the right `exec`. `task` may be empty.
   static void report(Agent&, const Caller&, const TaskKey& task,
                      const std::vector<std::string>& words);

@@ -1,4 +1,5 @@
 #include "agentlib/core.hpp"
+#include "agentlib/address_attributes.hpp"
 
 #include <algorithm>
 #include <type_traits>
@@ -23,6 +24,7 @@ void AgentCore::on_link_open(const Timestamp& at, LinkId link, Effects& effects)
 void AgentCore::register_on(LinkId link, Effects& effects) {
   registered_with_ = all_problems();
   has_new_description_ = has_new_condition_ = false;
+  const auto attributes = with_advertised_host(options_.attributes, options_.endpoint.host);
   // These statuses too are sent only once they are durable.
   effects.then.push_back(Send{.link = link,
                               .message = wire::RegisterAgentRequest{
@@ -35,7 +37,7 @@ void AgentCore::register_on(LinkId link, Effects& effects) {
                                   .tasks = tasks_.known(),
                                   .problems = registered_with_,
                                   .features = options_.features,
-                                  .attributes = options_.attributes,
+                                  .attributes = attributes,
                                   .removes_volumes = true,
                                   .reserved = options_.reserved,
                                   .volumes = options_.volumes,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agentlib/container/plan.hpp"
+#include "agentlib/executor/executor_tokens.hpp"
 #include "agentlib/executor/variables.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/tasks.hpp"
@@ -82,11 +83,17 @@ std::string Tasks::fill_variables(const TaskKey& key, TaskSpec& spec) const {
   variables["id"] = agent_.value();
   variables["sandbox"] =
       spec.settings.image.empty() ? sandbox_directory(directory_, key) : sandbox_in_image;
-  // A network of its own need not lead to the agent's port.
-  if (const auto relay = variables.extract("http_relay");
-      relay && (!variables.contains("http") || spec.settings.network.mode != NetworkMode::host))
+  auto& environment = spec.command.environment;
+  // These two are removed first, because no task may refer to them.
+  if (const auto secret = variables.extract("token_secret")) {
+    environment[executor_token_variable] =
+        make_executor_token(key, std::to_string(counters_.launched) + "/" + secret.mapped());
+  }
+  if (const auto relay = variables.extract("http_relay")) {
     variables["http"] = relay.mapped();
-  return replace_variables(spec.command.environment, variables);
+    environment["CLUSTER_AGENT_SCHEME"] = "http";
+  }
+  return replace_variables(environment, variables);
 }
 
 void Tasks::end_tasks_of(const Timestamp& at, const Task& task, bool restarts, Effects& effects,

@@ -196,8 +196,7 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   }
   if (options.agent_gateway) {
     if (auto opened = options.agent_gateway->open(inner->host()); !opened) return opened;
-    const Endpoint http = options.agent_gateway->endpoint();
-    if (http.port != 0) with.attributes["http"] = to_string(http);
+    options.agent_gateway->announce(with);
   }
   if (auto ready = network ? network->before_agent(with) : Result<void>(); !ready) return ready;
   auto started = AgentParts::start(runtime, with, features.agent);

@@ -15,6 +15,7 @@
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
 #include "adapters/operator_api/task_facts.hpp"
+#include "agentlib/executor/executor_tokens.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "master/operator/requests/maintenance_rules.hpp"
@@ -87,6 +88,13 @@ void read_specs(std::string_view bytes) {
                 "an executor is recognised whatever its data is");
 }
 
+void read_executor_token(std::string_view text) {
+  const TaskKey named = agentlib::executor_in_token("cluster_executor." + std::string(text));
+  CLUSTER_CHECK(
+      agentlib::executor_in_token(agentlib::make_executor_token(named, "secret")) == named,
+      "a token names its executor");
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -96,6 +104,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   read_calls(input, mesos::Format::protobuf);
   read_specs(input);
   static_cast<void>(parse_maintenance_schedule(input));
+  read_executor_token(input);
   read_compressed(input);
   return 0;
 }

@@ -1,9 +1,11 @@
 """A framework of Mesos whose custom executors report what their agent lets them do. The file is their program, too."""
 import base64
+import contextlib
 import http.client
 import json
 import os
 import sys
+import time
 import uuid
 from pathlib import Path
 
@@ -34,9 +36,10 @@ def execute(other):
     subscribe = {"type": "SUBSCRIBE", "subscribe": {}}
     for event in events(call_agent(endpoint, framework, own, subscribe)):
         if event["type"] == "SHUTDOWN":
-            return
+            sys.exit()
         if event["type"] == "LAUNCH":
             seen = {"endpoint": endpoint, "framework": framework, "network": os.readlink("/proc/self/ns/net"),
+                    "token": os.environ.get("MESOS_EXECUTOR_AUTHENTICATION_TOKEN", "")[::-1],  # Lists show this report.
                     "as_other": call_agent(endpoint, framework, other, subscribe).status,
                     "other_paths": {call_agent(endpoint, framework, own, {}, path).status for path in OTHER_PATHS}}
             status = {"task_id": event["launch"]["task"]["task_id"], "state": "TASK_RUNNING", "source": "SOURCE_EXECUTOR",
@@ -44,10 +47,10 @@ def execute(other):
             call_agent(endpoint, framework, own, {"type": "UPDATE", "update": {"status": status}})
 
 
-def launch_two(test, connect, role, headers):
+def launch_two(test, connect, role, headers, **info):
     """Returns the reports of the executors "a" and "b", which run until the end of the test."""
     stream = post(connect(), "/api/v1/scheduler", {"type": "SUBSCRIBE", "subscribe": {"framework_info": {
-        "user": "", "name": "probe", "role": role}}}, headers)
+        "user": "", "name": "probe", "role": role, **info}}}, headers)
     test.addCleanup(stream.close)
     test.assertEqual(stream.status, 200, stream.status == 200 or stream.read())
     headers = headers | {"Mesos-Stream-Id": stream.getheader("Mesos-Stream-Id")}
@@ -76,11 +79,15 @@ def launch_two(test, connect, role, headers):
             if "uuid" in status:
                 call("ACKNOWLEDGE", acknowledge={key: status[key] for key in ("agent_id", "task_id", "uuid")})
             if status["state"] == "TASK_RUNNING":
-                reports[status["task_id"]["value"]] = json.loads(status["message"])
+                seen = json.loads(status["message"])
+                reports[status["task_id"]["value"]] = seen | {"token": seen["token"][::-1], "url": offer["url"]}
             if len(reports) == 2:
                 break
     return reports["in-a"], reports["in-b"]
 
 
 if __name__ == "__main__":
-    execute(sys.argv[1])
+    while True:
+        with contextlib.suppress(OSError, ValueError, http.client.HTTPException):  # The agent restarts.
+            execute(sys.argv[1])
+        time.sleep(0.1)  # poll

@@ -140,11 +140,11 @@ class HttpRightsTest(unittest.TestCase):
         cluster("rights", "grant", "reader", "output", check=True)
         token = cluster("tokens", "make", "reader", check=True).stdout.strip()
         agent = address_of(cluster, "agent-1")
-        until(lambda: self.status(agent, Request("", "GET", "/state"), "") == 403, 30,
+        until(lambda: self.status(agent, Request("", "GET", "/state"), "") == 401, 30,
               "the agent knows that there are permissions")
         for path in ("/state", "/flags", "/files/debug", "/slave(1)/containers"):
             for ending in MISLEADING_ENDINGS:
-                self.assertEqual(self.status(agent, Request("", "GET", path + ending), ""), 403,
+                self.assertEqual(self.status(agent, Request("", "GET", path + ending), ""), 401,
                                  path + ending)
         self.assertEqual(self.status(agent, Request("", "GET", "/files/debug"), token), 200)
         self.assertEqual(self.status(agent, Request("", "GET", "/state/files/read"), token), 403)

@@ -8,15 +8,15 @@
 #include "adapters/operator_api/agent/executor_api.hpp"
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/compressed_body.hpp"
+#include "agentlib/address_attributes.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/limits/machine.hpp"
-#include "node/gateway/agent_address.hpp"
 #include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {
 
-// Returns the right that a request needs for the whole agent.
+// Returns the right that a request needs. `AgentEndpoints` checks it again for each task.
 Right right_for(const HttpRequest& request) {
   using Call = mesos::agent::Call;
   const std::string_view endpoint = AgentEndpoints::endpoint_of(request.path);
@@ -43,9 +43,11 @@ class MesosAgentApi final : public AgentApi {
                      .directory = agentlib::AgentParts::directory(agent),
                      .started = context.host.wall_now()};
     if (facts.record.hostname.empty()) facts.record.hostname = agentlib::system_hostname();
-    if (context.http.port != 0) facts.record.attributes[http_attribute] = to_string(context.http);
     check_ = context.check;
-    executors_ = std::make_unique<ExecutorApi>(agent, facts.record);
+    sender_of_ = context.sender_of;
+    AgentRecord initial = facts.record;
+    initial.attributes = agentlib::with_advertised_host(initial.attributes, initial.endpoint.host);
+    executors_ = std::make_unique<ExecutorApi>(agent, initial, !context.options.launcher);
     if (context.http.port != 0) tools_ = std::make_unique<AgentEndpoints>(agent, std::move(facts));
   }
 
@@ -61,7 +63,9 @@ class MesosAgentApi final : public AgentApi {
   void handle(HttpRequest request, const std::shared_ptr<HttpReply>& reply) override {
     const std::string_view endpoint = AgentEndpoints::endpoint_of(request.path);
     const bool is_open = endpoint == "/health" || endpoint == "/version";
-    if (executors_->handle(request, reply) || (is_open && tools_->handle(request, reply))) return;
+    const Caller sender = sender_of_(request);
+    if (executors_->handle(sender, request, reply)) return;
+    if (is_open && tools_->handle(sender, request, reply)) return;
     ask(std::move(request), reply);
   }
 
@@ -90,13 +94,15 @@ class MesosAgentApi final : public AgentApi {
       if (auto refused = decompress_body(request)) return reply->respond(*std::move(refused));
       return ask(std::move(request), reply);  // The call may need another right.
     }
-    if (!tools_->handle(request, reply)) reply->respond(refusal(404, "No such endpoint"));
+    if (!tools_->handle(sender_of_(request), request, reply))
+      reply->respond(refusal(404, "No such endpoint"));
   }
 
   // They belong to the node thread. The server's thread uses them between `serve` and `leave`.
   std::unique_ptr<ExecutorApi> executors_;
   std::unique_ptr<AgentEndpoints> tools_;
   decltype(AgentApiContext::check) check_;
+  decltype(AgentApiContext::sender_of) sender_of_;
 };
 
 }  // namespace

@@ -143,8 +143,8 @@ std::string agent_pid(const AgentRecord& agent) {
   return "slave(1)@" + to_string(http_address(agent));
 }
 
-void write_url(const std::string& hostname, const Endpoint& http, mesos::URL& to) {
-  to.set_scheme("http");
+void write_url(const std::string& hostname, const Endpoint& http, bool is_https, mesos::URL& to) {
+  to.set_scheme(is_https ? "https" : "http");
   to.set_path("/slave(1)");
   mesos::Address& address = *to.mutable_address();
   address.set_hostname(hostname);

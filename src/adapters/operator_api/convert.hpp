@@ -62,7 +62,7 @@ std::optional<mesos::TaskStatus::Reason> reason_of(std::string_view reason);
 void write(const TaskStatus&, mesos::TaskStatus&);
 
 std::string agent_pid(const AgentRecord&);  // "slave(1)@10.0.0.7:5051"
-void write_url(const std::string& hostname, const Endpoint& http, mesos::URL&);
+void write_url(const std::string& hostname, const Endpoint& http, bool is_https, mesos::URL&);
 void write(const AgentRecord&, mesos::AgentInfo&);
 
 // Frameworks that did not subscribe through the gateway have no FrameworkInfo of their own, and get

@@ -83,7 +83,7 @@ void write(const wire::Offer& offer, const std::string& framework_id, const std:
   to.set_hostname(hostname);
   const Endpoint http = http_address(
       AgentRecord{.endpoint = {.host = hostname, .port = 0}, .attributes = offer.attributes});
-  write_url(hostname, http, *to.mutable_url());
+  write_url(hostname, http, serves_https(offer.attributes), *to.mutable_url());
   append(resources_of(offer, framework), *to.mutable_resources(),
          framework.refines_reservations ? ReservationForm::newer : ReservationForm::older,
          framework.is_multi_role ? role : "");

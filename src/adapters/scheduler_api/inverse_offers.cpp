@@ -50,7 +50,7 @@ InverseOffers::Event InverseOffers::make(const FrameworkId& framework,
     asked.id = make_stream_id();
     mesos::InverseOffer& offer = *event.mutable_inverse_offers()->add_inverse_offers();
     offer.mutable_id()->set_value(asked.id);
-    write_url(planned.hostname, planned.http, *offer.mutable_url());
+    write_url(planned.hostname, planned.http, planned.is_https, *offer.mutable_url());
     offer.mutable_framework_id()->set_value(mesos_id(framework));
     offer.mutable_agent_id()->set_value(mesos_id(agent));
     write(planned.window, *offer.mutable_unavailability());

@@ -19,7 +19,8 @@ MaintenancePlan plan_of(const ClusterState& state) {
     PlannedMaintenance& planned = plan[id];
     planned = {.window = *agent.maintenance,
                .hostname = reachable_hostname(agent),
-               .http = http_address(agent)};
+               .http = http_address(agent),
+               .is_https = serves_https(agent.attributes)};
     const auto* tasks = state.tasks_of(id);
     if (tasks == nullptr) continue;
     for (const auto& one : tasks->held) planned.frameworks.insert(whole_framework(one.framework));

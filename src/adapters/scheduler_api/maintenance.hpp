@@ -19,6 +19,7 @@ struct PlannedMaintenance {
   std::string hostname{};
   Endpoint http{};
   std::set<FrameworkId> frameworks{};  // They have tasks there; as `whole_framework`.
+  bool is_https = false;
 
   friend bool operator==(const PlannedMaintenance&, const PlannedMaintenance&) = default;
 };

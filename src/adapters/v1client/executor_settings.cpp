@@ -48,9 +48,12 @@ Result<ExecutorSettings> read_executor_settings(const Environment& variable) {
   auto endpoint = parse_endpoint(agent.substr(agent.find('@') + 1));
   if (!endpoint) return std::move(endpoint).error();
   settings.agent = *std::move(endpoint);
-  auto tls = read_tls_settings(variable);
-  if (!tls) return std::move(tls).error();
-  settings.tls = *std::move(tls);
+  // A framework may pass its own TLS settings on, but an executor's private endpoint has no TLS.
+  if (read("CLUSTER_AGENT_SCHEME", false) != "http") {
+    auto tls = read_tls_settings(variable);
+    if (!tls) return std::move(tls).error();
+    settings.tls = *std::move(tls);
+  }
 
   const std::pair<const char*, std::chrono::milliseconds*> durations[] = {
       {"MESOS_RECOVERY_TIMEOUT", &settings.recovery_timeout},

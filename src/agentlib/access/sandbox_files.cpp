@@ -26,10 +26,6 @@ namespace cluster::agentlib {
 
 namespace {
 
-Error no_such_file(const std::string& path) {
-  return {Errc::not_found, "no file " + path + " in a sandbox"};
-}
-
 std::string user_name(uid_t id) {
   std::array<char, 4096> room{};
   passwd entry{};
@@ -74,6 +70,10 @@ std::vector<std::string> directories_in(const std::string& path) {
 
 }  // namespace
 
+Error no_sandbox_file(const std::string& path) {
+  return {Errc::not_found, "no file " + path + " in a sandbox"};
+}
+
 std::string mode_text(std::uint32_t mode) {
   std::string text = S_ISDIR(mode) ? "d" : S_ISLNK(mode) ? "l" : "-";
   for (int bit = 8; bit >= 0; --bit) text += (mode >> bit & 1) != 0 ? "xwr"[bit % 3] : '-';
@@ -82,26 +82,33 @@ std::string mode_text(std::uint32_t mode) {
 
 Result<SandboxFiles::Place> SandboxFiles::place_of(const std::string& path) const {
   const std::string tasks = tasks_directory(agent_directory_) + "/";
-  if (!path.starts_with(tasks)) return no_such_file(path);
+  if (!path.starts_with(tasks)) return no_sandbox_file(path);
   auto plain = plain_path(std::string_view(path).substr(tasks.size()));
   if (!plain) return std::move(plain).error();
   // FRAMEWORK/TASK/sandbox/...
   const std::size_t task = std::min(plain->find('/'), plain->size());
   const std::size_t sandbox = std::min(plain->find('/', task + 1), plain->size());
   const std::size_t below = std::min(plain->find('/', sandbox + 1), plain->size());
-  if (sandbox == plain->size()) return no_such_file(path);
+  if (sandbox == plain->size()) return no_sandbox_file(path);
   const TaskKey key{FrameworkId(plain->substr(0, task)),
                     TaskId(plain->substr(task + 1, sandbox - task - 1))};
-  Place place{.sandbox = sandbox_directory(agent_directory_, key)};
-  if (!is_safe(key) || tasks + plain->substr(0, below) != place.sandbox) return no_such_file(path);
+  Place place{.sandbox = sandbox_directory(agent_directory_, key), .below = {}, .task = key};
+  if (!is_safe(key) || tasks + plain->substr(0, below) != place.sandbox)
+    return no_sandbox_file(path);
   if (below < plain->size()) place.below = plain->substr(below + 1);
   return place;
+}
+
+Result<TaskKey> SandboxFiles::task_of(const std::string& path) const {
+  const auto place = place_of(path);
+  if (!place) return place.error();
+  return place->task;
 }
 
 Result<OwnedFile> SandboxFiles::open(const Place& place, int flags) {
   const std::string path = place.sandbox + "/" + place.below;
   const OwnedFile root(::open(place.sandbox.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!root) return no_such_file(path);
+  if (!root) return no_sandbox_file(path);
   open_how how{};
   // A FIFO must not block.
   how.flags = static_cast<std::uint64_t>(flags | O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -111,7 +118,7 @@ Result<OwnedFile> SandboxFiles::open(const Place& place, int flags) {
     return static_cast<int>(::syscall(SYS_openat2, root.get(), below.c_str(), &how, sizeof how));
   }));
   if (file) return file;
-  if (errno == ENOENT || errno == ENOTDIR || errno == ENXIO) return no_such_file(path);
+  if (errno == ENOENT || errno == ENOTDIR || errno == ENXIO) return no_sandbox_file(path);
   return system_error("open " + path, errno);
 }
 

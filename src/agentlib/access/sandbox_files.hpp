@@ -35,6 +35,8 @@ struct SandboxFilePart {
   std::uint64_t size = 0;  // The size of the whole file.
 };
 
+Error no_sandbox_file(const std::string& path);
+
 class SandboxFiles {
  public:
   explicit SandboxFiles(std::string agent_directory)
@@ -46,11 +48,14 @@ class SandboxFiles {
                                std::size_t size_max) const;
   // Returns the tasks that have a sandbox, also those that have ended and are forgotten elsewhere.
   std::vector<TaskKey> tasks() const;
+  // Returns the task in whose sandbox the path is. It reads nothing, so it does not block.
+  Result<TaskKey> task_of(const std::string& path) const;
 
  private:
   struct Place {
     std::string sandbox;
     std::string below;  // The path in the sandbox; empty: the sandbox itself.
+    TaskKey task{};
   };
   Result<Place> place_of(const std::string& path) const;
   static Result<OwnedFile> open(const Place&, int flags);

@@ -62,7 +62,7 @@ class ExecutorPort {
   //   ${agent.sandbox}   the executor's sandbox, as the executor sees it
   //
   // The Mesos gateway sets ${agent.http}, HOST:PORT of its executor API, and ${agent.http_host}.
-  // Its `http_relay` replaces `http` where that is not set, or the executor has its own network.
+  // Its `http_relay` replaces `http`, and the executors' tokens derive from its `token_secret`.
   virtual void set_variable(const std::string& name, std::string value) = 0;
 };
 

@@ -1,4 +1,4 @@
-// How agents tell clients of HTTP where to find them: in two attributes.
+// How agents tell clients of HTTP where to find them: in attributes.
 #pragma once
 
 #include <map>
@@ -14,6 +14,12 @@ namespace cluster {
 inline constexpr const char* http_attribute = "http";
 // Returns where the agent serves HTTP. Port 0: nowhere, or it has not told yet.
 Endpoint http_address(const AgentRecord&);
+// The attribute that is "https" if those endpoints use TLS.
+inline constexpr const char* http_scheme_attribute = "http_scheme";
+inline bool serves_https(const std::map<std::string, std::string>& attributes) {
+  const auto told = attributes.find(http_scheme_attribute);
+  return told != attributes.end() && told->second == "https";
+}
 // The attribute with the name by which others reach the agent's machine, if that is not the agent's
 // hostname.
 inline constexpr const char* hostname_attribute = "hostname";
@@ -24,7 +30,7 @@ inline const std::string& reachable_hostname(const AgentRecord& agent) {
   return reachable_hostname(agent.hostname, agent.attributes);
 }
 inline bool is_address_attribute(std::string_view name) {
-  return name == http_attribute || name == hostname_attribute;
+  return name == http_attribute || name == http_scheme_attribute || name == hostname_attribute;
 }
 
 }  // namespace cluster

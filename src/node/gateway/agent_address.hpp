@@ -8,7 +8,9 @@ namespace cluster::gateway {
 using cluster::hostname_attribute;
 using cluster::http_address;
 using cluster::http_attribute;
+using cluster::http_scheme_attribute;
 using cluster::is_address_attribute;
 using cluster::reachable_hostname;
+using cluster::serves_https;
 
 }  // namespace cluster::gateway

@@ -1,12 +1,17 @@
 // The gateway of an agent: its metrics, and the API that it was given.
 //
 // Callers need rights, about which the agent asks the leading master.
+#include <memory>
+#include <optional>
 #include <utility>
 
-#include "agentlib/access_gate.hpp"
 #include "agentlib/agent_parts.hpp"
+#include "api/model/caller.hpp"
 #include "api/wire/member_messages.hpp"
 #include "cluster/gateway.hpp"
+#include "cluster/text.hpp"
+#include "node/gateway/agent_access.hpp"
+#include "node/gateway/agent_address.hpp"
 #include "node/gateway/authentication.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/gateway/http_api.hpp"
@@ -15,6 +20,7 @@
 #include "node/gateway/stream_guard.hpp"
 #include "node/gateway/web/metrics_page.hpp"
 #include "runtime/http/server.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -30,9 +36,14 @@ class HttpAgentGateway final : public AgentGateway {
     const Logger logger = host.logger().with_part("gateway");
     const auto tls = server_tls(options_, host);
     if (!tls) return tls.error();
+    runtime::run_on_node(host, [&] {
+      const auto certificates = host.transport().certificate_source();
+      is_enrolled_ = certificates && certificates->revokes_connections();
+    });
     auto server = http::HttpServer::start(
         {.listen = options_.listen,
          .tls = *tls,
+         .needs_certificate = options_.needs_certificate,
          .logger = host.logger(),
          .is_streamed =
              [this](const HttpRequest& head) { return api_ && api_->is_streamed(head); }},
@@ -51,23 +62,40 @@ class HttpAgentGateway final : public AgentGateway {
   }
 
   Endpoint endpoint() const override {
-    return server_ ? told_address(options_, server_->endpoint()) : Endpoint();
+    if (!server_) return {};
+    Endpoint told = told_address(options_, server_->endpoint());
+    // The cluster's CA certifies the agent's address, which may change.
+    if (is_enrolled_ && has_open_host(options_)) told.host = options_.listen.host;
+    return told;
   }
+
+  void announce(AgentOptions& agent) const override {
+    Endpoint told = endpoint();
+    if (told.port == 0) return;
+    const bool shares_host = is_enrolled_ && options_.advertise.host.empty() &&
+                             told.host == agent.listen.host && !is_loopback(told);
+    if (shares_host && !agent.advertise.host.empty()) told.host = agent.advertise.host;
+    agent.attributes[http_attribute] = to_string(told);
+    if (options_.tls) agent.attributes[http_scheme_attribute] = "https";
+  }
+
   Metrics metrics() const override { return server_ ? server_->metrics() : Metrics(); }
 
   void serve(Agent& agent, const AgentOptions& of_agent) override {
     agent_ = &agent;
     host_ = &agentlib::AgentParts::host(agent);
-    streams_.emplace(*host_);
+    access_.emplace(agent);
     if (api_) {
       api_->serve({.agent = agent,
                    .options = of_agent,
                    .host = *host_,
                    .http = endpoint(),
-                   .check = [this](Right right, HttpRequest request,
-                                   std::shared_ptr<HttpReply> reply, AgentApiContext::Then then) {
-                     check(right, std::move(request), std::move(reply), std::move(then));
-                   }});
+                   .sender_of = [this](const HttpRequest& request) { return sender_of(request); },
+                   .check =
+                       [this](Right right, HttpRequest request, std::shared_ptr<HttpReply> reply,
+                              AgentApiContext::Then then) {
+                         check(right, std::move(request), std::move(reply), std::move(then));
+                       }});
     }
     if (server_) server_->executor()->execute([this] { is_serving_ = true; });
   }
@@ -76,7 +104,7 @@ class HttpAgentGateway final : public AgentGateway {
     if (agent_ == nullptr) return;
     if (server_) run_on_server(*server_, [this] { is_serving_ = false; });
     lifeline_ = {};
-    streams_.reset();
+    access_.reset();
     if (api_) api_->leave();
     agent_ = nullptr;
   }
@@ -90,64 +118,46 @@ class HttpAgentGateway final : public AgentGateway {
     }
     if (!is_serving_) return reply->respond(refusal(503, "The agent is starting or stopping"));
     if (request.path == "/metrics") {
-      return check(Right::view, std::move(request), std::move(reply), nullptr);
+      return host_->post(lifeline_.guard([this, sender = sender_of(request), reply] {
+        access_->require(access_to(sender, Right::view), reply,
+                         [this](const auto& to) { serve_metrics(to); });
+      }));
     }
     if (api_) return api_->handle(std::move(request), reply);
     reply->respond(request.path == "/health" ? HttpResponse() : no_such_api(request));
   }
 
-  // Asks on the node thread, and serves the metrics there if `then` is empty.
+  Caller sender_of(const HttpRequest& request) const {
+    Caller sender = caller_of(request);
+    if (options_.tls && !options_.needs_certificate && sender.name.empty())
+      sender.name = anonymous_peer;
+    return sender;
+  }
+
   void check(Right right, HttpRequest request, std::shared_ptr<HttpReply> reply,
              AgentApiContext::Then then) {
-    host_->post(lifeline_.guard([this, right, request = std::move(request),
-                                 reply = std::move(reply), then = std::move(then)] {
-      agentlib::AgentParts::check(
-          *agent_, caller_of(request), right, {},
-          lifeline_.guard([this, right, request, reply, then](const std::string& why) {
-            if (!why.empty()) return reply->respond(refusal(403, why));
-            if (!then) return serve_metrics(reply);
-            server_->executor()->execute([this, admitted = guard_input(right, request),
-                                          to = guard_output(right, request, reply),
-                                          then]() mutable {
-              if (!is_serving_) return to->respond(refusal(503, "The agent is stopping"));
-              then(std::move(admitted), to);
-            });
-          }));
+    wire::AccessQuery query = access_to(sender_of(request), right);
+    query.job = wire::any_job;
+    auto on_admitted = [this, query, kept = std::make_shared<HttpRequest>(std::move(request)),
+                        next = std::move(then)](const std::shared_ptr<HttpReply>& to) {
+      guard_input(query, *kept);
+      server_->executor()->execute([this, kept, to, next] {
+        if (!is_serving_) return to->respond(refusal(503, "The agent is stopping"));
+        next(std::move(*kept), to);
+      });
+    };
+    host_->post(lifeline_.guard([this, query, on_admitted, to = std::move(reply)] {
+      access_->require(query, to, on_admitted);
     }));
   }
 
   // The remaining functions are for the node thread.
-  HttpRequest guard_input(Right right, HttpRequest request) {
-    if (!request.incoming) return request;
+  void guard_input(const wire::AccessQuery& query, HttpRequest& request) {
+    if (!request.incoming) return;
     const auto body = std::make_shared<RevocableBody>(request.incoming);
     request.incoming = body;
-    end_on_refusal(body, caller_of(request), right, [this, weak = std::weak_ptr(body)] {
+    access_->end_on_refusal(query, body, [this, weak = std::weak_ptr(body)] {
       if (auto open = weak.lock()) server_->executor()->execute([open] { open->revoke(); });
-    });
-    return request;
-  }
-
-  std::shared_ptr<HttpReply> guard_output(Right right, const HttpRequest& request,
-                                          std::shared_ptr<HttpReply> reply) {
-    auto add = lifeline_.guard(
-        [this, right, sender = caller_of(request)](const std::weak_ptr<HttpStream>& stream) {
-          end_on_refusal(stream, sender, right, [stream] {
-            if (const auto open = stream.lock()) open->abort();
-          });
-        });
-    return observe_stream(std::move(reply), [host = host_, add](const auto& stream) {
-      host->post([next = add, stream]() mutable { next(stream); });
-    });
-  }
-
-  // While no master answers, the stream stays open, so that a failover kills no shell.
-  void end_on_refusal(std::weak_ptr<void> stream, Caller sender, Right right,
-                      std::function<void()> end) {
-    auto on_verdict = lifeline_.guard([end = std::move(end)](const std::string& why) {
-      if (!why.empty() && !agentlib::AccessGate::is_undecided(why)) end();
-    });
-    streams_->add(std::move(stream), [this, sender = std::move(sender), right, on_verdict] {
-      agentlib::AgentParts::check(*agent_, sender, right, {}, on_verdict);
     });
   }
 
@@ -163,7 +173,8 @@ class HttpAgentGateway final : public AgentGateway {
   const std::unique_ptr<AgentApi> api_;  // None in a build without APIs.
   const OwnNames own_names_ = own_names(options_);
   std::unique_ptr<http::HttpServer> server_;
-  std::optional<StreamGuard> streams_;
+  std::optional<AgentAccess> access_;
+  bool is_enrolled_ = false;
   bool is_serving_ = false;  // Used on the server's thread.
   // The server's thread uses these while `is_serving_`, except for the agent itself.
   runtime::Host* host_ = nullptr;

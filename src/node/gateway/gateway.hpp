@@ -64,8 +64,11 @@ class AgentGateway {
   virtual ~AgentGateway() = default;
 
   virtual Result<void> open(runtime::Host&) = 0;
-  // The address for others. Port 0: it does not serve, because the port is taken.
+  // The address for others. Port 0: it does not serve, because the port is taken. A wildcard stands
+  // for the host that the agent advertises.
   virtual Endpoint endpoint() const = 0;
+  // Adds the attributes that tell this address to the options of the agent.
+  virtual void announce(AgentOptions&) const = 0;
   virtual Metrics metrics() const = 0;
   // Serves the agent until `leave` returns. Node thread only.
   virtual void serve(Agent&, const AgentOptions&) = 0;

@@ -59,9 +59,12 @@ struct AgentApiContext {
   Agent& agent;
   const AgentOptions& options;
   runtime::Host& host;
-  Endpoint http{};  // Where others reach the gateway. Port 0: nowhere, so it passes on no request.
-  // Calls `then` if the sender has this right for the whole agent, and refuses the request if not.
-  // Both functions are called on the server's thread.
+  Endpoint http{};  // See `AgentGateway::endpoint`. Port 0: it passes on no request.
+  // Returns the sender as the request shows it, unverified.
+  std::function<Caller(const HttpRequest&)> sender_of;
+  // Calls `then` if the sender has this right for anything, and refuses the request if not. The API
+  // must still check each object (agent_access.hpp). These functions are called on the server's
+  // thread.
   std::function<void(Right, HttpRequest, std::shared_ptr<HttpReply>, Then then)> check;
 };
 

@@ -39,3 +39,17 @@ TEST_CASE("an executor reads its settings from the agent's environment", "[v1cli
   CHECK_THAT(read({{"MESOS_EXECUTOR_ID", "e"}}).error().context,
              Catch::Contains("MESOS_FRAMEWORK_ID") && !Catch::Contains("MESOS_EXECUTOR_ID"));
 }
+
+TEST_CASE("an executor uses no TLS at its private endpoint", "[v1client][executor]") {
+  const auto settings = read({{"MESOS_FRAMEWORK_ID", "f"},
+                              {"MESOS_EXECUTOR_ID", "e"},
+                              {"MESOS_SLAVE_ID", "a"},
+                              {"MESOS_AGENT_ENDPOINT", "127.0.0.12:5051"},
+                              {"MESOS_EXECUTOR_AUTHENTICATION_TOKEN", "secret"},
+                              {"CLUSTER_AGENT_SCHEME", "http"},
+                              {"LIBPROCESS_SSL_ENABLED", "true"}});
+
+  REQUIRE(settings.has_value());
+  CHECK_FALSE(settings->tls.has_value());
+  CHECK(settings->token == "secret");
+}

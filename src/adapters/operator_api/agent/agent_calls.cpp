@@ -4,12 +4,8 @@
 #include <utility>
 
 #include "adapters/operator_api/agent/agent_endpoints.hpp"
-#include "adapters/operator_api/agent/agent_index.hpp"
-#include "adapters/operator_api/agent/container_input.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_facts.hpp"
-#include "agentlib/agent_parts.hpp"
-#include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -65,7 +61,6 @@ bool answer_about_agent(const AgentCall& call, const AgentFacts& agent, AgentRes
 
 bool is_about_tasks(const AgentCall& call) {
   switch (call.type()) {
-    case AgentCall::GET_METRICS:
     case AgentCall::GET_STATE:
     case AgentCall::GET_CONTAINERS:
     case AgentCall::GET_FRAMEWORKS:
@@ -92,25 +87,11 @@ void fill_from(const AgentView& view, const AgentCall& call, AgentResponse& resp
   }
 }
 
-// Reports the calls that run or signal a command to the audit trail.
-void audit_call(Agent& agent, const Caller& sender, const AgentCall& call) {
-  if (call.type() == AgentCall::LAUNCH_NESTED_CONTAINER_SESSION) {
-    const auto& launch = call.launch_nested_container_session();
-    std::vector<std::string> words{launch.command().value()};
-    words.insert(words.end(), launch.command().arguments().begin(),
-                 launch.command().arguments().end());
-    agentlib::AgentParts::report(agent, sender,
-                                 task_of_container(launch.container_id().parent().value()), words);
-  } else if (call.type() == AgentCall::KILL_CONTAINER) {
-    agentlib::AgentParts::report(
-        agent, sender, {}, {"signal", "container", call.kill_container().container_id().value()});
-  }
-}
-
 }  // namespace
 
-void AgentEndpoints::handle_api(const HttpRequest& request, const Reply& reply) {
-  if (request.incoming) return handle_input(request, reply);
+void AgentEndpoints::handle_api(const Caller& sender, const HttpRequest& request,
+                                const Reply& reply) {
+  if (request.incoming) return handle_input(sender, request, reply);
   const auto call = std::make_shared<AgentCall>();
   if (auto refused = read_call(request, *call)) return reply->respond(*std::move(refused));
   const std::string problem = problem_of_parts(*call, {"GET_CONTAINERS", "PRUNE_IMAGES"});
@@ -121,83 +102,38 @@ void AgentEndpoints::handle_api(const HttpRequest& request, const Reply& reply) 
                          call->type() == AgentCall::ATTACH_CONTAINER_OUTPUT;
   const std::optional<AnswerFormat> format = answer_format(request, is_stream);
   if (!format) return reply->respond(not_acceptable());
-  host_.post(lifeline_.guard([this, call, format = *format, reply, sender = caller_of(request)] {
-    audit_call(agent_, sender, *call);
-    answer(*call, format, reply);
-  }));
+  host_.post(lifeline_.guard(
+      [this, call, format = *format, reply, sender] { answer(sender, *call, format, reply); }));
 }
 
-void AgentEndpoints::handle_input(const HttpRequest& request, const Reply& reply) {
-  mesos::Format format{};
-  if (auto refused = read_record_format(request, format))
-    return reply->respond(*std::move(refused));
-  auto write = lifeline_.guard(
-      [this, sender = caller_of(request), is_audited = std::make_shared<bool>(false)](
-          const std::string& container, std::vector<AgentCall> calls,
-          ContainerInput::OnWritten on_written) {
-        if (!std::exchange(*is_audited, true))
-          agentlib::AgentParts::report(agent_, sender, {},
-                                       {"attach", "input", "to", "container", container});
-        sessions_.write_input(container, std::move(calls), std::move(on_written));
-      });
-  std::make_shared<ContainerInput>(
-      request.incoming, format, reply,
-      [&host = host_, write](const std::string& container, std::vector<AgentCall> calls,
-                             ContainerInput::OnWritten on_written) {
-        host.post([write, container, calls = std::move(calls),
-                   on_written = std::move(on_written)]() mutable {
-          write(container, std::move(calls), std::move(on_written));
-        });
-      })
-      ->read();
-}
-
-bool AgentEndpoints::answer_container_call(const AgentCall& call, const AnswerFormat& format,
-                                           const Reply& reply) {
-  switch (call.type()) {
-    case AgentCall::LAUNCH_NESTED_CONTAINER_SESSION:
-      sessions_.launch(call.launch_nested_container_session(), format, reply);
-      return true;
-    case AgentCall::ATTACH_CONTAINER_OUTPUT:
-      sessions_.attach_output(call.attach_container_output().container_id(), format, reply);
-      return true;
-    case AgentCall::WAIT_CONTAINER:
-      sessions_.wait(call.wait_container().container_id(), format.format, reply);
-      return true;
-    case AgentCall::KILL_CONTAINER:
-      sessions_.kill(call.kill_container().container_id(), call.kill_container().signal(), reply);
-      return true;
-    case AgentCall::REMOVE_CONTAINER:
-      sessions_.remove(call.remove_container().container_id(), reply);
-      return true;
-    default: return false;
-  }
-}
-
-void AgentEndpoints::answer(const AgentCall& call, const AnswerFormat& how, const Reply& reply) {
+void AgentEndpoints::answer(const Caller& sender, const AgentCall& call, const AnswerFormat& how,
+                            const Reply& reply) {
   const mesos::Format format = how.format;
   AgentResponse response;
-  if (answer_about_agent(call, facts_, response)) return send_response(response, format, *reply);
+  if (answer_about_agent(call, facts(), response)) return send_response(response, format, *reply);
   if (call.type() == AgentCall::LIST_FILES || call.type() == AgentCall::READ_FILE) {
-    return answer_file_call(call, format, reply);
+    const std::string& path =
+        call.type() == AgentCall::LIST_FILES ? call.list_files().path() : call.read_file().path();
+    return require_file(sender, path, reply, [this, call, format](const Reply& to) {
+      answer_file_call(call, format, to);
+    });
   }
-  if (answer_container_call(call, how, reply)) return;
+  if (call.type() == AgentCall::GET_METRICS) {
+    return read_metrics(sender, reply, [format, reply](const NamedValues& values) {
+      AgentResponse answer;
+      answer.set_type(AgentResponse::GET_METRICS);
+      write(values, *answer.mutable_get_metrics()->mutable_metrics());
+      send_response(answer, format, *reply);
+    });
+  }
+  if (admit_container_call(sender, call, how, reply)) return;
   if (!is_about_tasks(call)) {
     return reply->respond(refusal(501, AgentCall::Type_Name(call.type()) + " is not supported"));
   }
-  Metrics own;
-  if (call.type() == AgentCall::GET_METRICS) own = metrics();
-  read(call.type() == AgentCall::GET_CONTAINERS,
-       [call, format, reply, own = std::move(own), now = host_.wall_now(),
-        is_registered = agent_.is_registered()](const AgentView& view) {
+  read(sender, call.type() == AgentCall::GET_CONTAINERS, reply,
+       [call, format, reply](const AgentView& view) {
          AgentResponse answer;
-         if (call.type() == AgentCall::GET_METRICS) {
-           answer.set_type(AgentResponse::GET_METRICS);
-           write(agent_metrics(view, is_registered, own, now),
-                 *answer.mutable_get_metrics()->mutable_metrics());
-         } else {
-           fill_from(view, call, answer);
-         }
+         fill_from(view, call, answer);
          send_response(answer, format, *reply);
        });
 }

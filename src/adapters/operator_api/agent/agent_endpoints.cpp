@@ -4,11 +4,13 @@
 #include <array>
 #include <charconv>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "adapters/operator_api/master/master_facts.hpp"
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
+#include "agentlib/address_attributes.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/core.hpp"
 #include "base/text/json_writer.hpp"
@@ -69,6 +71,7 @@ AgentEndpoints::AgentEndpoints(Agent& agent, AgentFacts facts)
       host_(agentlib::AgentParts::host(agent)),
       facts_(std::move(facts)),
       files_(facts_.directory),
+      access_(agent),
       downloads_(host_, files_),
       sessions_(agent, host_) {}
 
@@ -80,37 +83,48 @@ std::string_view AgentEndpoints::endpoint_of(std::string_view path) {
   return find_endpoint(path, agent_process, agent_endpoints);
 }
 
-bool AgentEndpoints::handle(HttpRequest& request, const std::shared_ptr<HttpReply>& reply) {
+bool AgentEndpoints::handle(const Caller& sender, HttpRequest& request,
+                            const std::shared_ptr<HttpReply>& reply) {
   const std::string_view endpoint = endpoint_of(request.path);
   if (endpoint.empty()) return false;
   if (endpoint == agent_api) {
-    handle_api(request, reply);
+    handle_api(sender, request, reply);
     return true;
   }
-  if (endpoint.starts_with("/files/")) {
-    handle_files(endpoint, request, reply);
-    return true;
-  }
-  host_.post(lifeline_.guard([this, endpoint, request = std::move(request), reply] {
-    serve_page(endpoint, request, reply);
+  host_.post(lifeline_.guard([this, sender, endpoint, request = std::move(request), reply] {
+    if (endpoint.starts_with("/files/")) return serve_files(sender, endpoint, request, reply);
+    serve_page(sender, endpoint, request, reply);
   }));
   return true;
 }
 
-void AgentEndpoints::handle_files(std::string_view endpoint, const HttpRequest& request,
-                                  const Reply& reply) {
+void AgentEndpoints::serve_files(const Caller& sender, std::string_view endpoint,
+                                 const HttpRequest& request, const Reply& reply) {
   if (endpoint == "/files/debug") return reply->respond(page_response(request, "{}"));
   const auto path = request.parameters.find("path");
   if (path == request.parameters.end() || path->second.empty()) {
     return reply->respond(refusal(400, "Expecting 'path=value' in query."));
   }
-  if (endpoint == "/files/download") {
-    return host_.post(
-        lifeline_.guard([this, file = path->second, reply] { downloads_.start(file, reply); }));
-  }
+  require_file(sender, path->second, reply,
+               [this, endpoint, file = path->second, request](const Reply& to) {
+                 serve_file(endpoint, file, request, to);
+               });
+}
+
+void AgentEndpoints::require_file(const Caller& sender, const std::string& path, const Reply& reply,
+                                  AgentAccess::OnAdmitted on_admitted) {
+  const auto task = files_.task_of(path);
+  if (!task) return reply->respond(file_refusal(task.error()));
+  access_.require_task(access_to(sender, Right::output, *task),
+                       agentlib::no_sandbox_file(path).context, reply, std::move(on_admitted));
+}
+
+void AgentEndpoints::serve_file(std::string_view endpoint, const std::string& path,
+                                const HttpRequest& request, const Reply& reply) {
+  if (endpoint == "/files/download") return downloads_.start(path, reply);
   if (endpoint == "/files/browse") {
-    return host_.post_disk([files = files_, file = path->second, request, reply] {
-      const auto found = files.list(file);
+    return host_.post_disk([files = files_, path, request, reply] {
+      const auto found = files.list(path);
       reply->respond(found ? page_response(request, files_page(*found))
                            : file_refusal(found.error()));
     });
@@ -121,9 +135,9 @@ void AgentEndpoints::handle_files(std::string_view endpoint, const HttpRequest& 
   if (!length) return reply->respond(refusal(400, "Failed to parse length: it must be -1 or more"));
   const std::size_t size =
       *length < 0 ? read_size_max : std::min(static_cast<std::size_t>(*length), read_size_max);
-  host_.post_disk([files = files_, file = path->second, offset = *offset, size, request, reply] {
+  host_.post_disk([files = files_, path, offset = *offset, size, request, reply] {
     const bool wants_size = offset < 0;
-    const auto part = files.read(file, wants_size ? 0 : static_cast<std::uint64_t>(offset),
+    const auto part = files.read(path, wants_size ? 0 : static_cast<std::uint64_t>(offset),
                                  wants_size ? 0 : size);
     if (!part) return reply->respond(file_refusal(part.error()));
     reply->respond(page_response(request, wants_size ? file_part_page({}, part->size)
@@ -138,15 +152,56 @@ Metrics AgentEndpoints::metrics() const {
   return all;
 }
 
-void AgentEndpoints::read(bool with_usage, Use use) {
-  std::vector<agentlib::TaskRow> rows = rows_of(agentlib::AgentParts::core(agent_).tasks());
-  auto go_on = [&host = host_, files = files_, agent = facts_, rows = std::move(rows),
+AgentFacts AgentEndpoints::facts() const {
+  AgentFacts present = facts_;
+  AgentRecord& record = present.record;
+  record.endpoint = agent_.endpoint();
+  record.attributes = agentlib::with_advertised_host(record.attributes, record.endpoint.host);
+  return present;
+}
+
+void AgentEndpoints::read(const Caller& sender, bool with_usage, const Reply& reply, Use use) {
+  auto select = lifeline_.guard([this, sender, with_usage, reply,
+                                 then = std::move(use)](const std::vector<TaskKey>& sandboxes) {
+    std::vector<agentlib::TaskRow> all = rows_of(agentlib::AgentParts::core(agent_).tasks());
+    std::set<TaskKey> tasks(sandboxes.begin(), sandboxes.end());
+    for (const agentlib::TaskRow& row : all) tasks.insert(row.key);
+    auto on_visible = [this, with_usage, then, rows = std::move(all),
+                       kept = sandboxes](const std::set<TaskKey>& visible) mutable {
+      std::erase_if(rows, [&](const agentlib::TaskRow& row) { return !visible.contains(row.key); });
+      std::erase_if(kept, [&](const TaskKey& key) { return !visible.contains(key); });
+      make_view(std::move(rows), std::move(kept), with_usage, then);
+    };
+    access_.select_visible(sender, std::move(tasks), reply, std::move(on_visible));
+  });
+  host_.post_disk([&host = host_, files = files_, select] {
+    host.post([next = select, sandboxes = files.tasks()]() mutable { next(sandboxes); });
+  });
+}
+
+// Metrics describe all tasks, so they need the permission for the whole cluster.
+void AgentEndpoints::read_metrics(const Caller& sender, const Reply& reply,
+                                  std::function<void(const NamedValues&)> use) {
+  access_.require(
+      access_to(sender, Right::view), reply, [this, then = std::move(use)](const Reply&) {
+        make_view(
+            rows_of(agentlib::AgentParts::core(agent_).tasks()), {}, false,
+            [then, own = metrics(), now = host_.wall_now(), is_registered = agent_.is_registered()](
+                const AgentView& view) { then(agent_metrics(view, is_registered, own, now)); });
+      });
+}
+
+// Responses show only the usage of the tasks in `rows`.
+void AgentEndpoints::make_view(std::vector<agentlib::TaskRow> rows, std::vector<TaskKey> sandboxes,
+                               bool with_usage, Use use) {
+  auto go_on = [&host = host_, sandboxes = std::move(sandboxes), agent = facts(),
+                rows = std::move(rows),
                 use = std::move(use)](std::vector<TaskUsage> usage) mutable {
-    host.post_disk([files = std::move(files), agent = std::move(agent), rows = std::move(rows),
-                    use = std::move(use), usage = std::move(usage)]() mutable {
-      use(AgentView{.agent = agent,
-                    .frameworks = index_tasks(rows, files.tasks()),
-                    .usage = std::move(usage)});
+    host.post_disk([sandboxes = std::move(sandboxes), agent = std::move(agent),
+                    rows = std::move(rows), use = std::move(use),
+                    usage = std::move(usage)]() mutable {
+      use(AgentView{
+          .agent = agent, .frameworks = index_tasks(rows, sandboxes), .usage = std::move(usage)});
     });
   };
   if (!with_usage) return go_on({});
@@ -155,27 +210,26 @@ void AgentEndpoints::read(bool with_usage, Use use) {
   });
 }
 
-void AgentEndpoints::serve_page(std::string_view endpoint, const HttpRequest& request,
-                                const Reply& reply) {
+void AgentEndpoints::serve_page(const Caller& sender, std::string_view endpoint,
+                                const HttpRequest& request, const Reply& reply) {
   if (endpoint == "/health") return reply->respond({});
   if (endpoint == "/version") return reply->respond(page_response(request, version_page()));
   if (endpoint == "/flags") return reply->respond(page_response(request, flags_page(facts_.flags)));
   if (endpoint == "/metrics/snapshot") {
-    return read(false, [request, reply, own = metrics(), now = host_.wall_now(),
-                        is_registered = agent_.is_registered()](const AgentView& view) {
-      const NamedValues values = agent_metrics(view, is_registered, own, now);
+    return read_metrics(sender, reply, [request, reply](const NamedValues& values) {
       reply->respond(page_response(request, metrics_page(values)));
     });
   }
   if (endpoint == "/state") {
-    return read(false, [request, reply](const AgentView& view) {
+    return read(sender, false, reply, [request, reply](const AgentView& view) {
       reply->respond(page_response(request, agent_state_page(view)));
     });
   }
-  read(true, [is_containers = endpoint == "/containers", request, reply](const AgentView& view) {
-    reply->respond(
-        page_response(request, is_containers ? containers_page(view) : statistics_page(view)));
-  });
+  read(sender, true, reply,
+       [is_containers = endpoint == "/containers", request, reply](const AgentView& view) {
+         reply->respond(
+             page_response(request, is_containers ? containers_page(view) : statistics_page(view)));
+       });
 }
 
 }  // namespace cluster::gateway

@@ -58,6 +58,10 @@ void answer_waiting(mesos::Format format, HttpReply& reply, const wire::ExecOutp
 
 }  // namespace
 
+std::string missing_container(const std::string& id) {
+  return "Container " + id + " cannot be found";
+}
+
 ContainerSessions::ContainerSessions(Agent& agent, runtime::Host& host)
     : agent_(agent), host_(host), alarm_(host.make_alarm([this] {
         for (auto& [stream, go_on] : std::exchange(slow_, {})) after_sending(stream, go_on);
@@ -104,7 +108,7 @@ void ContainerSessions::launch(const AgentCall::LaunchNestedContainerSession& ca
     start.kind = wire::ExecKind::terminal;
     start.size = size_of(call.container().tty_info());
   }
-  sessions_[id] = {.command = start.session, .format = format.format};
+  sessions_[id] = {.command = start.session, .task = task, .format = format.format};
   ask(std::move(start), [this, id, format, reply](const wire::AdminBody& answer) {
     if (const auto* failure = answer.get_if<wire::Failure>()) {
       sessions_.erase(id);
@@ -173,14 +177,14 @@ ContainerSessions::Session* ContainerSessions::find(const mesos::ContainerID& id
                                                     const Reply& reply) {
   const auto found = sessions_.find(id.value());
   if (found != sessions_.end()) return &found->second;
-  reply->respond(refusal(404, "Container " + id.value() + " cannot be found"));
+  reply->respond(refusal(404, missing_container(id.value())));
   return nullptr;
 }
 
 void ContainerSessions::write_input(const std::string& id, std::vector<AgentCall> calls,
                                     ContainerInput::OnWritten on_written) {
   if (!sessions_.contains(id)) {
-    return on_written(refusal(404, "Container " + id + " cannot be found"));
+    return on_written(refusal(404, missing_container(id)));
   }
   write_next(id, std::move(calls), 0, std::move(on_written));
 }
@@ -238,6 +242,11 @@ void ContainerSessions::remove(const mesos::ContainerID& id, const Reply& reply)
   if (!session->result) return reply->respond(refusal(500, "Container " + id.value() + " runs"));
   sessions_.erase(id.value());
   reply->respond({});
+}
+
+TaskKey ContainerSessions::task_of(const std::string& id) const {
+  const auto found = sessions_.find(id);
+  return found == sessions_.end() ? TaskKey() : found->second.task;
 }
 
 void ContainerSessions::attach_output(const mesos::ContainerID& id, const AnswerFormat& format,

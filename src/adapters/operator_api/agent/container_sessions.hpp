@@ -24,6 +24,8 @@
 
 namespace cluster::gateway {
 
+std::string missing_container(const std::string& id);  // Returns the text for status 404.
+
 class ContainerSessions {
  public:
   using Call = mesos::agent::Call;
@@ -44,6 +46,7 @@ class ContainerSessions {
   void wait(const mesos::ContainerID&, mesos::Format, const Reply&);
   void kill(const mesos::ContainerID&, int signal, const Reply&);
   void remove(const mesos::ContainerID&, const Reply&);
+  TaskKey task_of(const std::string& id) const;  // Empty: there is no such session.
 
  private:
   struct Waiting {
@@ -52,6 +55,7 @@ class ContainerSessions {
   };
   struct Session {
     std::uint64_t command = 0;  // Its number in the messages of the agent.
+    TaskKey task{};
     mesos::Format format{};
     std::shared_ptr<HttpStream> stream{};
     std::uint64_t output = 0;  // Counts the received bytes.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "adapters/operator_api/agent/executor_messages.hpp"
@@ -12,10 +13,11 @@
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/core.hpp"
 #include "agentlib/executor/relay_files.hpp"
-#include "agentlib/executor/relayed_executors.hpp"
-#include "api/wire/spec_codec.hpp"
+#include "api/model/caller.hpp"
+#include "base/text/hex.hpp"
 #include "cluster/text.hpp"
 #include "node/gateway/agent_address.hpp"
+#include "node/gateway/authentication.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -35,6 +37,11 @@ int status_of_call(Errc code) {
     case Errc::unreachable: return 503;
     default: return 400;
   }
+}
+
+bool is_executor_call(const HttpRequest& request) {
+  static constexpr std::array endpoints = {executor_endpoint};
+  return !find_endpoint(request.path, "/slave(1)", endpoints).empty();
 }
 
 }  // namespace
@@ -86,16 +93,20 @@ class ExecutorApi::Connection final : public agentlib::ExecutorLink {
   Time heartbeat_at_ = time_never;
 };
 
-ExecutorApi::ExecutorApi(Agent& agent, const AgentRecord& record)
+ExecutorApi::ExecutorApi(Agent& agent, const AgentRecord& record, bool has_relays)
     : agent_(agent),
       port_(agentlib::AgentParts::executors(agent)),
       host_(agentlib::AgentParts::host(agent)),
+      credentials_(agent),
       alarm_(host_.make_alarm([this] { beat(); })) {
   write(record, agent_info_);
   const Endpoint http = http_address(record);
   if (http.port != 0) port_.set_variable("http", to_string(http));
   port_.set_variable("http_host", http.host);
-  serve_relays();
+  std::string secret;
+  for (int i = 0; i < 4; ++i) secret += hex_of(host_.random_seed());
+  port_.set_variable("token_secret", std::move(secret));
+  if (has_relays) serve_relays();
 }
 
 void ExecutorApi::serve_relays() {
@@ -104,8 +115,9 @@ void ExecutorApi::serve_relays() {
        .limits = {.body_size_max = relayed_call_size_max},
        .logger = host_.logger()},
       [this](HttpRequest request, const Reply& reply) {
-        if (!handle_from(request.address, request, reply))
-          reply->respond(refusal(404, "This address serves only /api/v1/executor"));
+        if (is_executor_call(request))
+          return make_parser({.relay = request.address}, reply)(request);
+        reply->respond(refusal(404, "This address serves only /api/v1/executor"));
       });
   if (!server) {
     return host_.logger().with_part("gateway").warning("no relays for Mesos' executors", "why",
@@ -119,53 +131,50 @@ ExecutorApi::~ExecutorApi() {
   for (const auto& [id, connection] : connections_) port_.unsubscribe(*connection);
 }
 
-bool ExecutorApi::handle(HttpRequest& request, const Reply& reply) {
-  return handle_from(std::nullopt, request, reply);
-}
-
-bool ExecutorApi::handle_from(const Relay& relay, HttpRequest& request, const Reply& reply) {
-  static constexpr std::array endpoints = {executor_endpoint};
-  if (find_endpoint(request.path, "/slave(1)", endpoints).empty()) return false;
-  const auto call = std::make_shared<ExecutorCall>();
-  auto refused = decompress_body(request);
-  if (!refused) refused = read_call(request, *call);
-  if (refused) {
-    reply->respond(*std::move(refused));
+bool ExecutorApi::handle(const Caller& sender, HttpRequest& request, const Reply& reply) {
+  if (!is_executor_call(request)) return false;
+  const ExecutorSender shown{.token = sender.token, .is_anonymous = sender.name == anonymous_peer};
+  auto parse = make_parser(shown, reply);
+  const bool is_nobody = shown.is_anonymous && shown.token.empty();
+  if (!is_nobody && request.body.size() <= strangers_body_max && !is_compressed(request)) {
+    parse(request);
     return true;
   }
-  if (const std::string problem = problem_of_parts(*call); !problem.empty()) {
-    reply->respond(refusal(400, "Failed to validate Executor::Call: " + problem));
-    return true;
-  }
-  const bool is_stream = call->type() == ExecutorCall::SUBSCRIBE;
-  const auto format = is_stream ? answer_format(request, true) : AnswerFormat();
-  if (!format) {
-    reply->respond(not_acceptable());
-    return true;
-  }
-  host_.post(lifeline_.guard(
-      [this, relay, call, format = *format, reply] { answer(relay, *call, format, reply); }));
+  const auto kept = std::make_shared<HttpRequest>(std::move(request));
+  host_.post(lifeline_.guard([this, shown, parse, kept, reply] {
+    if (auto refused = credentials_.refuse_stranger(shown))
+      return reply->respond(*std::move(refused));
+    host_.post_background([parse, kept] { parse(*kept); });
+  }));
   return true;
 }
 
-bool ExecutorApi::may_speak_for(const Relay& relay, const TaskKey& executor) const {
-  if (relay) return relay->starts_with(agentlib::relay_name(executor));
-  const agentlib::TaskRow* row = agentlib::AgentParts::core(agent_).tasks().find(executor);
-  if (row == nullptr) return true;
-  const auto spec = wire::decode_task_spec(row->spec.view());
-  return spec && !agentlib::has_executor_relay(*spec);
+std::function<void(HttpRequest&)> ExecutorApi::make_parser(const ExecutorSender& sender,
+                                                           const Reply& reply) {
+  auto on_call =
+      lifeline_.guard([this, sender, reply](const ExecutorCall& call, const AnswerFormat& format) {
+        answer(sender, call, format, reply);
+      });
+  return [&host = host_, on_call, reply](HttpRequest& request) {
+    const auto call = std::make_shared<ExecutorCall>();
+    auto refused = decompress_body(request);
+    if (!refused) refused = read_call(request, *call);
+    if (refused) return reply->respond(*std::move(refused));
+    if (const std::string problem = problem_of_parts(*call); !problem.empty())
+      return reply->respond(refusal(400, "Failed to validate Executor::Call: " + problem));
+    const bool is_stream = call->type() == ExecutorCall::SUBSCRIBE;
+    const auto format = is_stream ? answer_format(request, true) : AnswerFormat();
+    if (!format) return reply->respond(not_acceptable());
+    host.post([next = on_call, call, how = *format]() mutable { next(*call, how); });
+  };
 }
 
-void ExecutorApi::answer(const Relay& relay, const ExecutorCall& call, const AnswerFormat& format,
-                         const Reply& reply) {
+void ExecutorApi::answer(const ExecutorSender& sender, const ExecutorCall& call,
+                         const AnswerFormat& format, const Reply& reply) {
   if (call.type() == ExecutorCall::HEARTBEAT) return reply->respond({.status = 202});
   const TaskKey executor = find_executor(call);
-  if (!may_speak_for(relay, executor)) {
-    return reply->respond(
-        refusal(403, "This address is not the MESOS_AGENT_ENDPOINT of executor '" +
-                         call.executor_id().value() + "' of framework '" +
-                         call.framework_id().value() + "'"));
-  }
+  if (auto refused = credentials_.refuse(sender, executor))
+    return reply->respond(*std::move(refused));
   if (executor.task.empty()) {
     return reply->respond(refusal(400, "Executor '" + call.executor_id().value() +
                                            "' of framework '" + call.framework_id().value() +
