@@ -35,7 +35,7 @@ struct Enrollment {
   // Masters only: where the others reach this one. A node's default is its `listen`. If the host is
   // empty or a wildcard, a joining master takes the address from which the cluster sees it.
   Endpoint advertise{};
-  // Masters only: further DNS names and addresses under which HTTPS clients reach this one.
+  // Further DNS names and addresses for HTTPS clients. An agent gets those that it can prove.
   std::vector<std::string> hosts{};
   std::vector<Endpoint> masters{};  // For `adopt`. A node supplies those that it knows.
   // For `create` and `adopt`: the secrets key to copy. A restored directory needs that of its

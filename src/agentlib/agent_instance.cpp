@@ -1,5 +1,6 @@
 #include "agentlib/agent_instance.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <future>
 #include <utility>
@@ -19,6 +20,8 @@
 #include "agentlib/storage/unmanaged_volumes.hpp"
 #include "base/certificate_expiry.hpp"
 #include "base/task/spec_rules.hpp"
+#include "cluster/tls.hpp"
+#include "runtime/net/tls/signing.hpp"
 
 namespace cluster::agentlib {
 
@@ -33,6 +36,19 @@ std::string reachable_hostname(const AgentOptions& options) {
   const auto told = options.attributes.find("hostname");
   if (told != options.attributes.end() && !told->second.empty()) return told->second;
   return options.hostname.empty() ? system_hostname() : options.hostname;
+}
+
+// The certificate of a joined agent, whose id derives from its key, follows the agent's address.
+// All other agents must follow their certificate.
+std::vector<std::string> prescribed_hosts(runtime::Transport& transport, const AgentId& id) {
+  std::vector<std::string> names = transport.own_names();
+  const auto source = transport.certificate_source();
+  if (!source || std::ranges::count(names, "cluster:agent:" + id.value()) == 0) return names;
+  const auto own = source->certificates();
+  if (own &&
+      id.value() == "agent-" + net::fingerprint_of((*own)->chain).substr(0, net::key_id_size))
+    names.clear();
+  return names;
 }
 
 // Adds the extensions of the host program to the launcher of processes, or replaces it.
@@ -310,8 +326,9 @@ std::unique_ptr<DiskAccounting> AgentInstance::make_disk_accounting() {
 
 Endpoint AgentInstance::advertise(runtime::SessionId session, const Endpoint& master) {
   runtime::Transport& transport = host.transport();
-  Endpoint next = next_address(address, endpoint,
-                               {transport.local_host(session), master.host, transport.own_names()});
+  Endpoint next =
+      next_address(address, endpoint,
+                   {transport.local_host(session), master.host, prescribed_hosts(transport, id)});
   if (next != endpoint) host.logger().with_part("agent").info("advertising", "endpoint", next);
   const std::lock_guard lock(endpoint_mutex);
   endpoint = next;

@@ -4,8 +4,8 @@
 #include <functional>
 #include <vector>
 
+#include "cluster/agent.hpp"
 #include "cluster/result.hpp"
-#include "cluster/task.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::node {
@@ -19,7 +19,7 @@ class NodeIdentity {
 
   virtual Endpoint advertised() const = 0;
   virtual void on_master(const Endpoint& own) = 0;
-  virtual Result<void> on_agent(const AgentId&) = 0;
+  virtual Result<void> on_agent(const Agent&) = 0;  // The agent must outlive this object.
 
   // Logs failed renewals, and reports a revocation once. Call it on the node thread, and then
   // destroy this object there. `absent_members` returns those to which the log has no connection.

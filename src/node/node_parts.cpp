@@ -62,7 +62,7 @@ Result<void> Node::Impl::open(Runtime& runtime) {
   }
   if (options.opens_socket) open_socket();
   if (!enrolled) return {};
-  if (auto fits = agent ? enrolled->on_agent(agent->id()) : Result<void>(); !fits) return fits;
+  if (auto fits = agent ? enrolled->on_agent(*agent) : Result<void>(); !fits) return fits;
   runtime::run_on_node(outer, [this] {
     enrolled->watch([this](const Error& why) { on_revoked(why); },
                     [this] { return absent_members_of(master.get()); });

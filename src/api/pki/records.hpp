@@ -18,8 +18,13 @@ namespace cluster::pki {
 inline constexpr std::uint32_t state_format_min = 10;
 inline constexpr Duration default_lifetime = std::chrono::days(90);
 inline constexpr Duration default_grace = std::chrono::days(30);
+inline constexpr std::size_t hosts_max = 32;  // In one request.
 
 inline std::string id_of(const std::string& hash) { return hash.substr(0, 16); }
+// False for an agent whose certificate was imported, and keeps the hosts that its issuer chose.
+inline bool is_joined_agent(const IdentityInfo& identity) {
+  return identity.kind == IdentityKind::agent && identity.name == "agent-" + identity.id;
+}
 inline WallTime after(WallTime time, Duration duration) {
   return time + std::chrono::floor<WallTime::duration>(duration);
 }
@@ -90,7 +95,10 @@ struct IdentityRecord {
   WallTime valid_until{};             // No certificate of it is valid for longer.
   WallTime revoked_at{};
   bool has_left = false;
-  CLUSTER_FIELDS(info, key, token, hosts, agents, step, valid_until, revoked_at, has_left)
+  // An agent has got these names without a proof, since it last used a join token.
+  std::vector<std::string> claimed_names{};
+  CLUSTER_FIELDS(info, key, token, hosts, agents, step, valid_until, revoked_at, has_left,
+                 claimed_names)
 };
 
 // Each holder of a certificate copies this from the masters.

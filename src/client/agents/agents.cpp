@@ -180,7 +180,7 @@ Op<void> stop_agent_process(Call call, std::string name, StopAgentOptions option
   const auto endpoint = parse_endpoint(name);
   if (endpoint) {
     auto stopped = co_await call.ask_at<void>(*endpoint, request);
-    // A certificate of the cluster's own CA names no host, so it is verified by the agent's id.
+    // A certificate of the cluster's own CA may name no host, so the agent's id verifies it.
     const auto certificates = call.host().transport().certificate_source();
     const bool needs_id = !stopped && stopped.error().code == Errc::unreachable &&
                           stopped.error().outcome == Outcome::not_applied && certificates &&

@@ -269,16 +269,18 @@ struct Enroller {
                                             "`cluster leave` first, or use another directory"};
     };
     const auto request = [&](const Greeting& greeting) {
-      if (token.kind == IdentityKind::master && state.endpoint.empty()) {
-        set_endpoint(
-            {is_wildcard(options.advertise.host) ? greeting.hello.seen_as : options.advertise.host,
-             options.advertise.port});
-      }
+      const std::string& own =
+          is_wildcard(options.advertise.host) ? greeting.hello.seen_as : options.advertise.host;
+      if (token.kind == IdentityKind::master && state.endpoint.empty())
+        set_endpoint({own, options.advertise.port});
+      // The node corrects this guess once its agent has registered.
+      if (token.kind == IdentityKind::agent && state.agent_hosts.empty() && !is_loopback({own, 0}))
+        add_hosts(state.agent_hosts, {own, state.identity.hostname});
       return Request{.verb = Verb::join,
                      .secret = token.secret,
                      .endpoint = state.endpoint,
                      .hostname = state.identity.hostname,
-                     .hosts = state.hosts};
+                     .hosts = state.requested_hosts()};
     };
     return Channel(host).ask(
         {token.addresses, verify, request, host.now() + options.timeout, true});
@@ -295,7 +297,7 @@ Result<void> check_enrollment(const std::string& directory, const Enrollment& op
     if (!net::is_certifiable_host(host))
       return invalid("'" + host + "' is no host: write a name or an address, without a port");
   }
-  if (options.hosts.size() > 24) return invalid("a master can have at most 24 further hosts");
+  if (options.hosts.size() > 24) return invalid("a machine can have at most 24 further hosts");
   std::string problem = problem_of_settings({.certificate_lifetime = options.certificate_lifetime});
   return problem.empty() ? Result<void>() : invalid(std::move(problem));
 }

@@ -283,6 +283,57 @@ TEST_CASE("an agent chooses neither its hosts nor its id", "[pki][core]") {
   CHECK(identity->agents == std::vector{"agent-" + hex_of(1)});
 }
 
+using Hosts = std::vector<std::string>;
+
+// The agent joins or renews. The leader finds only the names in `dns`.
+Hosts certified_hosts(World& world, std::uint64_t agent, const std::string& from,
+                      const Hosts& hosts, const ResolvedNames& dns = {}) {
+  world.add_token("a", IdentityKind::agent, 0);
+  Applicant applicant = world.joining(hex_of(agent), "a");
+  applicant.from = from;
+  applicant.request.hosts = hosts;
+  applicant.addresses = dns;
+  for (const std::string& host : hosts) applicant.addresses.try_emplace(host);
+  const auto identity = world.serve(applicant);
+  REQUIRE(identity.has_value());
+  return identity->hosts;
+}
+
+TEST_CASE("an agent gets its source address, and the names that lead there", "[pki][core]") {
+  World world;
+  const Hosts own{"10.0.0.2", "a.example"};
+  const Hosts all{"10.0.0.2",  "a.example", "10.0.0.3", "010.0.0.2", "b.example",
+                  "c.example", "wiki",      "first",    "*.example", "localhost",
+                  "127.0.0.1", "::1",       "a,b",      ""};
+  const ResolvedNames dns{{"a.example", {"10.0.0.2"}},
+                          {"010.0.0.2", {"10.0.0.2"}},
+                          {"*.example", {"10.0.0.2"}},
+                          {"b.example", {"10.0.0.3"}},
+                          {"wiki", {"10.0.0.3"}}};
+
+  CHECK(certified_hosts(world, 1, "10.0.0.2", all, dns) == own);
+  CHECK(certified_hosts(world, 1, "10.0.0.2", own) == own);  // The DNS has failed.
+  CHECK(certified_hosts(world, 1, "10.0.0.4", own).empty());
+  CHECK(certified_hosts(world, 2, "::ffff:127.0.0.1", {"127.0.0.1", "::ffff:127.0.0.1"}).empty());
+  CHECK(certified_hosts(world, 2, "::ffff:10.0.0.5", {"10.0.0.5"}) == Hosts{"10.0.0.5"});
+}
+
+TEST_CASE("an agent gets only two names without a proof, and none of others", "[pki][core]") {
+  World world;
+  IdentityRecord master = world.documents.identities.at("founder");
+  master.hosts = {"10.0.0.1", "M1.example"};
+  world.store(identity_document("founder"), master);
+
+  CHECK(certified_hosts(world, 1, "10.0.0.2", {"10.0.0.2", "a", "b", "c"}) ==
+        Hosts{"10.0.0.2", "a", "b"});
+  CHECK(certified_hosts(world, 1, "10.0.0.2", {"10.0.0.2", "a", "d"}) == Hosts{"10.0.0.2", "a"});
+  CHECK(certified_hosts(world, 2, "10.0.0.1", {"10.0.0.1", "a", "m1", "m1.example", "ui.example"},
+                        {{"m1.example", {"10.0.0.1"}}, {"ui.example", {"10.0.0.1"}}})
+            .empty());
+  // The first agent is not registered, so the machine that has its address replaces it.
+  CHECK(certified_hosts(world, 3, "10.0.0.2", {"10.0.0.2", "a"}) == Hosts{"10.0.0.2", "a"});
+}
+
 class PlainBox final : public SecretBox {
  public:
   Result<SealedValue> seal(std::string_view, ByteView value) override {

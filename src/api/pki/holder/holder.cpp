@@ -121,6 +121,14 @@ void Holder::set_agent(const std::string& agent) {
   wake();
 }
 
+void Holder::request_hosts(const std::vector<std::string>& hosts) {
+  change([&](HolderState& next) {
+    next.agent_hosts = hosts;
+    next.confirmed_step = 0;
+  });
+  wake();
+}
+
 void Holder::finish_founding(const Response& response) {
   change([&](HolderState& next) {
     next.accept(response);
@@ -211,7 +219,8 @@ Result<void> Holder::exchange(Channel& channel, const Request& request, Time dea
     if (next.identity.is_revoked) return;
     if (next.trust.version != known->trust.version && !response->identity.is_revoked) return;
     next.accept(*response);
-    if (request.verb == Verb::renew && request.agent == next.agent)
+    if (request.verb == Verb::renew && request.agent == next.agent &&
+        request.hosts == next.requested_hosts())
       next.confirmed_step = request.step;
   });
   return response->identity.is_revoked ? save() : Result<void>();
@@ -228,8 +237,8 @@ void Holder::renew_alone() {
   if (!box) return;  // The leader may still renew it.
   IdentityInfo identity = known->identity;
   identity.expires_at = after(now, known->trust.lifetime);
-  const auto certificate =
-      issue_certificate(box->get(), known->trust, identity, known->hosts, known->certificate, now);
+  const auto certificate = issue_certificate(box->get(), known->trust, identity,
+                                             known->requested_hosts(), known->certificate, now);
   change([&](HolderState& next) {
     if (!certificate || next.trust.signer != known->trust.signer) return;
     next.certificate = *certificate;

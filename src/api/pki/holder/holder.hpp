@@ -46,6 +46,8 @@ class Holder final : public CertificateSource {
 
   void add_master(const Endpoint&);
   void set_agent(const std::string& agent);
+  // Sets `HolderState::agent_hosts`, and renews the certificate soon.
+  void request_hosts(const std::vector<std::string>&);
   // Gives a founder the trust and a certificate of the cluster's state.
   void finish_founding(const Response&);
 

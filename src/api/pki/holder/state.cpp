@@ -61,10 +61,18 @@ WallTime HolderState::renewal_time(WallTime now) const {
                   after(issued_at, trust.lifetime / 2));
 }
 
+std::vector<std::string> HolderState::requested_hosts() const {
+  std::vector<std::string> all = hosts;
+  for (const std::string& host : agent_hosts) {
+    if (all.size() < hosts_max && std::ranges::count(all, host) == 0) all.push_back(host);
+  }
+  return all;
+}
+
 Request HolderState::renewal() const {
   return {.verb = Verb::renew,
           .hostname = identity.hostname,
-          .hosts = hosts,
+          .hosts = requested_hosts(),
           .agent = agent,
           .step = net::is_issued_by(certificate, trust.signer) ? trust.step : 0};
 }

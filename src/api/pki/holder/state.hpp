@@ -20,18 +20,20 @@ struct HolderState {
   // rotation.
   std::string origin{};
   std::string agent{};
-  std::string namesake{};  // See `Credentials::namesake`.
-  // The rest is for masters.
+  std::string namesake{};                  // See `Credentials::namesake`.
+  std::vector<std::string> agent_hosts{};  // Others reach its agent at these.
+  // The rest is for masters, but an agent may request further `hosts` too.
   std::string endpoint{};
   std::vector<std::string> hosts{};
   std::string member_token{};
   bool is_founding = false;  // Its CA is not in the cluster's state yet.
   CLUSTER_FIELDS(identity, certificate, trust, confirmed_step, token, seeds, origin, agent,
-                 endpoint, hosts, member_token, is_founding, namesake)
+                 endpoint, hosts, member_token, is_founding, namesake, agent_hosts)
 
   std::vector<Endpoint> masters() const;
   // Returns half of the certificate's lifetime, or `now` if it must be replaced at once.
   WallTime renewal_time(WallTime now) const;
+  std::vector<std::string> requested_hosts() const;
   Request renewal() const;
   void accept(const Response&);
 };

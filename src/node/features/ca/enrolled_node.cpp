@@ -144,7 +144,8 @@ Endpoint EnrolledNode::advertised() const {
 
 void EnrolledNode::on_master(const Endpoint& own) { holder_->add_master(own); }
 
-Result<void> EnrolledNode::on_agent(const AgentId& agent) {
+Result<void> EnrolledNode::on_agent(const Agent& running) {
+  const AgentId agent = running.id();
   const IdentityInfo identity = holder_->state()->identity;
   if (identity.kind == IdentityKind::agent &&
       !may_be_agent({.name = "agent:" + identity.name}, agent.value())) {
@@ -154,6 +155,7 @@ Result<void> EnrolledNode::on_agent(const AgentId& agent) {
                      "; join with an empty directory, or adopt the agent's certificate"};
   }
   holder_->set_agent(agent.value());
+  hosts_.emplace(host_, *holder_, running);
   return {};
 }
 
@@ -178,6 +180,7 @@ void EnrolledNode::check() {
     warn_at_ = now + warning_interval;
     host_.logger().with_part("node").warning("cannot update the certificates", "why", problem);
   }
+  if (hosts_) hosts_->check();
   ask_absent_members();
   alarm_->set(now + identity_check_interval);
 }

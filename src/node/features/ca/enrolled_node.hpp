@@ -4,12 +4,14 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "cluster/node.hpp"
+#include "node/features/ca/certified_hosts.hpp"
 #include "node/node_identity.hpp"
 #include "runtime/host.hpp"
 
@@ -29,7 +31,7 @@ class EnrolledNode final : public NodeIdentity {
 
   Endpoint advertised() const override;
   void on_master(const Endpoint& own) override;
-  Result<void> on_agent(const AgentId&) override;
+  Result<void> on_agent(const Agent&) override;
 
   void watch(std::function<void(const Error&)> on_revoked,
              std::function<std::vector<Endpoint>()> absent_members) override;
@@ -40,6 +42,7 @@ class EnrolledNode final : public NodeIdentity {
 
   runtime::Host& host_;
   std::shared_ptr<pki::Holder> holder_;
+  std::optional<CertifiedHosts> hosts_;
   std::function<void(const Error&)> on_revoked_;
   std::function<std::vector<Endpoint>()> absent_members_;
   Time ask_at_{};

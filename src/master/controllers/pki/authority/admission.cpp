@@ -5,11 +5,11 @@
 #include "api/model/caller.hpp"
 #include "base/check.hpp"
 #include "cluster/text.hpp"
+#include "master/controllers/pki/authority/agent_hosts.hpp"
 
 namespace cluster::pki {
 namespace {
 
-constexpr std::size_t hosts_max = 32;
 constexpr std::size_t name_size_max = 253;
 constexpr std::size_t sharing_agents_max = 1000;
 
@@ -52,6 +52,7 @@ struct Application {
     if (identity->info.name.empty()) return AddMember{*parse_endpoint(applicant.request.endpoint)};
     if (auto grant = missing_grant(token, identity->info)) return *std::move(grant);
     identity->token = applicant.token;
+    identity->claimed_names.clear();
     return certify(*std::move(identity), "join with token " + token.id);
   }
 
@@ -160,7 +161,7 @@ struct Application {
     return store(next, "leave the cluster");
   }
 
-  Admission certify(IdentityRecord identity, const std::string& what) const {
+  Admission certify(IdentityRecord identity, std::string what) const {
     const Request& request = applicant.request;
     const IdentityKind kind = identity.info.kind;
     identity.info.hostname = for_terminal(request.hostname);
@@ -168,8 +169,15 @@ struct Application {
         after(applicant.at, authority.settings.certificate_lifetime));
     identity.valid_until = std::max(identity.valid_until, identity.info.expires_at);
     if (request.step == authority.step) identity.step = request.step;
-    // Any other holder could pose as a master's HTTPS port with hosts of its choice.
     if (kind == IdentityKind::master) identity.hosts = request.hosts;
+    if (is_joined_agent(identity.info)) {
+      const std::vector<std::string> former = identity.hosts;
+      certify_agent_hosts(state, members, applicant, identity);
+      if (what.empty() && !identity.hosts.empty() && identity.hosts != former) {
+        what = "get a certificate for";
+        for (const std::string& host : identity.hosts) what += " " + host;
+      }
+    }
     const bool may_run = kind == IdentityKind::master ||
                          (kind == IdentityKind::agent &&
                           may_be_agent({.name = "agent:" + identity.info.name}, request.agent));

@@ -4,14 +4,19 @@
 // has no memory, and any leader can continue a request that is repeated.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "cluster/members.hpp"
 #include "master/authority/documents.hpp"
 
 namespace cluster::pki {
+
+// The addresses of the names that the leader has looked up; none for a name that it has not found.
+using ResolvedNames = std::map<std::string, std::vector<std::string>>;
 
 struct Applicant {
   Request request{};
@@ -21,6 +26,7 @@ struct Applicant {
   WallTime at{};
   // Its certificate names this identity, if that is valid and from a trusted CA.
   std::optional<IdentityRecord> certified{};
+  ResolvedNames addresses{};
 };
 
 // A refusal, a change to make first, or the committed identity to respond with.

@@ -47,12 +47,13 @@ Leader::~Leader() {
 }
 
 void Leader::on_request(Request request, const std::string& certificate, const std::string& from,
-                        Reply reply) {
+                        Reply reply, ResolvedNames addresses) {
   const Time now = context_.host.now();
   Applicant applicant{.key = signer_.fingerprint(certificate),
                       .token = net::digest_of(request.secret),
                       .from = from,
-                      .at = context_.host.wall_now()};
+                      .at = context_.host.wall_now(),
+                      .addresses = std::move(addresses)};
   if (request.verb == Verb::join && !failed_joins_.allows(from, now)) {
     return reply(refusal(
         {Errc::overloaded, "too many joins from " + from + " have failed; try again in a minute"}));

@@ -29,7 +29,8 @@ class Leader final : public master::Controller {
   ~Leader() override;                           // Refuses the open requests.
 
   // The sender has proved that it has the key of `certificate`.
-  void on_request(Request, const std::string& certificate, const std::string& from, Reply);
+  void on_request(Request, const std::string& certificate, const std::string& from, Reply,
+                  ResolvedNames = {});
 
   void on_applied(const std::vector<ClusterEvent>&) override;
   void reconcile(const std::string& key, const master::ControllerTurn&) override;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/controllers/pki/authority/agent_hosts.hpp"
 #include "runtime/net/tls/signing.hpp"
 
 namespace cluster::pki {
@@ -14,6 +15,19 @@ constexpr Duration idle_max = std::chrono::seconds(10);
 constexpr Duration watch_time_max = std::chrono::minutes(1);
 constexpr Duration barrier_timeout = std::chrono::seconds(2);
 constexpr Duration sweep_interval = std::chrono::milliseconds(500);
+constexpr Duration lookup_time_max = std::chrono::seconds(1);
+
+// Strangers must not make a master look up names.
+bool is_from_agent(const ClusterState& state, const std::string& key, const Request& request,
+                   WallTime now) {
+  if (const auto known = documents::identities.find(state, id_of(key)))
+    return known->key == key && !known->info.is_revoked && is_joined_agent(known->info);
+  const std::string hash = net::digest_of(request.secret);
+  const auto token = documents::join_tokens.find(state, id_of(hash));
+  return token && token->hash == hash && token->info.kind == IdentityKind::agent &&
+         token->info.expires_at > now &&
+         (token->info.uses == 0 || token->used_by.size() < token->info.uses);
+}
 
 }  // namespace
 
@@ -23,6 +37,7 @@ Service::Service(runtime::ListenerId listener, master::ControllerParts parts,
       controllers_(controllers),
       listener_(listener),
       trust_(parts.registry.state(), parts.log),
+      lookups_(parts.host),
       alarm_(parts_.host.make_alarm([this] { on_alarm(); })) {
   parts_.host.transport().serve(listener_, runtime::Lane::enrollment, this);
   parts_.registry.subscribe(lifeline_.guard(
@@ -62,11 +77,27 @@ void Service::on_message(SessionId id, Bytes bytes) {
                         .roots = authority.or_empty().roots});
   }
   if (request->verb == Verb::watch) return watch(id, *request);
+  const ClusterState& state = parts_.registry.state();
+  if (controllers_.find<Leader>() == nullptr ||
+      !is_from_agent(state, session.key, *request, parts_.host.wall_now()))
+    return pass_to_leader(id, *request, {});
+  // The holder of a short-lived certificate does not wait long.
+  const Duration timeout = std::min(lookup_time_max, trust_.get().lifetime / 32);
+  lookups_.resolve(session.key, names_to_resolve(state, *request), timeout,
+                   [this, id, asked = *request](ResolvedNames addresses) {
+                     pass_to_leader(id, asked, std::move(addresses));
+                   });
+}
+
+void Service::pass_to_leader(SessionId id, const Request& request, ResolvedNames addresses) {
+  const auto session = sessions_.find(id);
+  if (session == sessions_.end()) return;
   auto* leader = controllers_.find<Leader>();
   if (leader == nullptr) return respond(id, redirect());
   leader->on_request(
-      *std::move(request), parts_.host.transport().peer(id).unverified, session.from,
-      lifeline_.guard([this, id](Response response) { respond(id, std::move(response)); }));
+      request, parts_.host.transport().peer(id).unverified, session->second.from,
+      lifeline_.guard([this, id](Response response) { respond(id, std::move(response)); }),
+      std::move(addresses));
 }
 
 void Service::on_close(SessionId id, const Error&) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "master/control/host.hpp"
+#include "master/controllers/pki/authority/host_lookups.hpp"
 #include "master/controllers/pki/authority/leader.hpp"
 #include "master/replica/driver.hpp"
 #include "runtime/transport.hpp"
@@ -41,6 +42,7 @@ class Service final : private runtime::SessionHandler {
   void on_close(SessionId, const Error&) override;
   void on_applied(const std::vector<ClusterEvent>&);
   void on_alarm();
+  void pass_to_leader(SessionId, const Request&, ResolvedNames);
   void watch(SessionId, const Request&);
   Response news_for(const Session&, const std::string& version);
   void respond(SessionId, Response);
@@ -54,6 +56,7 @@ class Service final : private runtime::SessionHandler {
   std::map<SessionId, Session> sessions_;
   std::multiset<std::string> strangers_;  // Their addresses.
   CurrentTrust trust_;
+  HostLookups lookups_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };
