@@ -12,6 +12,8 @@
 namespace cluster::hosting {
 namespace {
 
+constexpr std::string_view project_path_prefix = "/projects/";
+
 ProjectRecord default_record() { return {.name = std::string(default_project), .role = "*"}; }
 
 Result<ProjectRecord> implied_project(const ClusterState& state, const Caller& caller) {
@@ -50,12 +52,22 @@ bool could_see_project(const ClusterState& state, const Caller& caller, const st
 
 }  // namespace
 
+std::string_view without_project(std::string_view path) {
+  if (!path.starts_with(project_path_prefix)) return path;
+  const std::size_t end = path.find('/', project_path_prefix.size());
+  return end == path.npos ? "/" : path.substr(end);
+}
+
 std::string take_project(http::HttpRequest& request) {
-  constexpr std::string_view prefix = "/projects/";
-  if (!request.path.starts_with(prefix)) return std::string(request.header("cluster-project"));
-  const std::size_t end = std::min(request.path.find('/', prefix.size()), request.path.size());
-  std::string name = request.path.substr(prefix.size(), end - prefix.size());
-  request.path = end == request.path.size() ? "/" : request.path.substr(end);
+  if (!request.path.starts_with(project_path_prefix))
+    return std::string(request.header("cluster-project"));
+  std::string name = request.path.substr(project_path_prefix.size());
+  name.resize(std::min(name.find('/'), name.size()));
+  request.path = std::string(without_project(request.path));
+  // Whoever passes the request on with its new path keeps the selection.
+  std::erase_if(request.headers, [](const auto& one) { return one.first == "cluster-project"; });
+  request.headers.emplace_back("cluster-project",
+                               is_project_name(name) || name == "*" ? name : "?");
   return name;
 }
 
@@ -86,9 +98,9 @@ Result<void> check_project_right(const ClusterState& state, const Caller& caller
   const AccessObject object = project.name == default_project
                                   ? AccessObject{.role = "*", .job = "*", .is_job = true}
                                   : registry::object_of(project);
-  std::string refusal = registry::AccessControl(state).refusal(caller, right, object);
-  if (refusal.empty()) return {};
-  return Error{Errc::permission, std::move(refusal)};
+  const auto denial = registry::AccessControl(state).denial(caller, right, object);
+  if (denial.empty()) return {};
+  return denial.as(Errc::permission);
 }
 
 bool is_clean_up(const wire::AdminBody& request, const std::string& project) {

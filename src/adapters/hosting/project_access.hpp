@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "api/model/access.hpp"
 #include "api/model/project.hpp"
@@ -11,7 +12,10 @@
 
 namespace cluster::hosting {
 
-// Returns the project that the request names, and removes the prefix /projects/NAME from its path.
+// Returns a path or target without its prefix /projects/NAME.
+std::string_view without_project(std::string_view path);
+// Returns the project that the request names, and moves the prefix /projects/NAME from its path
+// to the header Cluster-Project.
 std::string take_project(http::HttpRequest&);
 
 // Returns the project with this name if the caller may view it. For an empty name it prefers one in
