@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "adapters/chronos/reading.hpp"
+#include "adapters/hosting/project_access.hpp"
+#include "cluster/project_names.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
@@ -47,24 +49,12 @@ HttpResponse page_of(const HttpRequest& request, const RequestPath& path,
   return answer(pages);
 }
 
-// Chronos' jobs cannot name a role. One keeps the role that it has; a new one gets the only role in
-// which the caller may run it. Empty: the default role.
-std::string role_for_schedule(const ClusterState& state, const Caller& caller,
+// Chronos' jobs cannot name a role. One keeps the role that it has. Empty: the default role.
+std::string role_for_schedule(const ClusterState& state, const marathon::TeamScope& scope,
                               const std::string& schedule) {
-  AccessObject object = registry::object_of_schedule(state, schedule);
-  if (state.documents().contains(document_of_schedule(schedule))) return object.role;
-  const registry::AccessControl access(state);
-  if (access.allows(caller, Right::run, object)) return object.role;
-  std::string only;
-  for (const auto& [id, grant] : state.grants()) {
-    object.role = grant.role;
-    if (!registry::AccessControl::concerns(grant, caller) || grant.role.ends_with('*') ||
-        !access.allows(caller, Right::run, object))
-      continue;
-    if (!only.empty() && only != grant.role) return {};
-    only = grant.role;
-  }
-  return only;
+  if (!state.documents().contains(document_of_schedule(schedule)))
+    return scope.implied_role(schedule);
+  return registry::object_of_schedule(state, schedule).role;
 }
 
 }  // namespace
@@ -79,6 +69,7 @@ bool ChronosApi::is_ready(const HttpRequest& request) const {
 
 void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   const ClusterState& state = parts_.registry.state();
+  const std::string project = hosting::take_project(request);
   auto caller = gateway::admit(request, admission_, state, parts_.host.wall_now(),
                                parts_.master.token_keys());
   if (!caller) return reply->respond(refusal(401, caller.error().context));
@@ -91,18 +82,14 @@ void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   if (call->request.body.size() > chronos_body_size_max)
     return call->reply->respond(refusal(400, "A job's definition has at most 1 MiB"));
   const bool is_change = !marathon::is_reading(call->request);
-  const Right right = is_change ? Right::run : Right::view;
-  const std::string schedule =
-      is_change ? schedule_of_request(call->request, call->path) : std::string();
-  const registry::AccessControl access(state);
-  AccessObject object =
-      schedule.empty() ? AccessObject() : registry::object_of_schedule(state, schedule);
-  if (!schedule.empty()) object.role = role_for_schedule(state, call->caller, schedule);
-  std::string why = access.refusal(call->caller, right, object);
-  const bool is_allowed =
-      schedule.empty() ? access.rights_of(call->caller).allows_some(right) : why.empty();
-  if (!is_allowed) {
-    return call->reply->respond(refusal(Error{Errc::permission, std::move(why)}, call->caller));
+  // A follower may not know a new project yet.
+  if (parts_.master.is_leading() || call->path.kind == "leader") {
+    if (const auto allowed = authorize(*call, project); !allowed) {
+      const Error& error = allowed.error();
+      return call->reply->respond(error.code == Errc::invalid_argument
+                                      ? refusal(400, error.context)
+                                      : refusal(error, call->caller));
+    }
   }
   if (call->path.kind == "leader" && !is_change) {
     const gateway::LeaderNews news = leader_();
@@ -119,28 +106,48 @@ void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   is_change ? change(call) : read(call);
 }
 
+Result<void> ChronosApi::authorize(Call& call, const std::string& project) const {
+  const ClusterState& state = parts_.registry.state();
+  auto scope = marathon::select_scope(state, call.caller, project);
+  if (!scope) return scope.error();
+  call.scope = *std::move(scope);
+  const bool is_change = !marathon::is_reading(call.request);
+  if (is_change && call.scope.project == marathon::every_project) return marathon::project_needed();
+  const Right right = is_change ? Right::run : Right::view;
+  const std::string schedule =
+      is_change ? qualified_name(call.scope.project, schedule_of_request(call.request, call.path))
+                : std::string();
+  if (schedule.empty() && call.scope.rights.allows_some(right)) return {};
+  AccessObject object;
+  if (!schedule.empty())
+    object = {
+        .role = role_for_schedule(state, call.scope, schedule), .job = schedule, .is_job = true};
+  const auto denial = registry::AccessControl(state).denial(call.caller, right, object);
+  if (denial.empty()) return {};
+  return call.scope.explained(denial.as(Errc::permission));
+}
+
 void ChronosApi::read(const std::shared_ptr<Call>& call) {
-  const registry::AccessControl access(parts_.registry.state());
-  parts_.operators.read(
-      [call, rights = access.rights_of(call->caller)](const operators::View* view) {
-        if (view == nullptr) {
-          return call->reply->respond(refusal(503, "This master has stopped leading"));
-        }
-        // The notes of schedules may have been written by anybody.
-        try {
-          call->reply->respond(page_of(call->request, call->path, list_jobs(*view, rights)));
-        } catch (const Json::exception& error) {
-          call->reply->respond(
-              refusal(500, std::string("A job has no valid definition: ") + error.what()));
-        }
-      });
+  parts_.operators.read([call](const operators::View* view) {
+    if (view == nullptr) {
+      return call->reply->respond(refusal(503, "This master has stopped leading"));
+    }
+    // The notes of schedules may have been written by anybody.
+    try {
+      call->reply->respond(page_of(call->request, call->path,
+                                   list_jobs(*view, call->scope.rights, call->scope.project)));
+    } catch (const Json::exception& error) {
+      call->reply->respond(
+          refusal(500, std::string("A job has no valid definition: ") + error.what()));
+    }
+  });
 }
 
 void ChronosApi::change(const std::shared_ptr<Call>& call) {
   call->reply = http::with_warning(
       std::move(call->reply), http::warning_of_parameters(call->request, parameters_of_changes()));
-  Plan plan =
-      plan_request(parts_.registry.state(), call->request, call->path, parts_.host.wall_now());
+  Plan plan = plan_request(parts_.registry.state(), call->request, call->path,
+                           parts_.host.wall_now(), call->scope.project);
   if (auto* response = std::get_if<HttpResponse>(&plan)) {
     return call->reply->respond(std::move(*response));
   }
@@ -148,7 +155,7 @@ void ChronosApi::change(const std::shared_ptr<Call>& call) {
     auto* deploy = request.get_if<wire::DeployRequest>();
     if (deploy == nullptr) continue;
     const std::string role =
-        role_for_schedule(parts_.registry.state(), call->caller, deploy->job.name);
+        role_for_schedule(parts_.registry.state(), call->scope, deploy->job.name);
     for (StageSpec& stage : deploy->job.stages) stage.settings.role = role == "*" ? "" : role;
   }
   apply(call, std::make_shared<Changes>(std::get<Changes>(std::move(plan))), 0);
@@ -171,7 +178,7 @@ void ChronosApi::apply(const std::shared_ptr<Call>& call, const std::shared_ptr<
         if (response.is<wire::Done>()) return host.post(go_on);
         const auto* failure = response.get_if<wire::Failure>();
         call->reply->respond(
-            refusal(failure != nullptr ? failure->error
+            refusal(failure != nullptr ? call->scope.explained(failure->error)
                                        : Error{Errc::no_leader, "this master has stopped leading"},
                     call->caller));
       });

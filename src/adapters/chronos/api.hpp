@@ -14,6 +14,7 @@
 
 #include "adapters/chronos/changes.hpp"
 #include "adapters/marathon/leader_api.hpp"
+#include "adapters/marathon/team_scope.hpp"
 #include "node/gateway/admission.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/gateway/leader_watch.hpp"
@@ -37,8 +38,10 @@ class ChronosApi final : public marathon::LeaderApi {
     RequestPath path;
     Caller caller;
     std::shared_ptr<gateway::HttpReply> reply;
+    marathon::TeamScope scope{};
   };
 
+  Result<void> authorize(Call&, const std::string& project) const;
   void read(const std::shared_ptr<Call>&);
   void change(const std::shared_ptr<Call>&);
   void apply(const std::shared_ptr<Call>&, const std::shared_ptr<Changes>&, std::size_t next);

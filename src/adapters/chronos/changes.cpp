@@ -6,6 +6,8 @@
 #include "adapters/chronos/job_conversion.hpp"
 #include "adapters/chronos/reading.hpp"
 #include "adapters/marathon/routes.hpp"
+#include "api/model/project_scope.hpp"
+#include "cluster/project_names.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "node/gateway/option_names.hpp"
 
@@ -44,8 +46,8 @@ HttpResponse refusal_of(const marathon::Findings& findings) {
 }
 
 // `follows`: the job runs after others.
-Plan plan_definition(const ClusterState& state, const std::string& body, bool follows,
-                     WallTime now) {
+Plan plan_definition(const ClusterState& state, const std::string& body, bool follows, WallTime now,
+                     const std::string& project) {
   const auto definition = marathon::parse_json(body);
   if (!definition) return refusal(400, "Invalid JSON: " + definition.error().context);
   ConvertedJob converted = convert_job(*definition, now);
@@ -56,12 +58,18 @@ Plan plan_definition(const ClusterState& state, const std::string& body, bool fo
         {"/parents", "are refused; send the job to /v1/scheduler/dependency"});
   }
   for (const std::string& parent : converted.parents) {
-    const std::optional<ScheduleRecord> known = find_schedule(state, schedule_name(parent));
+    const std::optional<ScheduleRecord> known =
+        find_schedule(state, qualified_name(project, schedule_name(parent)));
     if (!known || job_of_schedule(*known) == parent) continue;
     converted.findings.push_back({"/parents", "have '" + parent + "', which is no job"});
   }
   if (marathon::has_refusal(converted.findings)) return refusal_of(converted.findings);
   const std::string job = std::exchange(converted.job.name, schedule_name(converted.job.name));
+  if (!project.empty()) {
+    converted.job.schedule = converted.schedule;  // It names the parents.
+    converted.job = *qualified(converted.job, project);
+    converted.schedule = std::exchange(converted.job.schedule, {});
+  }
   const std::string& schedule = converted.job.name;
   const std::optional<ScheduleRecord> known = find_schedule(state, schedule);
   if (known && job_of_schedule(*known) != job) {
@@ -105,11 +113,11 @@ http::KnownParameters parameters_of_changes() {
 }
 
 Plan plan_request(const ClusterState& state, const HttpRequest& request, const RequestPath& path,
-                  WallTime now) {
+                  WallTime now, const std::string& project) {
   const std::string problem = http::problem_of_parameters(request, parameters_of_changes());
   if (!problem.empty()) return refusal(400, problem);
   if (is_definition(request, path)) {
-    return plan_definition(state, request.body, path.kind == "dependency", now);
+    return plan_definition(state, request.body, path.kind == "dependency", now, project);
   }
   if (path.kind == "job/success") {
     return refusal(501,
@@ -129,7 +137,7 @@ Plan plan_request(const ClusterState& state, const HttpRequest& request, const R
       return marathon::method_refusal(request, methods.at(path.kind));
     return refusal(404, "There is no " + request.method + " " + request.path);
   }
-  const std::string schedule = schedule_name(path.job);
+  const std::string schedule = qualified_name(project, schedule_name(path.job));
   const auto known = find_schedule(state, schedule);
   if (!known || job_of_schedule(*known) != path.job) {
     return refusal(404, "Job '" + path.job + "' not found");

@@ -28,7 +28,8 @@ std::string schedule_of_request(const gateway::HttpRequest&, const RequestPath&)
 
 http::KnownParameters parameters_of_changes();
 
+// `project` is a valid name, or empty for the default project.
 Plan plan_request(const ClusterState&, const gateway::HttpRequest&, const RequestPath&,
-                  WallTime now);
+                  WallTime now, const std::string& project = {});
 
 }  // namespace cluster::chronos

@@ -4,9 +4,11 @@
 #include <charconv>
 #include <utility>
 
+#include "adapters/marathon/team_scope.hpp"
 #include "api/calendar/times.hpp"
 #include "api/lists/text.hpp"
 #include "base/text/lower_case.hpp"
+#include "cluster/project_names.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/state/access_objects.hpp"
 
@@ -145,17 +147,24 @@ std::string job_of_schedule(const ScheduleRecord& record) {
   const Json definition = stored_definition(record);
   const auto name = definition.is_object() ? definition.find("name") : definition.end();
   const bool has_name = name != definition.end() && name->is_string();
-  return has_name ? name->get<std::string>() : record.name;
+  return has_name ? name->get<std::string>() : std::string(unqualified_name(record.name));
 }
 
-std::vector<ListedJob> list_jobs(const operators::View& view,
-                                 const registry::CallerRights& rights) {
+std::vector<ListedJob> list_jobs(const operators::View& view, const registry::CallerRights& rights,
+                                 const std::string& project) {
   std::vector<ListedJob> jobs;
   std::map<std::string, std::size_t, std::less<>> places;  // By the schedule's name.
   for (const auto& record : documents::schedules.all(view.state)) {
     if (!rights.allows(Right::view, registry::object_of(*record))) continue;
+    // The default project also lists the schedules that job files have made in other projects.
+    const bool is_own = is_in_project(project, record->name);
+    if (!is_own && project != marathon::every_project &&
+        (!project.empty() || record->notes.contains(job_note)))
+      continue;
     places.emplace(record.key(), jobs.size());
     jobs.push_back(listed(*record));
+    if (const std::string its(project_of_name(record->name)); !is_own && !its.empty())
+      jobs.back().name.insert(0, its + project_separator);
   }
   for (ListedJob& job : jobs) {
     for (std::string& parent : job.parents) {

@@ -38,8 +38,10 @@ struct ListedJob {
 // Returns the name by which a schedule's user knows it.
 std::string job_of_schedule(const ScheduleRecord&);
 
-// Returns the jobs that the caller may view, sorted by their schedules.
-std::vector<ListedJob> list_jobs(const operators::View&, const registry::CallerRights&);
+// Returns the jobs that the caller may view, sorted by their schedules. `project` is that of a
+// `TeamScope`. Jobs of other projects have their prefix.
+std::vector<ListedJob> list_jobs(const operators::View&, const registry::CallerRights&,
+                                 const std::string& project = {});
 
 Json job_page(const ListedJob&);
 Json summary_page(const std::vector<ListedJob>&);  // {"jobs": [{"name", "status", "state", ...}]}

@@ -60,6 +60,12 @@ HttpResponse unknown(const std::string& kind, const std::string& name) {
 
 HttpResponse refusal(const Error& error, const Caller& caller) {
   const bool is_anonymous = caller.name.empty() && !caller.is_trusted;
+  if (is_anonymous && error.code == Errc::permission) {
+    return refusal(401,
+                   "send an access token as the password of Basic authentication, or as "
+                   "`Authorization: Bearer TOKEN`; `cluster tokens make` creates one. For clients "
+                   "that cannot, `cluster apis env mesos` prints an address that needs none");
+  }
   return refusal(status_of(error, is_anonymous),
                  error.context.empty() ? std::string(to_string(error.code)) : error.context);
 }

@@ -1,15 +1,17 @@
 #include "adapters/marathon/api.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "adapters/hosting/project_access.hpp"
 #include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/document_changes.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/routes.hpp"
 #include "adapters/marathon/task_metadata.hpp"
 #include "api/lists/text.hpp"
-#include "base/task/app_task_id.hpp"
+#include "cluster/project_names.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
@@ -42,10 +44,12 @@ MarathonApi::MarathonApi(const gateway::MasterParts& parts, MarathonSettings set
     : parts_(parts), settings_(std::move(settings)), leader_(std::move(leader)), events_(parts) {}
 
 bool MarathonApi::is_ready(const HttpRequest& request) const {
-  return request.path == "/ping" || has_ready_leader(parts_, leader_(), request);
+  return hosting::without_project(request.path) == "/ping" ||
+         has_ready_leader(parts_, leader_(), request);
 }
 
 void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
+  const std::string project = hosting::take_project(request);
   if (request.path == "/ping") {
     return reply->respond({.content_type = "text/plain; charset=utf-8", .body = "pong"});
   }
@@ -57,19 +61,11 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
   auto call = std::make_shared<Call>(Call{
       .path = read_path(request.path), .caller = *std::move(caller), .reply = std::move(reply)});
   call->request = std::move(request);
-  const registry::AccessControl access(state);
-  const auto refuse_without = [&](Right right, const AccessObject& object) {
-    std::string why = access.refusal(call->caller, right, object);
-    const bool is_allowed =
-        object == AccessObject() ? access.rights_of(call->caller).allows_some(right) : why.empty();
-    if (!is_allowed) {
-      call->reply->respond(refusal(Error{Errc::permission, std::move(why)}, call->caller));
-    }
-    return !is_allowed;
-  };
+  // A follower may not know a new project yet.
+  if (parts_.master.is_leading() && !select_team(*call, project)) return;
   const std::string& kind = call->path.kind;
   if (is_reading(call->request)) {
-    if (refuse_without(Right::view, {})) return;
+    if (!check_right(*call, Right::view)) return;
     if (kind == "leader") return respond_leader(*call);
     if (!parts_.master.is_leading()) return redirect(*call);
     if (kind == "info") return respond_info(*call);
@@ -78,11 +74,11 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
       return events_.open(call->reply->stream({.content_type = "text/event-stream",
                                                .headers = {{"Cache-Control", "no-store"}}}),
                           gateway::caller_of(call->request), values_of(call->request, "event_type"),
-                          call->request.address);
+                          call->request.address, call->scope.project);
     }
     Page page = page_for(call->path, call->request);
     if (!page) return call->reply->respond(refusal(404, "There is no " + call->request.path));
-    return read(*call, std::move(page), access.rights_of(call->caller));
+    return read(*call, std::move(page), call->scope.rights);
   }
   if (!parts_.master.is_leading()) return redirect(*call);
   if (auto refused = refusal_of_route(call->request, call->path)) {
@@ -91,12 +87,12 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
   call->reply = http::with_warning(
       std::move(call->reply), http::warning_of_parameters(call->request, parameters_of_changes()));
   if (kind == "leader") {
-    if (!refuse_without(Right::members, {})) abdicate(call);
+    if (check_right(*call, Right::members)) abdicate(call);
     return;
   }
   if (kind == "eventSubscriptions") {
     // Whoever names a URL lets this master send requests to it, as with an approval URL.
-    if (!refuse_without(Right::run, {})) change_subscription(call);
+    if (check_right(*call, Right::run)) change_subscription(call);
     return;
   }
   const ChangeOptions options{.version = next_version(),
@@ -107,10 +103,9 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
     return call->reply->respond(
         refusal(404, "There is no " + call->request.method + " " + call->request.path));
   }
-  const bool is_one_app = kind != "groups" && !call->path.is_group && call->path.id != "/";
-  const AccessObject object =
-      is_one_app ? registry::object_of_service(state, service_of(call->path.id)) : AccessObject();
-  if (refuse_without(right, object)) return;
+  if (call->scope.project == every_project)
+    return call->reply->respond(refusal(400, project_needed().context));
+  if (!check_right(*call, right, object_of_change(*call))) return;
   // Parsing a large body would stall the node thread.
   change(call, [call, options](const Reading& reading) -> Plan {
     const auto body =
@@ -119,6 +114,46 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
     Right checked = Right::run;
     return planner_for(*call, *body, options, checked)(reading);
   });
+}
+
+bool MarathonApi::select_team(Call& call, const std::string& project) const {
+  auto scope = select_scope(parts_.registry.state(), call.caller, project);
+  if (!scope) {
+    call.reply->respond(refusal(scope.error(), call.caller));
+    return false;
+  }
+  call.scope = *std::move(scope);
+  // Clients derive an app's id from that of its task, which has the project's prefix.
+  const std::string prefix = "/" + call.scope.project + project_separator;
+  if (!call.scope.project.empty() && call.path.id.starts_with(prefix) && call.path.id != prefix)
+    call.path.id.replace(0, prefix.size(), "/");
+  return true;
+}
+
+bool MarathonApi::check_right(const Call& call, Right right, const AccessObject& object) const {
+  const registry::AccessControl access(parts_.registry.state());
+  const bool is_any = object == AccessObject();
+  if (is_any && access.rights_of(call.caller).allows_some(right)) return true;
+  const auto denial = is_any && !call.scope.project.empty()
+                          ? access.denial_without_object(call.caller, right)
+                          : access.denial(call.caller, right, object);
+  if (denial.empty()) return true;
+  call.reply->respond(refusal(call.scope.explained(denial.as(Errc::permission)), call.caller));
+  return false;
+}
+
+// Returns an empty object unless the path names one app.
+AccessObject MarathonApi::object_of_change(const Call& call) const {
+  if (call.path.kind == "groups" || call.path.is_group || call.path.id == "/") return {};
+  const ClusterState& state = parts_.registry.state();
+  const std::string service = qualified_name(call.scope.project, service_of(call.path.id));
+  AccessObject object = registry::object_of_service(state, service);
+  // The role of a new app is checked when its definition has been read.
+  const std::set<std::string> roles = call.scope.roles_for(service);
+  if (object.role.empty() && !roles.empty() &&
+      !state.documents().contains(document_of_service(service)))
+    object.role = *roles.begin();
+  return object;
 }
 
 void MarathonApi::redirect(const Call& call) const {
@@ -141,20 +176,23 @@ void MarathonApi::respond_leader(const Call& call) const {
 void MarathonApi::respond_info(const Call& call) const {
   const std::string url =
       (settings_.is_secure ? "https://" : "http://") + to_string(settings_.http);
-  call.reply->respond(
-      answer({{"name", settings_.cluster_name.empty() ? "marathon" : settings_.cluster_name},
-              {"version", marathon_version},
-              {"elected", true},
-              {"leader", to_string(settings_.http)},
-              {"frameworkId", apps_framework().value()},
-              {"http_config", {{"http_port", settings_.http.port}}},
-              {"zookeeper_config", Json::object()},
-              {"marathon_config",
-               {{"ha", true},
-                {"framework_name", framework_name},
-                {"hostname", settings_.http.host},
-                {"mesos_leader_ui_url", url},
-                {"webui_url", url}}}}));
+  const std::string role = call.scope.role();
+  call.reply->respond(answer(
+      {{"name", settings_.cluster_name.empty() ? "marathon" : settings_.cluster_name},
+       {"version", marathon_version},
+       {"elected", true},
+       {"project", call.scope.project.empty() ? std::string(default_project) : call.scope.project},
+       {"leader", to_string(settings_.http)},
+       {"frameworkId", apps_framework().value()},
+       {"http_config", {{"http_port", settings_.http.port}}},
+       {"zookeeper_config", Json::object()},
+       {"marathon_config",
+        {{"ha", true},
+         {"framework_name", framework_name},
+         {"hostname", settings_.http.host},
+         {"mesos_leader_ui_url", url},
+         {"mesos_role", role.empty() ? "*" : role},
+         {"webui_url", url}}}}));
 }
 
 std::string MarathonApi::next_version() {
@@ -162,158 +200,17 @@ std::string MarathonApi::next_version() {
   return operators::iso_text(last_version_);
 }
 
-MarathonApi::Planner MarathonApi::planner_for(const Call& call, const Json& body,
-                                              const ChangeOptions& options, Right& right) {
-  const RequestPath& path = call.path;
-  const HttpRequest& request = call.request;
-  const KillOptions kill{.scale = is_set(request, "scale"),
-                         .wipe = is_set(request, "wipe"),
-                         .deployment = options.version};
-  if (path.kind == "apps") return app_planner(call, body, options, right);
-  if (path.kind == "groups") return group_planner(call, body, options);
-  if (path.kind == "pods" && path.part.empty()) {
-    const bool is_new = request.method == "POST" && path.id == "/";
-    if (request.method == "DELETE" && path.id != "/") {
-      return [id = path.id, options](const Reading& reading) {
-        Plan plan = plan_removal(reading, id, options);
-        if (auto* changes = std::get_if<Changes>(&plan)) {
-          changes->respond = [options](const Reading&) {
-            HttpResponse response = answer(Json::object(), 202);
-            response.headers.emplace_back("Marathon-Deployment-Id", options.version);
-            return response;
-          };
-        }
-        return plan;
-      };
-    }
-    if (is_new || (request.method == "PUT" && path.id != "/")) {
-      return [id = is_new ? "" : path.id, pod = body, options](const Reading& reading) {
-        return plan_pod(reading, id, pod, options);
-      };
-    }
-  }
-  if (path.kind == "pods" && path.part == "instances" && request.method == "DELETE") {
-    right = Right::kill;
-    return
-        [path, kill, ids = body, has_body = !request.body.empty()](const Reading& reading) -> Plan {
-          const App* pod = reading.find(path.id);
-          if (pod == nullptr || !path.name.empty() || !has_body)
-            return plan_task_removal(reading, path.id, path.name, "", kill);
-          if (!ids.is_array()) return refusal(400, "Send a list of the instances' ids");
-          std::vector<std::string> tasks;
-          for (const wire::TaskRow* row : pod->tasks) {
-            for (const std::string& id : {row->key.task.value(), app_task_id(row->key.task)}) {
-              if (std::find(ids.begin(), ids.end(), Json(id)) != ids.end()) tasks.push_back(id);
-            }
-          }
-          if (tasks.size() != ids.size())
-            return refusal(404, "Not all of these are instances of pod '" + path.id + "'");
-          return plan_kill(reading, tasks, kill);
-        };
-  }
-  if (path.kind == "deployments" && request.method == "DELETE") {
-    return [id = path.name, options](const Reading& reading) {
-      return plan_deployment_end(reading, id, options);
-    };
-  }
-  if (path.kind == "tasks" && path.part == "delete" && request.method == "POST") {
-    right = Right::kill;
-    return [body, kill](const Reading& reading) -> Plan {
-      Findings findings;
-      ObjectReader in(body, "", findings);
-      const std::vector<std::string> tasks = in.texts("ids");
-      in.finish();
-      return findings.empty() ? plan_kill(reading, tasks, kill) : invalid(findings);
-    };
-  }
-  if (path.kind == "queue" && path.part == "delay" && request.method == "DELETE") {
-    return [id = path.id](const Reading& reading) -> Plan {
-      if (reading.find(id) == nullptr) return unknown("App", id);
-      HttpResponse response{.status = 204};
-      add_warnings({{"/delay", "is not reset; it is 10 s at most", false}}, response);
-      return response;
-    };
-  }
-  return nullptr;
-}
-
-MarathonApi::Planner MarathonApi::app_planner(const Call& call, const Json& body,
-                                              const ChangeOptions& options, Right& right) {
-  const RequestPath& path = call.path;
-  const std::string& method = call.request.method;
-  const bool keeps_others = method == "PATCH" || http::flag_of(call.request, "partialUpdate", true);
-  if (path.id == "/" && method == "POST") {
-    return [body, options](const Reading& reading) { return plan_new_app(reading, body, options); };
-  }
-  if (path.id == "/" && (method == "PUT" || method == "PATCH")) {
-    return [body, keeps_others, options](const Reading& reading) {
-      return plan_updates(reading, body, keeps_others, options);
-    };
-  }
-  if (path.id == "/") return nullptr;
-  if (path.part.empty() && (method == "PUT" || method == "PATCH")) {
-    return [id = path.id, body, keeps_others, options](const Reading& reading) {
-      return plan_update(reading, id, body, keeps_others, options);
-    };
-  }
-  if (path.part.empty() && method == "DELETE") {
-    ChangeOptions forced = options;  // Unlike every other change.
-    forced.force = options.force || !call.request.parameters.contains("force");
-    return [id = path.id, forced](const Reading& reading) {
-      return plan_removal(reading, id, forced);
-    };
-  }
-  if (path.part == "restart" && method == "POST") {
-    return [id = path.id, options](const Reading& reading) {
-      return plan_restart(reading, id, options);
-    };
-  }
-  if (path.part == "tasks" && method == "DELETE") {
-    right = Right::kill;
-    const auto host = call.request.parameters.find("host");
-    return [path, host = host == call.request.parameters.end() ? "" : host->second,
-            kill = KillOptions{.scale = is_set(call.request, "scale"),
-                               .wipe = is_set(call.request, "wipe"),
-                               .deployment = options.version}](const Reading& reading) {
-      return plan_task_removal(reading, path.id, path.name, host, kill);
-    };
-  }
-  return nullptr;
-}
-
-MarathonApi::Planner MarathonApi::group_planner(const Call& call, const Json& body,
-                                                const ChangeOptions& options) {
-  const RequestPath& path = call.path;
-  const std::string& method = call.request.method;
-  if (method == "POST") {
-    return [id = path.id, body, options](const Reading& reading) {
-      Json group = body;
-      if (id != "/" && group.is_object()) group["id"] = id;
-      return plan_new_group(reading, group, options);
-    };
-  }
-  if (method == "PUT" || method == "PATCH") {
-    return [path, body, options](const Reading& reading) {
-      const Json update = path.name.empty() ? body : Json{{"version", path.name}};
-      return plan_group_update(reading, path.id, update, options);
-    };
-  }
-  if (method != "DELETE") return nullptr;
-  return [id = path.id, options](const Reading& reading) {
-    return plan_group_removal(reading, id, options);
-  };
-}
-
 void MarathonApi::read(const Call& call, Page page, const registry::CallerRights& rights,
                        bool with_waiting_tasks) {
   parts_.operators.read(
-      [reply = call.reply, page = std::move(page), rights](const operators::View* view) {
+      [reply = call.reply, page = std::move(page), rights,
+       scope = call.scope](const operators::View* view) {
         if (view == nullptr) {
           return reply->respond(refusal(503, "This master has stopped leading"));
         }
         // The notes of services may have been written by anybody.
         try {
-          reply->respond(page(Reading(*view, rights)));
+          reply->respond(page(Reading(*view, rights, scope)));
         } catch (const Json::exception& error) {
           reply->respond(
               refusal(500, std::string("A service has no valid definition: ") + error.what()));
@@ -331,7 +228,7 @@ void MarathonApi::change(const std::shared_ptr<Call>& call, const Planner& plann
       return call->reply->respond(refusal(503, "This master has stopped leading"));
     }
     try {
-      Plan plan_made = planner(Reading(*view, registry::CallerRights::everything()));
+      Plan plan_made = planner(Reading(*view, registry::CallerRights::everything(), call->scope));
       if (auto* response = std::get_if<HttpResponse>(&plan_made)) {
         return call->reply->respond(std::move(*response));
       }
@@ -367,7 +264,11 @@ void MarathonApi::tell_listeners(const Call& call, const Changes& changes) {
     } else {
       continue;
     }
-    events_.send(event);
+    events_.send(call.scope.project, event);
+    if (event.fields.contains("appDefinition"))
+      event.fields["appDefinition"]["id"] =
+          id_in_project(every_project, event.services.front()).value_or("");
+    events_.send(std::string(every_project), event);
   }
 }
 
@@ -389,6 +290,7 @@ void MarathonApi::apply(const std::shared_ptr<Call>& call, std::shared_ptr<Chang
         Error error = failure != nullptr
                           ? failure->error
                           : Error{Errc::no_leader, "this master has stopped leading"};
+        error = call->scope.explained(std::move(error));
         if (next > 0) {
           error.context += "; " + std::to_string(next) + " of " +
                            std::to_string(changes->requests.size()) + " changes were made before";
@@ -416,16 +318,16 @@ void MarathonApi::finish(const std::shared_ptr<Call>& call,
   std::vector<std::string> ids = groups.removed;
   for (const auto& [id, dependencies] : groups.made) ids.push_back(id);
   for (const std::string& id : ids) {
-    std::string why = access.refusal(call->caller, Right::run, object_of_group(id));
-    if (why.empty()) continue;
+    const AccessObject group = object_of_group(call->scope, id);
     // Whoever may only change some apps can't make their group last longer than these.
-    if (!changes->requests.empty()) return respond_after(*call, changes);
-    return call->reply->respond(refusal(Error{Errc::permission, std::move(why)}, call->caller));
+    if (!changes->requests.empty() && !access.allows(call->caller, Right::run, group))
+      return respond_after(*call, changes);
+    if (!check_right(*call, Right::run, group)) return;
   }
   change_document(
       parts_,
-      {.document = groups_document,
-       .what = "change group " + ids.front(),
+      {.document = groups_document_of(call->scope),
+       .what = "change group " + qualified_name(call->scope.project, ids.front()),
        .caller = call->caller,
        .edit = [changes](std::string_view text) { return edit_groups(text, changes->groups); }},
       lifeline_.guard([this, call, changes](const Result<void>& result) {

@@ -17,6 +17,7 @@
 #include "adapters/marathon/events.hpp"
 #include "adapters/marathon/leader_api.hpp"
 #include "adapters/marathon/request_path.hpp"
+#include "adapters/marathon/team_scope.hpp"
 #include "node/gateway/admission.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/gateway/leader_watch.hpp"
@@ -51,14 +52,20 @@ class MarathonApi final : public LeaderApi {
     RequestPath path;
     Caller caller;
     std::shared_ptr<HttpReply> reply;
+    TeamScope scope{};
   };
   using Planner = std::function<Plan(const Reading&)>;
 
   // Returns null if this API has no such request. `right` is what the request needs. Neither
-  // depends on the body.
+  // depends on the body (request_planners.cpp).
   static Planner planner_for(const Call&, const Json& body, const ChangeOptions&, Right& right);
   static Planner app_planner(const Call&, const Json& body, const ChangeOptions&, Right& right);
   static Planner group_planner(const Call&, const Json& body, const ChangeOptions&);
+
+  // Each responds with a refusal and returns false, unless the caller may go on.
+  bool select_team(Call&, const std::string& project) const;
+  bool check_right(const Call&, Right, const AccessObject& = {}) const;
+  AccessObject object_of_change(const Call&) const;
 
   void redirect(const Call&) const;
   void respond_info(const Call&) const;

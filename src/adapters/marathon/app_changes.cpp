@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/marathon/api_defaults.hpp"
+#include "adapters/marathon/app_ownership.hpp"
 #include "adapters/marathon/app_roles.hpp"
 #include "adapters/marathon/changes.hpp"
 #include "adapters/marathon/conversion/app_conversion.hpp"
@@ -16,6 +17,7 @@
 #include "api/model/host_privileges.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/task/spec_rules.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -73,14 +75,6 @@ bool forces_pull(const Json& definition) {
          text.find("\"forcePull\":true") != text.npos;
 }
 
-bool names_host_network(const Json& definition) {
-  const auto is = [&](const char* path, const char* mode) {
-    const Json::json_pointer place(path);
-    return definition.contains(place) && definition.at(place) == mode;
-  };
-  return is("/networks/0/mode", "host") || is("/container/docker/network", "HOST");
-}
-
 bool has_same_tasks(const App& current, const JobSpec& job) {
   if (current.job == nullptr) return false;
   StageSpec stage = job.stages.front();
@@ -91,11 +85,12 @@ bool has_same_tasks(const App& current, const JobSpec& job) {
 
 // An earlier version of this program may have converted the current definition differently. If that
 // definition and `job` mean the same tasks, `job` gets the stored ones, so that none restarts.
-bool keep_stored_tasks(const App& current, bool is_resident, JobSpec& job) {
+bool keep_stored_tasks(const TeamScope& scope, const App& current, bool is_resident, JobSpec& job) {
   Json definition = definition_of(*current.version, app_note);
   if (!definition.is_object()) return false;
   ConvertedService before = convert_app(definition, assigned_ports_of(&current), is_resident);
   settle_roles(&current, definition, before);
+  assign_to_team(scope, &current, definition, before);
   add_api_defaults(definition, before);
   StageSpec& stage = job.stages.front();
   const std::uint32_t instances = before.job.stages.front().instances = stage.instances;
@@ -138,7 +133,10 @@ class Planner {
  public:
   Planner(const Reading& reading, const GroupDependencies& groups, const ChangeOptions& options,
           const std::vector<Target>& targets)
-      : reading_(reading), groups_(groups), options_(options) {
+      : reading_(reading),
+        groups_(groups),
+        options_(options),
+        service_ports_(service_ports_elsewhere(reading)) {
     const auto add_app = [this](const std::string& id, const Json& definition) {
       ids_.insert(id);
       services_.insert(service_of(id));
@@ -158,6 +156,10 @@ class Planner {
           "The apps of this change and their dependencies take over 64 MiB; change fewer at once"));
     }
     const App* current = reading_.find(target.id);
+    if (current != nullptr && reading_.is_hidden(*current)) {
+      return refuse(
+          refusal(403, "The id '" + target.id + "' belongs to somebody else; choose another one"));
+    }
     if (!target.definition) {
       if (current == nullptr) return refuse(unknown_app(target.id));
       if (is_locked(*current) && !options_.force) return refuse(locked(*current));
@@ -245,9 +247,12 @@ class Planner {
   // Calls `take` with each group that the app is in, and with its dependencies.
   template <class F>
   void for_each_group(const std::string& id, F take) const {
+    const App* app = reading_.find(id);
+    const bool keeps_groups = app != nullptr && !reading_.shares_groups(*app);
+    const GroupDependencies noted = keeps_groups ? noted_groups(*app) : GroupDependencies();
+    const GroupDependencies& groups = keeps_groups ? noted : groups_;
     for (std::string group = id;; group = group_of(group)) {
-      if (const auto found = groups_.find(group); found != groups_.end())
-        take(group, found->second);
+      if (const auto found = groups.find(group); found != groups.end()) take(group, found->second);
       if (group == "/") return;
     }
   }
@@ -294,13 +299,15 @@ class Planner {
       ConvertedService converted =
           target.is_pod ? convert_pod(definition) : convert_app(definition, assigned, is_resident);
       settle_roles(current, definition, converted);
+      assign_to_team(reading_.scope(), current, definition, converted);
       return converted;
     };
     if (current != nullptr && current->job != nullptr && !target.is_restart) {
       ConvertedService same = with_version(version_of(*current->version));
       if (has_same_tasks(*current, same.job)) return same;
       add_api_defaults(definition, same);
-      if (!target.is_pod && keep_stored_tasks(*current, is_resident, same.job)) return same;
+      if (!target.is_pod && keep_stored_tasks(reading_.scope(), *current, is_resident, same.job))
+        return same;
       if (!has_stop_delay_label(definition))
         same.job.stages.front().settings.stop_delay =
             current->job->spec.stages.front().settings.stop_delay;
@@ -323,11 +330,8 @@ class Planner {
               const std::set<std::uint32_t>& assigned) {
     ConvertedService service = convert(target, definition, current, assigned);
     tolerate(service.findings);
-    // Clients send back the mode "host" that responses show for an app without networks.
-    const bool is_confined =
-        current != nullptr && current->job != nullptr && has_confined_stage(current->job->spec);
-    if (!is_confined && names_host_network(definition))
-      service.job.host_network_stages = {service.job.stages.front().name};
+    if (auto refused = refusal_of_role(reading_.scope(), target.id, service.job))
+      return refuse(*std::move(refused));
     if (current != nullptr && loses_volumes(*current, definition, service.job.stages.front())) {
       service.findings.push_back({"/container/volumes",
                                   "would begin empty, because a single instance that is bound to a "
@@ -341,8 +345,10 @@ class Planner {
     if (!target.is_pod) notes[ports_note] = printed({{"ports", assigned}});
     const Json around = groups_around(target.id);
     if (!around.is_null()) notes[group_note] = printed(around);
-    resolve_groups(service.job.name, services_, service.settings.depends_on);
+    resolve_groups(service_of(target.id), services_, service.settings.depends_on);
     add_group_dependencies(target.id, service.settings.depends_on);
+    for (std::string& name : service.settings.depends_on)
+      name = qualified_name(reading_.scope().project, name);
     std::vector<std::string> after = service.settings.depends_on;
     planned_bytes_ += planned_app_bytes;
     for (const auto& [name, note] : notes) planned_bytes_ += note.size();
@@ -376,12 +382,12 @@ class Planner {
   void sort_by_dependencies() {
     std::map<std::string, std::vector<std::string>> after;
     for (const App& app : reading_.apps()) after[app.service] = app.version->settings.depends_on;
-    for (const Step& step : steps_) after[service_of(step.id)] = step.after;
+    for (const Step& step : steps_) after[reading_.service_named(step.id)] = step.after;
     std::vector<std::string> order;
     std::map<std::string, int> marks;  // 1: its dependencies are visited. 2: done.
     // Without recursion, because anybody may write a long chain.
     for (const Step& first : steps_) {
-      std::vector<std::string> path{service_of(first.id)};
+      std::vector<std::string> path{reading_.service_named(first.id)};
       while (!path.empty()) {
         const std::string service = path.back();
         if (marks[service] == 2) {
@@ -408,7 +414,7 @@ class Planner {
       }
     }
     const auto place = [&](const Step& step) {
-      return std::ranges::find(order, service_of(step.id)) - order.begin();
+      return std::ranges::find(order, reading_.service_named(step.id)) - order.begin();
     };
     std::ranges::stable_sort(steps_, {}, place);
   }

@@ -40,13 +40,22 @@ void EventCallbacks::set(const std::vector<Callback>& callbacks, const RightsOf&
       target = std::move(known->second);
     }
     target.rights = rights_of(callback);
+    target.project = callback.project;
   }
 }
 
+std::set<std::string> EventCallbacks::projects() const {
+  std::set<std::string> all;
+  for (const auto& [url, target] : targets_) all.insert(target.project);
+  return all;
+}
+
 void EventCallbacks::send(const std::string& text,
-                          const std::function<bool(const registry::CallerRights&)>& may_see) {
+                          const std::function<bool(const registry::CallerRights&)>& may_see,
+                          const std::string& project) {
   for (auto& [url, target] : targets_) {
-    if (target.resting_until > host_.now() || !may_see(target.rights)) continue;
+    if (target.project != project || target.resting_until > host_.now() || !may_see(target.rights))
+      continue;
     if (target.waiting_bytes + text.size() > waiting_bytes_max) {
       logger_.warning("event dropped: a callback is too slow", "host", services::host_of(url),
                       "waiting", target.waiting.size());

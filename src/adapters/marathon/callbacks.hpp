@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,14 +34,17 @@ class EventCallbacks {
   using RightsOf = std::function<registry::CallerRights(const Callback&)>;
   void set(const std::vector<Callback>&, const RightsOf&);
   bool empty() const { return targets_.empty(); }
+  std::set<std::string> projects() const;
 
-  // Sends an event to those whose rights pass `may_see`. `text` is JSON.
+  // Sends an event to those of the project whose rights pass `may_see`. `text` is JSON.
   void send(const std::string& text,
-            const std::function<bool(const registry::CallerRights&)>& may_see);
+            const std::function<bool(const registry::CallerRights&)>& may_see,
+            const std::string& project = {});
 
  private:
   struct Target {
     registry::CallerRights rights;
+    std::string project{};
     std::deque<std::string> waiting{};
     std::size_t waiting_bytes = 0;
     bool is_busy = false;

@@ -26,6 +26,7 @@ void MarathonApi::respond_subscriptions(const Call& call) const {
   const auto callbacks = active_callbacks(parts_.registry.state(), parts_.host.wall_now());
   Json urls = Json::array();
   for (const Callback& one : callbacks) {
+    if (!call.scope.project.empty() && one.project != call.scope.project) continue;
     if (may_use_callback(parts_.registry.state(), call.caller, Right::view, one))
       urls.push_back(one.url);
   }
@@ -50,13 +51,14 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
   const Callback callback{.url = parameter == request.parameters.end() ? "" : parameter->second,
                           .principal = call->caller.name,
                           .groups = call->caller.groups,
-                          .token = std::string(token ? token->id : "")};
+                          .token = std::string(token ? token->id : ""),
+                          .project = call->scope.project};
   auto on_done = lifeline_.guard([this, call, callback, is_new](const Result<void>& result) {
     if (!result) return call->reply->respond(refusal(result.error(), call->caller));
     const AppEvent event{
         .type = is_new ? "subscribe_event" : "unsubscribe_event",
         .fields = {{"callbackUrl", callback.url}, {"clientIp", call->request.address}}};
-    events_.send(event);
+    events_.send(callback.project, event);
     Json page = event.fields;
     page["eventType"] = event.type;
     page["timestamp"] = operators::iso_text(parts_.host.wall_now());

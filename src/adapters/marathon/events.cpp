@@ -4,12 +4,13 @@
 #include <cctype>
 #include <utility>
 
-#include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "adapters/marathon/team_scope.hpp"
 #include "adapters/mesos/task_message.hpp"
 #include "api/lists/text.hpp"
 #include "base/task/app_task_id.hpp"
+#include "cluster/project_names.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
@@ -34,47 +35,6 @@ std::string condition_of(TaskState state) {
   return text;
 }
 
-// The changes of the apps of one deployment.
-struct DeploymentNews {
-  std::vector<const App*> started{};
-  std::vector<std::string> services{};
-  Json plan{};
-  bool is_busy = false;
-  bool has_ended = false;
-  std::string failure{};  // Why it failed; empty: it did not.
-};
-
-std::string failure_of(const App& app) {
-  const auto& deployment = app.row->record.deployment;
-  const bool has_failed = deployment && (deployment->state == DeploymentState::failed ||
-                                         deployment->state == DeploymentState::rolled_back);
-  if (!has_failed || app.scaling != nullptr) return {};
-  return deployment->message.empty() ? "it was rolled back" : deployment->message;
-}
-
-void append_events(const std::string& id, DeploymentNews& news, std::vector<AppEvent>& events) {
-  const auto add = [&](const char* type, Json fields) {
-    events.push_back({.type = type, .services = news.services, .fields = std::move(fields)});
-  };
-  if (!news.started.empty()) {
-    news.plan = plan_page(id, news.started);
-    add("deployment_info", {{"plan", news.plan}, {"currentStep", news.plan["steps"][0]}});
-  }
-  if (news.is_busy || !news.has_ended) return;
-  const Json step = {{"plan", news.plan}, {"currentStep", Json::object()}};
-  const Json end = {{"id", id}, {"plan", news.plan}};
-  if (!news.failure.empty()) {
-    add("deployment_step_failure", step);
-    add("deployment_failed", end);
-    add("group_change_failed",
-        {{"groupId", "/"}, {"version", time_of_deployment(id)}, {"reason", news.failure}});
-  } else {
-    add("deployment_step_success", step);
-    add("deployment_success", end);
-    add("group_change_success", {{"groupId", "/"}, {"version", time_of_deployment(id)}});
-  }
-}
-
 std::string json_of(const AppEvent& event, WallTime now) {
   Json data = event.fields;
   data["eventType"] = event.type;
@@ -89,105 +49,7 @@ bool may_see(const registry::CallerRights& rights, const std::vector<AccessObjec
          });
 }
 
-// Adds the deployments that were followed by another one since the last look.
-void add_missed(const App& app, const KnownApp& old,
-                std::map<std::string, DeploymentNews>& deployments) {
-  std::set<std::string> added{"", app.deployment};
-  const auto add = [&](const std::string& id, const char* action, bool has_succeeded) {
-    if (!added.insert(id).second) return;
-    DeploymentNews& news = deployments[id];
-    news.has_ended = true;
-    news.services.push_back(app.service);
-    news.plan = past_plan_page(id, action, app.id);
-    if (!has_succeeded) news.failure = "it was cancelled";
-  };
-  if (old.version == app.deployment) return;
-  for (const ServiceVersion& version : app.row->record.versions) {
-    const std::string id = deployment_of(version);
-    if (version.number <= old.number && id != old.deployment) continue;
-    add(id, "RestartApplication", version.outcome == DeploymentState::succeeded);
-  }
-  for (const ScalingDecision& decision : app.row->record.decisions) {
-    if (const std::string id = deployment_in(decision.why); id > old.version)
-      add(id, "ScaleApplication", true);
-  }
-  add(old.deployment, "ScaleApplication", true);
-}
-
-// Tells load balancers about tasks whose stop delay has begun, or that a rollback has recalled.
-void add_retirements(const App& app, const KnownApp& old, std::vector<AppEvent>& events) {
-  const auto tell = [&](const wire::TaskRow& task, TaskState state) {
-    const Json page = task_page(app, task);
-    Json fields = {{"taskId", page["id"]}, {"taskStatus", state_text(state)}, {"message", ""}};
-    for (const char* name : {"appId", "host", "ipAddresses", "ports", "slaveId", "version"})
-      fields[name] = page[name];
-    events.push_back({.type = "status_update_event", .services = {app.service}, .fields = fields});
-  };
-  for (const wire::TaskRow* task : app.retired) {
-    if (!old.retired.contains(task->key.task)) tell(*task, TaskState::killing);
-  }
-  for (const wire::TaskRow* task : app.tasks) {
-    if (old.retired.contains(task->key.task)) tell(*task, task->status.state);
-  }
-}
-
 }  // namespace
-
-KnownApps compare(const Reading& reading, const KnownApps& before, std::vector<AppEvent>& events,
-                  const Removals& removals) {
-  KnownApps now;
-  std::map<std::string, DeploymentNews> deployments;
-  for (const auto* apps : {&reading.apps(), &reading.leaving()}) {
-    for (const App& app : *apps) {
-      const bool is_busy = app.activity != Activity::none;
-      KnownApp known{.service = app.service,
-                     .version = app.deployment,
-                     .number = app.row->record.versions.back().number,
-                     .deployment = is_busy ? app.deployment : "",
-                     .plan = {}};
-      DeploymentNews& news = deployments[app.deployment];
-      news.is_busy |= is_busy;
-      const auto old = before.find(app.id);
-      const bool is_new = old == before.end() || old->second.version != known.version;
-      const KnownApp none;
-      add_missed(app, old == before.end() ? none : old->second, deployments);
-      add_retirements(app, old == before.end() ? none : old->second, events);
-      for (const wire::TaskRow* task : app.retired) known.retired.insert(task->key.task);
-      const bool was_busy = !is_new && !old->second.deployment.empty();
-      if (is_new || (is_busy && !was_busy)) {
-        news.started.push_back(&app);
-        known.plan = plan_page(app.deployment, {&app});
-      } else {
-        known.plan = old->second.plan;
-      }
-      if (is_new || is_busy || was_busy) news.services.push_back(app.service);
-      if (!is_busy && (is_new || was_busy)) {
-        news.has_ended = true;
-        if (news.failure.empty()) news.failure = failure_of(app);
-        news.plan = known.plan;
-      }
-      if (!is_busy) known.plan = {};
-      now.emplace(app.id, std::move(known));
-    }
-  }
-  for (const auto& [id, old] : before) {
-    if (now.contains(id)) continue;
-    events.push_back(
-        {.type = "app_terminated_event", .services = {old.service}, .fields = {{"appId", id}}});
-    const auto removal = removals.find(old.service);
-    const std::string& last = removal == removals.end() ? old.version : removal->second;
-    for (const std::string& deployment : std::set{last, old.deployment}) {
-      if (deployment.empty()) continue;
-      DeploymentNews& news = deployments[deployment];
-      news.has_ended = true;
-      news.services.push_back(old.service);
-      news.plan = deployment == old.deployment ? old.plan
-                                               : past_plan_page(deployment, "StopApplication", id);
-    }
-  }
-  for (auto& [id, news] : deployments) append_events(id, news, events);
-  return now;
-}
 
 MarathonEvents::MarathonEvents(const gateway::MasterParts& parts)
     : parts_(parts),
@@ -215,17 +77,19 @@ void MarathonEvents::begin() {
 void MarathonEvents::read_callbacks() {
   const ClusterState& state = parts_.registry.state();
   const bool had_listeners = has_listeners();
+  const std::set<std::string> projects = callbacks_.projects();
   callbacks_.set(active_callbacks(state, parts_.host.wall_now()), [&](const Callback& callback) {
     return registry::AccessControl(state).rights_of(
         {.name = callback.principal, .groups = callback.groups});
   });
-  if (had_listeners || callbacks_.empty()) return;
-  begin();
-  look_soon();
+  if (callbacks_.empty()) return;
+  if (!had_listeners) begin();
+  if (callbacks_.projects() != projects) look_at_new_projects();
 }
 
 void MarathonEvents::open(std::shared_ptr<gateway::HttpStream> stream, const Caller& sender,
-                          std::vector<std::string> types, const std::string& from) {
+                          std::vector<std::string> types, const std::string& from,
+                          const std::string& project) {
   if (listeners_.size() >= listeners_max) {
     listeners_.front().stream->close();
     listeners_.pop_front();
@@ -244,32 +108,55 @@ void MarathonEvents::open(std::shared_ptr<gateway::HttpStream> stream, const Cal
                         .stream = std::move(stream),
                         .rights = rights,
                         .types = std::move(types),
-                        .from = from});
-  send({.type = "event_stream_attached", .fields = {{"remoteAddress", from}}});
-  look_soon();
+                        .from = from,
+                        .project = project});
+  send(project, {.type = "event_stream_attached", .fields = {{"remoteAddress", from}}});
+  look_at_new_projects();
 }
 
 void MarathonEvents::drop(std::uint64_t id) {
   const auto one = std::ranges::find(listeners_, id, &Listener::id);
   if (one == listeners_.end()) return;
   const std::string from = one->from;
+  const std::string project = one->project;
   listeners_.erase(one);
-  send({.type = "event_stream_detached", .fields = {{"remoteAddress", from}}});
+  send(project, {.type = "event_stream_detached", .fields = {{"remoteAddress", from}}});
 }
 
-void MarathonEvents::send(const AppEvent& event) {
+std::set<std::string> MarathonEvents::followed_projects() const {
+  std::set<std::string> projects = callbacks_.projects();
+  for (const Listener& one : listeners_) projects.insert(one.project);
+  return projects;
+}
+
+AccessObject MarathonEvents::object_of_app(const std::string& project,
+                                           const std::string& service) const {
+  const ClusterState& state = parts_.registry.state();
+  AccessObject object = registry::object_of_service(state, service);
+  if (state.documents().contains(document_of_service(service)) || !known_ ||
+      !known_->contains(project))
+    return object;
+  const KnownApps& apps = known_->at(project);
+  const auto app = apps.find(id_in_project(project, service).value_or(""));
+  if (app != apps.end() && object.role.empty()) object.role = app->second.role;
+  return object;
+}
+
+void MarathonEvents::send(const std::string& project, const AppEvent& event) {
   if (!has_listeners()) return;
   const std::string json = json_of(event, parts_.host.wall_now());
   const std::string text = "event: " + event.type + "\ndata: " + json + "\n\n";
   std::vector<AccessObject> services;
   for (const std::string& service : event.services) {
-    services.push_back(registry::object_of_service(parts_.registry.state(), service));
+    services.push_back(object_of_app(project, service));
   }
   if (event.fields.contains("callbackUrl")) services.emplace_back();  // For the whole cluster.
   if (!callbacks_.empty()) read_callbacks();                          // A token may have expired.
-  callbacks_.send(json, [&](const auto& rights) { return may_see(rights, services); });
+  callbacks_.send(
+      json, [&](const auto& rights) { return may_see(rights, services); }, project);
   for (auto one = listeners_.begin(); one != listeners_.end();) {
     const bool is_wanted =
+        one->project == project &&
         (one->types.empty() || std::ranges::find(one->types, event.type) != one->types.end()) &&
         may_see(*one->rights, services);
     const bool is_open = !is_wanted || one->stream->write(text);
@@ -304,7 +191,7 @@ void MarathonEvents::on_report(const TaskKey& key, const TaskStatus& status) {
   const ClusterState& state = parts_.registry.state();
   const TaskRecord* task = state.find(key);
   const JobRecord* job = task != nullptr && task->job ? state.find(task->job->job) : nullptr;
-  const auto app = job == nullptr ? std::nullopt : id_of(job->spec.service);
+  const auto app = job == nullptr ? std::nullopt : id_of(unqualified_name(job->spec.service));
   if (!app) return;
   look_soon();
   const AgentRecord* agent = state.find(task->agent);
@@ -316,7 +203,11 @@ void MarathonEvents::on_report(const TaskKey& key, const TaskStatus& status) {
   const std::string id = app_task_id(key.task);
   const std::vector<std::string> services = {job->spec.service};
   const auto tell = [&](const char* type, Json fields) {
-    send({.type = type, .services = services, .fields = std::move(fields)});
+    AppEvent event{.type = type, .services = services, .fields = std::move(fields)};
+    send(std::string(project_of_name(services.front())), event);
+    event.fields[event.fields.contains("appId") ? "appId" : "runSpecId"] =
+        id_in_project(every_project, services.front()).value_or("");
+    send(std::string(every_project), event);
   };
   const Json about = task_place(*task, job->spec.stages.front().settings.network, agent);
   tell("status_update_event", {{"appId", *app},
@@ -366,7 +257,17 @@ void MarathonEvents::on_report(const TaskKey& key, const TaskStatus& status) {
 }
 
 void MarathonEvents::on_removal(const std::string& service, const std::string& deployment) {
-  if (has_listeners()) removals_[service] = deployment;
+  for (const std::string& project : followed_projects()) {
+    if (id_in_project(project, service)) removals_[service] = deployment;
+  }
+}
+
+// Changes before the first look at a project cause no events, so that look does not wait.
+void MarathonEvents::look_at_new_projects() {
+  const auto is_known = [&](const std::string& one) { return known_ && known_->contains(one); };
+  if (std::ranges::all_of(followed_projects(), is_known)) return;
+  has_changed_ = true;
+  if (!is_looking_) look_alarm_->set(parts_.host.now());
 }
 
 void MarathonEvents::look_soon() {
@@ -382,25 +283,34 @@ void MarathonEvents::look() {
   is_looking_ = true;
   has_changed_ = false;
   auto on_seen = lifeline_.guard(
-      [this](const std::shared_ptr<const KnownApps>& now, const std::vector<AppEvent>& events) {
-        is_looking_ = false;
-        known_ = now;
-        for (const AppEvent& event : events) {
-          if (event.type == "app_terminated_event") removals_.erase(event.services.front());
-          send(event);
+      [this](const std::shared_ptr<const KnownProjects>& now, const ProjectEvents& events) {
+        for (const auto& [project, its] : events) {
+          for (const AppEvent& event : its) {
+            if (event.type == "app_terminated_event") removals_.erase(event.services.front());
+            send(project, event);
+          }
         }
+        is_looking_ = false;
+        const bool has_seen = std::exchange(known_, now) != now;
         if (has_changed_) look_alarm_->set(parts_.host.now() + look_pause);
+        if (has_seen) look_at_new_projects();
       });
   parts_.operators.read([&host = parts_.host, before = known_, removals = removals_,
-                         on_seen](const operators::View* view) {
-    std::vector<AppEvent> events;
+                         projects = followed_projects(), on_seen](const operators::View* view) {
+    ProjectEvents events;
     auto now = before;
     if (view != nullptr) {
-      const Reading reading(*view, registry::CallerRights::everything());
-      now = std::make_shared<const KnownApps>(
-          compare(reading, before ? *before : KnownApps(), events, removals));
+      KnownProjects seen;
+      for (const std::string& project : projects) {
+        const Reading reading(*view, registry::CallerRights::everything(), {.project = project});
+        const bool is_known = before && before->contains(project);
+        seen[project] = compare(reading, is_known ? before->at(project) : KnownApps(),
+                                events[project], removals);
+        // Whoever begins to listen is told what happens from now on.
+        if (!is_known) events.erase(project);
+      }
+      now = std::make_shared<const KnownProjects>(std::move(seen));
     }
-    if (!before) events.clear();  // Whoever begins to listen is told what happens from now on.
     host.post([on_seen, now, events = std::move(events)]() mutable { on_seen(now, events); });
   });
 }

@@ -37,6 +37,7 @@ struct KnownApp {
   std::string deployment{};  // The deployment that has not ended; empty: there is none.
   Json plan{};               // That deployment's plan.
   std::set<TaskId> retired{};
+  std::string role{};  // It decides who hears of the app once its service is gone.
 };
 using KnownApps = std::map<std::string, KnownApp>;  // By id.
 // The deployments that remove services, by service. A removal may end before it is seen.
@@ -53,9 +54,10 @@ class MarathonEvents {
 
   // `types` selects events; empty: all. `from` is the client's address, and `sender` has its token.
   void open(std::shared_ptr<gateway::HttpStream>, const Caller& sender,
-            std::vector<std::string> types, const std::string& from);
+            std::vector<std::string> types, const std::string& from, const std::string& project);
   void on_report(const TaskKey&, const TaskStatus&);
-  void send(const AppEvent&);
+  // Sends the event to those who listen with this `TeamScope::project`.
+  void send(const std::string& project, const AppEvent&);
   void on_removal(const std::string& service, const std::string& deployment);
 
  private:
@@ -65,12 +67,18 @@ class MarathonEvents {
     std::shared_ptr<registry::CallerRights> rights;  // The guard keeps them current.
     std::vector<std::string> types;
     std::string from;
+    std::string project;
   };
+  using KnownProjects = std::map<std::string, KnownApps>;
+  using ProjectEvents = std::map<std::string, std::vector<AppEvent>>;
 
   bool has_listeners() const { return !listeners_.empty() || !callbacks_.empty(); }
   void begin();  // Call it before the first listener is added.
   void read_callbacks();
   void on_applied(const std::vector<ClusterEvent>&);
+  std::set<std::string> followed_projects() const;
+  AccessObject object_of_app(const std::string& project, const std::string& service) const;
+  void look_at_new_projects();
   void look_soon();
   void look();
   void beat();
@@ -81,8 +89,8 @@ class MarathonEvents {
   std::list<Listener> listeners_;
   EventCallbacks callbacks_;  // Only while this master leads.
   std::uint64_t last_id_ = 0;
-  std::map<TaskKey, bool> healthy_;         // The last result of each task's checks.
-  std::shared_ptr<const KnownApps> known_;  // Null: nobody has looked since somebody listens.
+  std::map<TaskKey, bool> healthy_;             // The last result of each task's checks.
+  std::shared_ptr<const KnownProjects> known_;  // Null: nobody has looked since somebody listens.
   bool is_looking_ = false;
   bool has_changed_ = false;  // Since the last look.
   std::unique_ptr<runtime::Alarm> look_alarm_;

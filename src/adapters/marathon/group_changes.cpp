@@ -102,7 +102,7 @@ class GroupUpdate {
   template <class F>
   void remove(F is_removed) {
     for (const App& app : reading_.apps()) {
-      if (!app.is_foreign && is_removed(app)) targets_.push_back({.id = app.id});
+      if (is_removed(app) && !reading_.is_protected(app)) targets_.push_back({.id = app.id});
     }
   }
 
@@ -126,7 +126,9 @@ Plan with_groups(Plan plan, GroupEdit edit, const Findings& notes = {}) {
 std::vector<const App*> apps_in(const Reading& reading, const std::string& group) {
   std::vector<const App*> apps;
   for (const App& app : reading.apps()) {
-    if (is_within(app.id, group)) apps.push_back(&app);
+    // The root also has the apps of other teams, of which the client may know nothing.
+    const bool is_of_others = group == "/" && !app.team.empty() && !reading.shares_groups(app);
+    if (is_within(app.id, group) && !is_of_others && !reading.is_hidden(app)) apps.push_back(&app);
   }
   return apps;
 }

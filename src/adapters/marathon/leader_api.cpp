@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/hosting/project_access.hpp"
 #include "adapters/marathon/answer.hpp"
 #include "adapters/marathon/patience.hpp"
 #include "api/model/format.hpp"
@@ -34,7 +35,9 @@ class WaitingHttpApi final : public gateway::HttpApi {
     gateway::run_on_server(context_->server, [this] { patience_.reset(); });
   }
 
-  bool serves(const HttpRequest& request) const override { return serves_(request.path); }
+  bool serves(const HttpRequest& request) const override {
+    return serves_(hosting::without_project(request.path));
+  }
 
   void handle(HttpRequest request, std::shared_ptr<HttpReply> reply) override {
     handle(std::move(request), std::move(reply), Patience::end());

@@ -8,7 +8,9 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/stored_settings.hpp"
 #include "api/lists/text.hpp"
+#include "cluster/project_names.hpp"
 #include "master/service_rules/instances.hpp"
+#include "master/state/access_objects.hpp"
 #include "node/gateway/agent_address.hpp"
 
 namespace cluster::marathon {
@@ -130,6 +132,10 @@ void define(App& app) {
   }
   app.is_foreign = !app.definition.is_object();
   if (app.is_foreign) app.definition = foreign_definition(app);
+  const auto& notes = app.version->settings.notes;
+  if (const auto team = notes.find(team_note);
+      team != notes.end() && is_in_project("", app.service))
+    app.team = team->second;
   app.definition["id"] = app.id;
   app.definition["version"] = version_of(*app.version);
   if (app.is_pod) {
@@ -158,10 +164,17 @@ std::string version_of(const ServiceVersion& version) {
   return operators::iso_text(version.deployed_at);
 }
 
-Reading::Reading(const operators::View& view, const registry::CallerRights& rights)
-    : view_(view), may_view_agents_(rights.allows(Right::view, {})) {
-  services_ = operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>();
-  tasks_ = operators::answer(wire::GetTasks{.ended = false}, view, rights).get<wire::TaskRows>();
+GroupDependencies noted_groups(const App& app) {
+  const auto note = app.version->settings.notes.find(group_note);
+  return note == app.version->settings.notes.end() ? GroupDependencies()
+                                                   : read_groups(note->second);
+}
+
+Reading::Reading(const operators::View& view, const registry::CallerRights& rights, TeamScope scope)
+    : view_(view), scope_(std::move(scope)), may_view_agents_(rights.allows(Right::view, {})) {
+  const auto listed = rights.within(scope_.project == every_project ? "" : scope_.project);
+  services_ = operators::answer(wire::GetServices{}, view, listed).get<wire::ServiceRows>();
+  tasks_ = operators::answer(wire::GetTasks{.ended = false}, view, listed).get<wire::TaskRows>();
   // Clients connect to the host of a task.
   std::map<AgentId, std::string> hosts;  // Only the few agents with another name.
   for (const auto& [id, agent] : view.state.agents) {
@@ -182,7 +195,7 @@ Reading::Reading(const operators::View& view, const registry::CallerRights& righ
     if (job != jobs.end()) tasks[job->second->spec.service].push_back(&row);
   }
   for (const wire::ServiceRow& row : services_.rows) {
-    auto id = id_of(row.record.name);
+    auto id = id_in_project(scope_.project, row.record.name);
     if (!id || row.record.versions.empty()) continue;
     App app{.id = *std::move(id), .service = row.record.name, .row = &row};
     app.version = &shown_version(row.record);
@@ -199,16 +212,19 @@ Reading::Reading(const operators::View& view, const registry::CallerRights& righ
     (row.record.is_stopping ? leaving_ : apps_).push_back(std::move(app));
   }
   std::ranges::sort(apps_, {}, &App::id);
-  stored_groups_ = documents::marathon_groups.find(view.state).or_empty();
+  stored_groups_ =
+      documents::marathon_groups.read(view.state.documents.get(groups_document_of(scope_)))
+          .or_empty();
   std::erase_if(stored_groups_, [&](const auto& group) {
-    return !rights.allows(Right::view, object_of_group(group.first));
+    return !rights.allows(Right::view, object_of_group(scope_, group.first));
   });
 }
 
 bool Reading::has_group(std::string_view id) const {
   const auto is_in = [&](const std::string& one) { return is_within(one, id); };
   return id == "/" || std::ranges::any_of(stored_groups_ | std::views::keys, is_in) ||
-         std::ranges::any_of(apps_, is_in, &App::id);
+         std::ranges::any_of(apps_,
+                             [&](const App& app) { return is_in(app.id) && !is_hidden(app); });
 }
 
 const App* Reading::find(std::string_view id) const {
@@ -219,16 +235,28 @@ const App* Reading::find(std::string_view id) const {
 GroupDependencies Reading::group_dependencies() const {
   GroupDependencies all = stored_groups_;
   for (const App& app : apps_) {
-    const Json groups = definition_of(*app.version, group_note);
-    if (!groups.is_object()) continue;
-    for (const auto& [group, dependencies] : groups.items()) {
-      if (!dependencies.is_array()) continue;
-      for (const Json& one : dependencies) {
-        if (one.is_string()) all[group].insert(one.get<std::string>());
-      }
-    }
+    if (!shares_groups(app)) continue;
+    for (auto& [group, dependencies] : noted_groups(app)) all[group].merge(dependencies);
   }
   return all;
+}
+
+std::string Reading::service_named(std::string_view id) const {
+  return qualified_name(scope_.project, service_of(id));
+}
+
+bool Reading::shares_groups(const App& app) const {
+  if (scope_.project == every_project) return is_in_project("", app.service) && app.team.empty();
+  return !scope_.project.empty() || app.team == scope_.implied_role(app.service);
+}
+
+bool Reading::is_hidden(const App& app) const {
+  const AccessObject object = registry::object_of(view_.state, app.row->record);
+  return !scope_.rights.allows(Right::view, object) && !scope_.rights.allows(Right::run, object);
+}
+
+bool Reading::is_protected(const App& app) const {
+  return app.is_foreign || is_hidden(app) || (!app.team.empty() && !shares_groups(app));
 }
 
 }  // namespace cluster::marathon

@@ -2,6 +2,7 @@
 // one view of the cluster, so all its parts belong together.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "adapters/marathon/object_reader.hpp"
+#include "adapters/marathon/team_scope.hpp"
 #include "master/operator/queries/queries.hpp"
 
 namespace cluster::marathon {
@@ -20,13 +22,15 @@ inline constexpr const char* pod_note = "marathon.pod";  // The same for a pod.
 inline constexpr const char* group_note = "marathon.groups";
 // The service ports that this API has chosen for the app: {"ports": [10000]}.
 inline constexpr const char* ports_note = "marathon.ports";
+// In the default project: the role whose member has deployed the app.
+inline constexpr const char* team_note = "marathon.team";
 
 // The change that an app undergoes at present.
 enum class Activity : std::uint8_t { none, starting, restarting, scaling, stopping };
 
 struct App {
   std::string id{};       // "/shop/web"
-  std::string service{};  // "shop_web"
+  std::string service{};  // "shop_web", or "blog~shop_web" in a project
   const wire::ServiceRow* row = nullptr;
   const ServiceVersion* version = nullptr;  // The one that clients see; never null.
   const JobRecord* job = nullptr;           // That version's job; null if it was forgotten.
@@ -44,6 +48,7 @@ struct App {
   const ScalingDecision* scaling = nullptr;  // Set if `deployment` scaled or removed the app.
   std::map<JobId, const JobRecord*> jobs{};  // The jobs of its tasks.
   std::set<const wire::TaskRow*> ready{};    // A subset of `tasks`.
+  std::string team{};                        // See `team_note`.
 };
 
 // The definition of a version, or null if it was not created through this API.
@@ -54,10 +59,14 @@ std::string version_of(const ServiceVersion&);
 // Dependencies of groups, by group.
 using GroupDependencies = std::map<std::string, std::set<std::string>>;
 
+// Returns the dependencies of the app's groups, as they were when it was deployed.
+GroupDependencies noted_groups(const App&);
+
 class Reading {
  public:
-  // Has only the services that the caller may view. The view must outlive this object.
-  Reading(const operators::View&, const registry::CallerRights&);
+  // Has the services of the scope's project that `rights` may view. The view must outlive this
+  // object.
+  Reading(const operators::View&, const registry::CallerRights& rights, TeamScope = {});
   Reading(const Reading&) = delete;
   Reading& operator=(const Reading&) = delete;
 
@@ -73,8 +82,18 @@ class Reading {
   bool has_group(std::string_view id) const;
   GroupDependencies group_dependencies() const;
 
+  const TeamScope& scope() const { return scope_; }
+  std::string service_named(std::string_view id) const;  // With the project's prefix.
+  // Roles share the default project, but each has its own groups.
+  bool shares_groups(const App&) const;
+  // True if the caller has no right for the app, so that changes of groups pass it by.
+  bool is_hidden(const App&) const;
+  // True if only a request that names the app or its group removes it.
+  bool is_protected(const App&) const;
+
  private:
   const operators::View& view_;
+  const TeamScope scope_;
   const bool may_view_agents_;
   wire::ServiceRows services_;
   wire::TaskRows tasks_;

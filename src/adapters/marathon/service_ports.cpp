@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "adapters/marathon/pages.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -69,6 +70,18 @@ void assign_service_ports(const App* current, std::set<std::uint32_t>& taken, Js
     if (!has_own) latest = next_free_port(taken, latest);
     port = has_own ? own[at] : latest;
   });
+}
+
+std::set<std::uint32_t> service_ports_elsewhere(const Reading& reading) {
+  std::set<std::uint32_t> ports;
+  for (const auto& service : documents::services.all(reading.view().state)) {
+    if (is_in_project(reading.scope().project, service->name) || service->versions.empty())
+      continue;
+    const Json definition = definition_of(service->versions.back(), app_note);
+    if (!definition.is_object()) continue;
+    for (const std::uint32_t port : service_ports(definition)) ports.insert(port);
+  }
+  return ports;
 }
 
 std::set<std::uint32_t> assigned_ports_of(const App* current) {

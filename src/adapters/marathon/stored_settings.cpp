@@ -1,10 +1,11 @@
 #include "adapters/marathon/stored_settings.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "adapters/marathon/path_id.hpp"
-#include "master/state/access_objects.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -12,6 +13,7 @@ namespace {
 constexpr std::size_t groups_size_max = 256u << 10;
 // Each may keep a connection busy until it times out, and the master has other requests to send.
 constexpr std::size_t callbacks_max = 50;
+constexpr std::ptrdiff_t project_callbacks_max = 10;
 constexpr std::size_t url_size_max = 2000;
 
 Json read_object(std::string_view text) {
@@ -53,8 +55,18 @@ GroupDependencies read_groups(std::string_view text) {
   return groups;
 }
 
-AccessObject object_of_group(const std::string& group) {
-  return registry::object_of(JobId(service_of(group) + "_"));
+AccessObject object_of_group(const TeamScope& scope, const std::string& group) {
+  const std::string project = scope.project == every_project ? "" : scope.project;
+  return {.role = scope.role(),
+          .job = qualified_name(project, service_of(group) + "_"),
+          .is_job = true};
+}
+
+std::string groups_document_of(const TeamScope& scope) {
+  if (scope.project == every_project) return groups_document;
+  if (!scope.project.empty()) return "marathon/project-groups/" + scope.project;
+  const std::string role = scope.role();
+  return role.empty() ? groups_document : "marathon/role-groups/" + role;
 }
 
 Result<std::string> edit_groups(std::string_view text, const GroupEdit& edit) {
@@ -78,10 +90,12 @@ std::vector<Callback> read_callbacks(std::string_view text) {
     if (!owner.is_object()) continue;
     const Json principal = owner.value("principal", Json());
     const Json token = owner.value("token", Json());
+    const Json project = owner.value("project", Json());
     callbacks.push_back({.url = url,
                          .principal = principal.is_string() ? principal.get<std::string>() : "",
                          .groups = texts_in(owner.value("groups", Json())),
-                         .token = token.is_string() ? token.get<std::string>() : ""});
+                         .token = token.is_string() ? token.get<std::string>() : "",
+                         .project = project.is_string() ? project.get<std::string>() : ""});
   }
   return callbacks;
 }
@@ -91,6 +105,7 @@ std::string callbacks_text(const std::vector<Callback>& callbacks) {
   for (const Callback& one : callbacks) {
     all[one.url] = {{"principal", one.principal}, {"groups", one.groups}};
     if (!one.token.empty()) all[one.url]["token"] = one.token;
+    if (!one.project.empty()) all[one.url]["project"] = one.project;
   }
   return printed(all);
 }
@@ -103,6 +118,12 @@ Result<std::string> add_callback(std::string_view text, const Callback& callback
   std::erase_if(callbacks, [&](const Callback& one) { return one.url == callback.url; });
   if (callbacks.size() >= callbacks_max) {
     return Error{Errc::invalid_argument, "there are 50 callback URLs already; remove one first"};
+  }
+  if (!callback.project.empty() &&
+      std::ranges::count(callbacks, callback.project, &Callback::project) >=
+          project_callbacks_max) {
+    return Error{Errc::invalid_argument,
+                 "this project has 10 callback URLs already; remove one first"};
   }
   callbacks.push_back(callback);
   return callbacks_text(callbacks);

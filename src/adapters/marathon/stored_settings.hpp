@@ -1,5 +1,5 @@
-// This API keeps two documents in the masters' state beside services: the groups, which may have no
-// apps, and the URLs to which events are posted. Each is a JSON text. Pure.
+// This API keeps two kinds of documents in the masters' state beside services: the groups, which
+// may have no apps, and the URLs to which events are posted. Each is a JSON text. Pure.
 #pragma once
 
 #include <optional>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "adapters/marathon/reading.hpp"
+#include "adapters/marathon/team_scope.hpp"
 #include "api/model/access.hpp"
 #include "api/model/document_kind.hpp"
 #include "cluster/result.hpp"
@@ -21,7 +22,9 @@ inline constexpr const char* callbacks_document = "marathon/callbacks";
 GroupDependencies read_groups(std::string_view text);
 
 // Returns the object of the right to see or change a group: any app that could be in it.
-AccessObject object_of_group(const std::string& group);
+AccessObject object_of_group(const TeamScope&, const std::string& group);
+// Each project has a document for its groups, and so has each role in the default project.
+std::string groups_document_of(const TeamScope&);
 
 // A change of these groups.
 struct GroupEdit {
@@ -37,7 +40,8 @@ struct Callback {
   std::string url{};
   std::string principal{};  // Empty: somebody who has not logged in.
   std::vector<std::string> groups{};
-  std::string token{};  // The id of the access token that has subscribed, if any.
+  std::string token{};    // The id of the access token that has subscribed, if any.
+  std::string project{};  // It gets the events of this `TeamScope::project`.
   friend bool operator==(const Callback&, const Callback&) = default;
 };
 std::vector<Callback> read_callbacks(std::string_view text);

@@ -191,7 +191,8 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
     for (const DocumentRecord* page :
          documents_under(call.state, colocation_documents + request.name + '/'))
       call.effects.propose(RemoveDocument{.name = page->name, .replaces = page->revision});
-    for (const char* prefix : {colocation_documents, migration_documents}) {
+    for (const char* prefix :
+         {colocation_documents, migration_documents, "marathon/project-groups/"}) {
       if (const DocumentRecord* its = documents.get(prefix + request.name))
         call.effects.propose(RemoveDocument{.name = its->name, .replaces = its->revision});
     }
