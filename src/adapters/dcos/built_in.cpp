@@ -44,7 +44,7 @@ Json config_of(const JobSpec& job, int instances_min) {
   const StageSpec& stage = job.stages.front();
   const Json service{
       {"name", option_schema(job.name, "The name by which other tasks reach it.")},
-      {"project", option_schema("", "Its project. Empty: the default one.")},
+      {"project", option_schema("", "Its project. Empty: that of your apps.")},
       {"role", option_schema("", "Its role. Empty: that of the project.")},
       {"user",
        option_schema(stage.settings.user, "The user of its tasks. Empty: the agent's default.")},

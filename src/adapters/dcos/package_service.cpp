@@ -12,6 +12,7 @@
 #include "adapters/dcos/catalog.hpp"
 #include "adapters/dcos/router.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "adapters/marathon/team_scope.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/hex.hpp"
 #include "client/start.hpp"
@@ -27,10 +28,6 @@ struct Installation {
   std::string package;
   std::string version;
 };
-
-std::string app_id_of(const std::string& service) {
-  return marathon::id_of(service).value_or('/' + service);
-}
 
 // The labels of a Marathon app are variables of its tasks.
 std::string package_label(const JobSpec& job, const std::string& label) {
@@ -106,10 +103,37 @@ class PackageRequest {
           action +
               " is not supported; `cluster apis enable --packages DIRECTORY dcos` adds packages");
     if (auto valid = read_body(); !valid) return valid.error();
+    if (action == "install" || action == "uninstall" || action == "list" || action == "render") {
+      if (auto known = read_team(); !known) return known.error();
+    }
     auto catalog = read_catalog(exchange_.setting().packages);
     if (!catalog && action != "list" && action != "uninstall") return catalog.error();
     catalog_ = catalog ? *std::move(catalog) : built_in_packages();
     return (this->*found->second)();
+  }
+
+  Result<http::HttpResponse> ask_marathon(http::HttpRequest request) {
+    request.headers.emplace_back("cluster-project", exchange_.request().header("cluster-project"));
+    return ask_leader(exchange_, request, scope_.stop);
+  }
+
+  // Packages belong to the same project and role as the caller's apps.
+  Result<void> read_team() {
+    const auto response = ask_marathon({.method = "GET", .target = "/v2/info"});
+    if (!response) return response.error();
+    const auto page = marathon::parse_json(response->body);
+    const Json info = page ? *page : Json();
+    if (response->status == 401 || response->status == 403)
+      return Error{Errc::permission, text_of(info, "message")};
+    if (response->status != 200) return refuse("MarathonBadResponse", text_of(info, "message"));
+    project_ = text_of(info, "project");
+    if (project_ == default_project) project_.clear();
+    role_ = text_of(member_of(info, "marathon_config"), "mesos_role");
+    return {};
+  }
+
+  std::string app_id_of(const std::string& service) const {
+    return marathon::id_in_project(project_, service).value_or('/' + service);
   }
 
   Result<void> read_body() {
@@ -183,6 +207,11 @@ class PackageRequest {
     }
     Json& service = (*options)["service"];
     if (!app_id_.empty()) service["name"] = app_id_;
+    if (text_of(service, "project").empty()) {
+      if (project_ == marathon::every_project) return marathon::project_needed();
+      service["project"] = project_;
+      if (text_of(service, "role").empty() && role_ != "*") service["role"] = role_;
+    }
     auto job = render_job(package_, *options);
     if (!job) return refuse("JsonSchemaMismatch", job.error().context);
     job_ = *std::move(job);
@@ -239,12 +268,10 @@ class PackageRequest {
   }
 
   Result<void> create_app(const Json& app) {
-    const auto response = ask_leader(exchange_,
-                                     {.method = "POST",
-                                      .target = "/v2/apps",
-                                      .headers = {{"content-type", "application/json"}},
-                                      .body = marathon::printed(app)},
-                                     scope_.stop);
+    const auto response = ask_marathon({.method = "POST",
+                                        .target = "/v2/apps",
+                                        .headers = {{"content-type", "application/json"}},
+                                        .body = marathon::printed(app)});
     if (!response) return response.error();
     if (response->status < 300) return {};
     if (response->status == 409) return Error{Errc::conflict, response->body};
@@ -290,7 +317,8 @@ class PackageRequest {
   // Returns those that fit the request's package and app, sorted by package.
   Result<std::vector<Installation>> installations() {
     std::erase_if(services_, [&](const ServiceInfo& one) {
-      return one.is_stopping || (!app_id_.empty() && app_id_of(one.name) != app_id_);
+      return one.is_stopping ||
+             (!app_id_.empty() && app_id_of(one.name) != app_id_ && '/' + one.name != app_id_);
     });
     std::vector<Installation> all;
     std::vector<Op<JobSpec>> specs;
@@ -301,6 +329,11 @@ class PackageRequest {
       if (!job && (job.error().code == Errc::not_found || job.error().code == Errc::permission))
         continue;
       if (!job) return job.error();
+      // From the default project, the option `project` installs built-in packages in any other.
+      const bool is_app = job->stages.front().command.environment.contains("MARATHON_APP_ID");
+      if (app_id_.empty() && project_ != marathon::every_project &&
+          !is_in_project(project_, services_[i].name) && (is_app || !project_.empty()))
+        continue;
       const std::string package = package_label(*job, "DCOS_PACKAGE_NAME");
       if (!package.empty() && (name_.empty() || package == name_))
         all.push_back({services_[i].name, package, package_label(*job, "DCOS_PACKAGE_VERSION")});
@@ -351,6 +384,8 @@ class PackageRequest {
   Json body_;
   std::string name_;
   std::string app_id_;
+  std::string project_;  // As in `TeamScope`.
+  std::string role_;
   std::vector<ServiceInfo> services_;
   std::vector<Package> catalog_;
   // `render` sets these two.

@@ -4,9 +4,11 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <string_view>
 #include <thread>
 #include <utility>
 
+#include "adapters/hosting/project_access.hpp"
 #include "adapters/v1client/tcp_channel.hpp"
 #include "adapters/v1client/tls_channel.hpp"
 #include "cluster/text.hpp"
@@ -28,7 +30,7 @@ Deadline after(Duration time) { return std::chrono::steady_clock::now() + time; 
 // Credentials, and the headers of one connection, are not forwarded in either direction.
 bool is_forwarded(const std::string& header) {
   return header == "accept" || header == "accept-encoding" || header == "allow" ||
-         header == "content-encoding" || header == "content-type" ||
+         header == "cluster-project" || header == "content-encoding" || header == "content-type" ||
          header == "content-disposition" || header.starts_with("message-") ||
          header.starts_with("mesos-") || header.starts_with("marathon-");
 }
@@ -152,14 +154,15 @@ std::optional<Destination> destination_of(const http::HttpRequest& request) {
     prefix = path.substr(0, end + 1);
     to.agent = path.substr(known.size(), end - known.size());
   }
-  if (prefix.empty() || !request.target.starts_with(prefix)) return std::nullopt;
+  const std::string_view target = hosting::without_project(request.target);
+  if (prefix.empty() || !target.starts_with(prefix)) return std::nullopt;
   // The web UI and its API must see the client's own connection, and redirects are of no use here.
   const std::string rest = path.substr(prefix.size());
   if (rest.empty() || rest.starts_with("cluster/") || rest.starts_with("ui") ||
       rest == "redirect" || rest == "master/redirect")
     return std::nullopt;
   if (rest.find("api/v1/executor") != std::string::npos) return std::nullopt;  // It is for tasks.
-  to.target = request.target.substr(prefix.size() - 1);
+  to.target = target.substr(prefix.size() - 1);
   return to;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/task/app_task_id.hpp"
 #include "base/task/task_ports.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -25,23 +26,23 @@ void set_labels(const std::map<std::string, std::string>& labels, mesos::Labels&
 }  // namespace
 
 bool is_app(const JobSpec& job) {
-  return !job.service.empty() && job.stages.front().settings.project.empty() &&
-         job.stages.front().command.environment.contains(app_variable);
+  return !job.service.empty() && job.stages.front().command.environment.contains(app_variable);
 }
 
 bool is_app(const TaskKey& key, const TaskSpec& spec) {
   const auto& environment = spec.command.environment;
-  return key.framework == jobs_framework() && spec.settings.project.empty() &&
-         environment.contains("CLUSTER_SERVICE") && environment.contains(app_variable);
+  return key.framework == jobs_framework() && environment.contains("CLUSTER_SERVICE") &&
+         environment.contains(app_variable);
 }
 
-AppVersion app_version_of(const Command& command, const NetworkSettings& network) {
-  AppVersion app{.network = network};
+AppVersion app_version_of(const Command& command, const TaskSettings& settings) {
+  AppVersion app{.network = settings.network};
   for (std::string id = command.environment.at(app_variable); !id.empty();) {
     const std::size_t start = id.rfind('/') + 1;
     app.name.append(app.name.empty() ? "" : ".").append(id, start);
     id.resize(start == 0 ? 0 : start - 1);
   }
+  if (!settings.project.empty()) app.name.insert(0, settings.project + project_separator);
   const auto text = command.environment.find(marathon::metadata_variable);
   if (text != command.environment.end()) app.metadata = marathon::read_metadata(text->second);
   return app;
@@ -49,7 +50,7 @@ AppVersion app_version_of(const Command& command, const NetworkSettings& network
 
 AppVersion app_version_of(const JobSpec& job, const DocumentRecord* service) {
   const StageSpec& stage = job.stages.front();
-  AppVersion app = app_version_of(stage.command, stage.settings.network);
+  AppVersion app = app_version_of(stage.command, stage.settings);
   if (service != nullptr && !stage.command.environment.contains(marathon::metadata_variable)) {
     app.metadata = marathon::stored_metadata(documents::services.read(service).or_empty(), job.id);
   }

@@ -16,12 +16,12 @@ bool is_app(const TaskKey&, const TaskSpec&);
 
 // All tasks of one version of an app have this in common.
 struct AppVersion {
-  std::string name{};  // "web.shop" for the app "/shop/web".
+  std::string name{};  // "web.shop" for the app "/shop/web"; "blog~web.shop" in a project.
   marathon::TaskMetadata metadata{};
   NetworkSettings network{};
 };
 // The arguments belong to a job or task for which `is_app` holds.
-AppVersion app_version_of(const Command&, const NetworkSettings&);
+AppVersion app_version_of(const Command&, const TaskSettings&);
 // Takes the metadata from the service's record if the job has none. `service` may be null.
 AppVersion app_version_of(const JobSpec&, const DocumentRecord* service);
 

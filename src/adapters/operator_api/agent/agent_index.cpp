@@ -25,8 +25,7 @@ void fill_framework(const FrameworkId& id, AgentFramework& framework) {
 
 AgentTask task_of(const agentlib::TaskRow& row, const TaskSpec& spec, mesos::TaskInfo info) {
   const bool is_of_app = is_app(row.key, spec);
-  if (is_of_app)
-    describe(app_version_of(spec.command, spec.settings.network), spec.resources, info);
+  if (is_of_app) describe(app_version_of(spec.command, spec.settings), spec.resources, info);
   return {.key = row.key,
           .name = spec.name,
           .resources = spec.resources,
