@@ -59,6 +59,7 @@ std::unique_ptr<Launcher> make_launcher(runtime::Host& host, const AgentOptions&
       options.launcher || (of_processes.cgroups && of_processes.cgroups->has("devices"));
   const std::shared_ptr<ExternalStorage> external = of_processes.files.volumes.external;
   of_processes.files.gpu_edits = make_gpu_edits_finder(gpus, options.cdi_directories);
+  of_processes.files.network.hostname = of_processes.hostname;
   std::unique_ptr<Launcher> launcher;
   if (options.launcher) {
     launcher = std::make_unique<HostLauncher>(host, options);

@@ -14,6 +14,7 @@
 #include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/modules/network_module.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
+#include "api/model/host_ports.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
@@ -304,6 +305,9 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
                               .missing = options.images ? "the agent has an image store of its own"
                                                         : unmet_need({"image"}, support.features)});
   support.features.push_back({.name = "image.users", .missing = subordinate_ids().missing});
+  const auto ports = std::ranges::find(host.features, feature_host_ports, &AgentFeature::name);
+  support.features.push_back(
+      {feature_host_ports, ports == host.features.end() ? "" : ports->missing});
   mark_missing_modules(support.features, modules);
   support.files = {.images = {.registry = options.registry,
                               .auth_file = options.registry_auth_file,
@@ -320,6 +324,8 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
   support.files.confinement = confinement_of(options);
   support.files.downloads.confinement = confinement_of_downloads(options);
   support.files.downloads.task_ports = offered_ports(options);
+  support.files.downloads.task_hosts_file =
+      network_directory(options.directory) + "/" + task_hosts_file;
   support.files.images.blocked_ranges = options.confinement.blocked_ranges;
   support.files.modules = modules;
   support.files.agent_directory = options.directory;

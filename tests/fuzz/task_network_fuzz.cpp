@@ -29,8 +29,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (own == nullptr) return 0;
   const auto peers = view.peers_of(*own, {});
   const proxy::LinkPlan plan = proxy::plan_links(*own, peers, 1450, false);
+  const proxy::HostRoutes host{.routes = proxy::plan_host_routes(peers, {}),
+                               .can_match_sockets = true};
   const std::string commands =
-      proxy::FilterRules().update(view, *own, peers) + plan.forwarding + plan.wireguard;
+      proxy::FilterRules().update(view, *own, peers, host) + plan.forwarding + plan.wireguard;
   CLUSTER_CHECK(commands.find('~') == commands.npos, "no free text gets into commands");
   return 0;
 }
@@ -44,6 +46,8 @@ std::vector<std::string> fuzz_corpus() {
       .tasks = {{.address = 0x0a700102, .project = "p", .name = "p~db", .allow_from = {"p~web"}}}};
   wire::NetworkRow other{.agent = "b", .machine = "10.77.0.2", .network = own.network};
   other.network.subnet += 256;
+  other.tasks = {
+      {.address = 0x0a700202, .role = "r~", .host = "b~", .host_ports = {{31000, 80, "~"}}}};
   return {"10.112.0.0/12", "80/tcp 53/udp",
           wire::to_json(wire::InstanceRows{.network = {own, other}})};
 }

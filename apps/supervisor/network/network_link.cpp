@@ -21,6 +21,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "network/blocked_ranges.hpp"
 #include "network/executor_relay.hpp"
+#include "network/host_alias.hpp"
 #include "network/veth_link.hpp"
 
 using namespace cluster::agentlib;
@@ -85,6 +86,8 @@ bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::
   } else if (!add_network(plan_, path(), result_, why)) {
     return false;
   }
+  why = add_host_alias(plan_, network_, address(), run_directory);
+  if (!why.empty()) return false;
   if (!plan_.mac_address.empty() && !set_mac_address(network_, plan_.mac_address)) {
     why = "cannot set its MAC address";
     return false;

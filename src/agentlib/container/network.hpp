@@ -22,6 +22,7 @@ struct NetworkContext {
   std::string bridge_range = task_subnet;
   std::uint32_t mtu = 0;       // 0: the plugin's default.
   std::string host_address{};  // Without root, mapped ports are open only here; empty: everywhere.
+  std::string hostname{};      // Others reach the machine by this name.
 };
 
 // Returns the plugins for the mode `cni`, or else those of `bridge`. The nth port mapping gets the

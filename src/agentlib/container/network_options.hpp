@@ -10,8 +10,10 @@
 namespace cluster::agentlib {
 
 inline constexpr const char* extra_ports_file = "extra_ports";  // In the run directory.
-// This file is in `network_directory`.
+// These files are in `network_directory`.
 inline constexpr const char* subnet_file = "subnet";  // Exists while the kernel is set up for it.
+// Lists the addresses of machines whose ports lead to tasks, one in each line.
+inline constexpr const char* task_hosts_file = "task_hosts";
 
 inline std::string network_directory(const std::string& agent_directory) {
   return agent_directory + "/network";

@@ -5,8 +5,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <fstream>
+#include <iterator>
 #include <utility>
 
+#include "api/model/host_ports.hpp"
 #include "base/files/address_range.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/text/lower_case.hpp"
@@ -72,6 +75,16 @@ void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::s
     return is_in_ranges(address, ranges) ||
            is_in_ranges(address, {"127.0.0.0/8", "0.0.0.0", "::"}) ||
            may_lead_to_task(address, task_ports);
+  };
+}
+
+void block_random_ports(net::WebRequest& request, const std::string& hosts_file) {
+  request.is_blocked = [hosts_file, is_blocked = request.is_blocked](const sockaddr& address) {
+    if (is_blocked(address)) return true;
+    if (port_of_address(address) < random_port_min) return false;
+    std::ifstream file(hosts_file);
+    const std::vector<std::string> hosts(std::istream_iterator<std::string>(file), {});
+    return is_in_ranges(address, hosts);
   };
 }
 

@@ -20,5 +20,7 @@ void block_ranges(net::WebRequest& request, const std::vector<std::string>& rang
 // and the addresses of services. At its other addresses it blocks `task_ports`.
 void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::string>& ranges,
                               const Ranges& task_ports = {});
+// Adds to either function the random ports (api/model/host_ports.hpp) of the addresses in the file.
+void block_random_ports(net::WebRequest&, const std::string& hosts_file);
 
 }  // namespace cluster::agentlib

@@ -10,6 +10,7 @@
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/modules/volumes_module.hpp"
 #include "agentlib/storage/volume_record.hpp"
+#include "api/model/host_ports.hpp"
 #include "api/model/volume_copy_support.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -28,7 +29,7 @@ std::optional<FeatureId> missing_module_of(std::string_view need, const AgentMod
   if (!modules.volumes && need == need_of_plugins) return FeatureId::volumes;
   const bool is_of_network = need == "allow_from" || need == "network.cluster" ||
                              need == "network.names" || need == need_of_task_address ||
-                             need == need_of_internal_network;
+                             need == need_of_internal_network || need == feature_host_ports;
   if (!modules.network && is_of_network) return FeatureId::network;
   return std::nullopt;
 }

@@ -10,10 +10,12 @@
 #include "agentlib/container/stored_support.hpp"
 #include "agentlib/modules/network_module.hpp"
 #include "agentlib/network/guard_setup.hpp"
+#include "agentlib/network/host_alias.hpp"
 #include "agentlib/network/network_setup.hpp"
 #include "agentlib/network/route_barrier.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "agentlib/preparation/task_files.hpp"
+#include "api/model/host_ports.hpp"
 #include "base/task/process_model.hpp"
 #include "base/task/task_needs.hpp"
 
@@ -35,6 +37,10 @@ AgentNetwork add_network_features(const AgentOptions& options, const AgentId& ag
   const bool needs_router = found.maps_ports && ::geteuid() != 0;
   host.features.push_back(
       {need_of_internal_network, needs_router ? found.no_router : found.missing});
+  host.features.push_back(
+      {feature_host_ports, found.missing.empty()
+                               ? probe_host_aliases(network_directory(options.directory))
+                               : found.missing});
   return found.network;
 }
 
@@ -67,6 +73,8 @@ class AgentNetworking final : public NetworkModule {
     }
     if (auto ready = await_task_network(options.network.directory, request.spec, cancel); !ready)
       return std::move(ready).error();
+    if (auto named = prepare_host_alias(request.spec, options.network, request.run); !named)
+      return named;
     return map_extra_ports(request.spec, exposed_ports, request.run);
   }
 

@@ -21,20 +21,6 @@
 namespace cluster::agentlib {
 namespace {
 
-NetworkStatus read_network_status(const std::string& directory) {
-  NetworkStatus status;
-  const std::string text = read_file(directory + "/" + network_status_file).value_or("");
-  FieldReader reader(text);
-  for (std::string_view name, value; reader.next(name, value);) {
-    if (name == "mtu") parse_number(value, status.mtu);
-    if (name == "task") status.tasks.emplace(value);
-    if (name == "problem") status.problem = value;
-    if (name == "router") status.router = value;
-    if (name == "router_directory") status.router_directory = value;
-  }
-  return status;
-}
-
 // The file may describe a router that has ended with an earlier agent.
 bool is_status_current(const NetworkStatus& status) {
   if (status.router.empty()) return true;
@@ -48,12 +34,30 @@ std::string device_name(std::string_view prefix, std::uint32_t address) {
   return fmt::format("{}{:08x}", prefix, address);
 }
 
+NetworkStatus read_network_status(const std::string& directory) {
+  NetworkStatus status;
+  const std::string text = read_file(directory + "/" + network_status_file).value_or("");
+  FieldReader reader(text);
+  for (std::string_view name, value; reader.next(name, value);) {
+    if (name == "mtu") parse_number(value, status.mtu);
+    if (name == "task") status.tasks.emplace(value);
+    if (name == "problem") status.problem = value;
+    if (name == "router") status.router = value;
+    if (name == "router_directory") status.router_directory = value;
+    if (name == "machine") status.machine = value;
+    if (name == "range") status.range = value;
+  }
+  return status;
+}
+
 std::string encode(const NetworkStatus& status) {
   std::string out;
   put_field(out, "mtu", std::to_string(status.mtu));
   put_field(out, "problem", status.problem);
   put_field(out, "router", status.router);
   put_field(out, "router_directory", status.router_directory);
+  put_field(out, "machine", status.machine);
+  put_field(out, "range", status.range);
   for (const std::string& task : status.tasks) put_field(out, "task", task);
   return out;
 }

@@ -29,7 +29,10 @@ struct NetworkStatus {
   std::string problem{};          // Why the machine could not be set up.
   std::string router{};           // Without root: the name of the router that has the rules.
   std::string router_directory{};
+  std::string machine{};  // The agent advertises this address.
+  std::string range{};    // All subnets are in this block.
 };
+NetworkStatus read_network_status(const std::string& directory);
 std::string encode(const NetworkStatus&);
 std::string status_entry(std::uint32_t address, const std::string& project);
 

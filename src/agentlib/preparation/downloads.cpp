@@ -339,8 +339,10 @@ Result<void> Downloads::transfer(const Download& download, const std::string& pa
   net::WebRequest request = request_for(download.url);
   if (!etag.empty()) request.headers.push_back("If-None-Match: " + etag);
   request.redirects_max = 10;
-  if (is_confined)
+  if (is_confined) {
     block_ranges_and_machine(request, options_.confinement.blocked_ranges, options_.task_ports);
+    block_random_ports(request, options_.task_hosts_file);
+  }
   request.connect_time_max = std::chrono::seconds(20);
   request.silence_max = std::chrono::seconds(60);
   request.take = take;

@@ -34,7 +34,8 @@ struct DownloadOptions {
   std::map<std::string, DownloadScheme> schemes{};  // By name: "s3".
   std::function<bool()> is_full{};                  // True if the disk has no room for more.
   ConfinementOptions confinement{};                 // Limits the sources of confined tasks.
-  Ranges task_ports{};  // They cannot download from these ports of this machine.
+  Ranges task_ports{};            // They cannot download from these ports of this machine.
+  std::string task_hosts_file{};  // See `block_random_ports`.
 };
 
 class Downloads {

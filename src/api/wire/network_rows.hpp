@@ -10,6 +10,15 @@
 
 namespace cluster::wire {
 
+// A port of a task's machine that leads to the task.
+struct HostPort {
+  std::uint16_t port = 0;
+  std::uint16_t target = 0;
+  std::string protocol{};  // Empty: both "tcp" and "udp".
+  CLUSTER_FIELDS(port, target, protocol)
+  friend bool operator==(const HostPort&, const HostPort&) = default;
+};
+
 // A task that holds an address, from its launch to its end.
 struct NetworkTask {
   std::uint32_t address = 0;
@@ -21,8 +30,15 @@ struct NetworkTask {
   // With `allow_from`: the targets of its published ports, which machines may connect to.
   std::vector<std::uint16_t> published_tcp{};
   std::vector<std::uint16_t> published_udp{};
+  std::string role{};             // Only in the default project, and empty for "*".
+  bool admits_only_role = false;  // The role then replaces its segments in its policy.
+  // These are set for a task that is reached at its machine's name (api/model/host_ports.hpp).
+  std::string host{};
+  std::vector<HostPort> host_ports{};
+  bool has_random_ports = false;
   CLUSTER_FIELDS(address, project, name, segments, allow_from, is_internal | named("internal"),
-                 published_tcp, published_udp)
+                 published_tcp, published_udp, role | added_later, admits_only_role, host,
+                 host_ports, has_random_ports)
   friend bool operator==(const NetworkTask&, const NetworkTask&) = default;
 };
 

@@ -406,6 +406,12 @@ void Offers::launch(Timestamp at, Accepted& from, const Bytes& sent, const TaskD
   }
   for (const VolumeId& id : details.volumes) part.volumes.push_back({.id = id});
   if (!admit(at, from.framework, from.agent, *spec, bytes.size(), from.left, part, effects)) return;
+  if (is_confined && !addresses_.assign(parts_, from.agent, *spec)) {
+    parts_.frameworks.end_launch(from.framework);
+    return parts_.frameworks.notify(
+        at, {from.framework, spec->id}, TaskState::dropped, "launch_refused",
+        "the machine has no free address for a confined task; use another offer", effects);
+  }
   from.left.take(part);
   Resources more;  // The framework did not hold this before.
   for (const Reservation& one : part.reserved) more += one.resources;
@@ -414,7 +420,8 @@ void Offers::launch(Timestamp at, Accepted& from, const Bytes& sent, const TaskD
   } else {
     more += part.unreserved;  // An operation has made it available.
   }
-  begin(at, from.framework, from.agent, *spec, bytes, {}, details, effects);
+  begin(at, from.framework, from.agent, *spec, address_of_task(*spec) ? wire::encode(*spec) : bytes,
+        {}, details, effects);
   if (!more.empty()) parts_.allocator.charge(from.framework, from.agent, more);
 }
 

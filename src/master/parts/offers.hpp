@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "master/parts/framework_network.hpp"
 #include "master/parts/offer_book.hpp"
 #include "master/parts/parts.hpp"
 
@@ -92,6 +93,7 @@ class Offers {
 
   const Parts& parts_;
   OfferBook outstanding_;
+  FrameworkAddresses addresses_;
   std::map<std::uint64_t, Accepted> settling_;
   std::uint64_t last_accept_ = 0;
   ClaimFirst claim_first_;

@@ -13,6 +13,7 @@
 #include "master/history/task_reports.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
+#include "master/parts/framework_network.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/offers.hpp"
 #include "master/parts/reserves.hpp"
@@ -257,6 +258,8 @@ void Tasks::on_progress(Timestamp at, LivingTask& task, TaskStatus status, Effec
   add_step(task, status);
   if (task.latest) record_restart(parts_.state, key, *task.latest, status, effects);
   record_oom_kills(parts_.state, key, task.latest, status, effects);
+  if (status.state == TaskState::running && status.message.empty())
+    status.message = network_warning_of(parts_, key);
   task.latest = status;
   parts_.activity.on_report(at, key, status);
   if (parts_.options.on_report) parts_.options.on_report(key, status);
@@ -326,6 +329,16 @@ std::vector<TaskDetails> Tasks::launching_on(const AgentId& id) const {
     if (uses_any) all.push_back(launch.details);
   }
   return all;
+}
+
+std::map<TaskKey, std::uint32_t> Tasks::launching_addresses(const AgentId& id) const {
+  std::map<TaskKey, std::uint32_t> addresses;
+  const auto launches = launches_.find(id);
+  if (launches == launches_.end()) return addresses;
+  for (const auto& [key, launch] : launches->second) {
+    if (launch.details.address != 0) addresses.emplace(key, launch.details.address);
+  }
+  return addresses;
 }
 
 std::size_t Tasks::launches_count() const {

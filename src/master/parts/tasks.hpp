@@ -2,6 +2,7 @@
 // committed end.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -46,6 +47,7 @@ class Tasks {
   std::vector<HeldResources> held_on(const AgentId&) const;
   // Returns what uncommitted launches use of the agent's reservations and volumes.
   std::vector<TaskDetails> launching_on(const AgentId&) const;
+  std::map<TaskKey, std::uint32_t> launching_addresses(const AgentId&) const;
   std::size_t launches_count() const;
   LivingTasks::View view() { return tasks_.view(); }
 
@@ -63,7 +65,7 @@ class Tasks {
   LivingTasks tasks_;
   struct Launch {
     Account account;      // On which it holds resources.
-    TaskDetails details;  // Only what it uses of reservations and volumes.
+    TaskDetails details;  // Only what it uses of reservations, volumes and addresses.
   };
   // The uncommitted ones in `tasks_`.
   std::unordered_map<AgentId, std::map<TaskKey, Launch>> launches_;

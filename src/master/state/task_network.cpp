@@ -1,7 +1,9 @@
 #include "master/state/task_network.hpp"
 
 #include <bitset>
+#include <variant>
 #include "api/model/format.hpp"
+#include "api/model/host_ports.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -83,6 +85,18 @@ std::string problem_of_address(const ClusterState& state, const TaskRecord& task
     return "task " + other->key.task.value() + " has the address " + task_address_text(address);
   }
   return {};
+}
+
+const std::string& offered_hostname(const AgentRecord& agent) {
+  const auto told = agent.attributes.find("hostname");
+  return told == agent.attributes.end() || told->second.empty() ? agent.hostname : told->second;
+}
+
+bool has_random_ports(const AgentRecord& agent) {
+  const auto ports = agent.total.values().find("ports");
+  const Ranges* ranges =
+      ports == agent.total.values().end() ? nullptr : std::get_if<Ranges>(&ports->second);
+  return ranges == nullptr || ranges->empty() || ranges->back().end <= random_port_min;
 }
 
 }  // namespace cluster::registry

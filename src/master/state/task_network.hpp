@@ -20,4 +20,9 @@ AgentNetwork granted_network(const ClusterState&, const AgentId&, AgentNetwork w
 // Returns why a task cannot be launched with its address; empty if it can, or has none.
 std::string problem_of_address(const ClusterState&, const TaskRecord&, const AgentRecord&);
 
+// Returns the host name that the agent's offers have.
+const std::string& offered_hostname(const AgentRecord&);
+// False if the agent offers some of the random ports (api/model/host_ports.hpp) as resources.
+bool has_random_ports(const AgentRecord&);
+
 }  // namespace cluster::registry

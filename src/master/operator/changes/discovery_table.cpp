@@ -8,6 +8,7 @@
 #include "api/rules/row_digests.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "master/operator/changes/audiences.hpp"
+#include "master/operator/changes/host_port_rows.hpp"
 #include "master/state/job_lookup.hpp"
 #include "master/state/projects.hpp"
 
@@ -121,12 +122,15 @@ std::size_t DiscoveryTable::list_agent(const AgentId& id, const InstanceSources&
   const std::size_t count = tasks == nullptr ? 0 : tasks->keys.size();
   std::set<std::string> projects;
   std::vector<const TaskRecord*> addressed;
+  std::size_t addresses = 0;
   for (std::size_t i = 0; i < count; ++i) {
     const TaskRecord* task = state_.find(tasks->keys[i]);
     if (task == nullptr || is_terminal(task->status.state)) continue;
+    if (task->details->address != 0) ++addresses;
     if (const StageSpec* stage = registry::stage_of(state_.tables(), task->job)) {
       add_client_projects(stage->settings, record->network, projects);
-      if (task->details->address != 0) addressed.push_back(task);
+      if (task->details->address != 0 && !has_host_ports(*stage, *record))
+        addressed.push_back(task);
     } else if (const auto spec = wire::decode_task_spec(task->own_spec().view())) {
       add_client_projects(spec->settings, record->network, projects);
     }
@@ -137,6 +141,8 @@ std::size_t DiscoveryTable::list_agent(const AgentId& id, const InstanceSources&
     changed_agents_.insert(id);
   }
   set_addresses(agent, addressed);
+  set_host_ports(id, addresses > addressed.size() ? tasks_with_host_ports(state_, *record)
+                                                  : std::vector<wire::NetworkTask>());
   if (projects.empty()) agents_.erase(id);
   // The filter of an absent agent may be outdated, so all other agents must judge its tasks.
   if (has_peers_) set_row(network_row_of(id, sources, !sources.has_reported(id)));
@@ -163,6 +169,19 @@ void DiscoveryTable::set_addresses(Agent& agent, const std::vector<const TaskRec
     stages_left_.insert(key);
   }
   agent.addresses = std::move(now);
+}
+
+// All agents get these tasks, because a scheduler or a load balancer may run on any machine.
+void DiscoveryTable::set_host_ports(const AgentId& agent, std::vector<wire::NetworkTask> tasks) {
+  const std::string key = "host ports " + agent.value();
+  if (tasks.empty()) return topics_.erase(key);
+  const auto rows = std::make_shared<wire::DiscoveryRows>();
+  for (wire::NetworkTask& task : tasks) {
+    const std::uint32_t address = task.address;
+    rows->tasks.push_back({.task = std::move(task), .addresses = {address}});
+  }
+  topics_.set(key, {Audience(), key, rows, registry::hash_of_fields(*rows)});
+  if (!has_peers_) begin_peers();
 }
 
 std::size_t DiscoveryTable::list_stage(const Stages::key_type& stage) {

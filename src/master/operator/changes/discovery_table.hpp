@@ -54,6 +54,7 @@ class DiscoveryTable {
   bool list_project(const std::string& name);
   std::size_t list_agent(const AgentId&, const InstanceSources&);
   void set_addresses(Agent&, const std::vector<const TaskRecord*>& addressed);
+  void set_host_ports(const AgentId&, std::vector<wire::NetworkTask>);
   std::size_t list_stage(const Stages::key_type&);
   void set_row(wire::NetworkRow);
 

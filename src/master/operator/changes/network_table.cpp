@@ -8,6 +8,7 @@
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "master/authority/documents.hpp"
+#include "master/operator/changes/host_port_rows.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/task_network.hpp"
 
@@ -40,6 +41,7 @@ wire::NetworkTask network_task_of(const ClusterState& state, const JobRecord& jo
   }
   // The name of a job in the default project is free text, and may look qualified.
   if (project_of_name(row.name) != row.project) row.name = job.spec.id.value();
+  if (row.project.empty() && settings.role != "*") row.role = settings.role;
   if (row.allow_from.empty()) return row;
   for (const PublishedPort& port : settings.network.publish) {
     (port.protocol == "udp" ? row.published_udp : row.published_tcp).push_back(port.target);
@@ -57,7 +59,9 @@ bool NetworkTable::mark(const ClusterEvent& event) {
   if (event.kind == Kind::task_launched || event.kind == Kind::task_ended) {
     // An ended task may be in the history already.
     const TaskRecord* task = state_.find(event.task);
-    if (task == nullptr ? !is_used_ : task->details->address == 0) return false;
+    // A framework's task without an address may add ports to its executor.
+    const bool has_address = task != nullptr && task->details->address != 0;
+    if (!has_address && (!is_used_ || (task != nullptr && task->job))) return false;
     is_all_marked_ = is_all_marked_ || !is_used_;
   } else if (const JobId id = job_of_network_document(event.document)) {
     const JobRecord* job = state_.find(id);
@@ -121,9 +125,11 @@ wire::NetworkRow network_row_of(const AgentId& id, const InstanceSources& source
   row.network = agent->network;
   row.is_unreachable = agent->state != AgentRecord::State::registered;
   if (!with_tasks && !row.is_unreachable) return row;
+  row.tasks = tasks_with_host_ports(state, *agent);
   for (const TaskRecord* task : registry::addressed_tasks(state, id)) {
     const JobRecord* job = task->job ? state.find(task->job->job) : nullptr;
     if (job == nullptr || task->job->stage >= job->spec.stages.size()) continue;
+    if (has_host_ports(job->spec.stages[task->job->stage], *agent)) continue;
     row.tasks.push_back(network_task_of(state, *job, task->job->stage));
     row.tasks.back().address = task->details->address;
   }

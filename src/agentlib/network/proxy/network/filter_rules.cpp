@@ -25,6 +25,8 @@ constexpr const char* network_chains = R"(
   set open-to-default {{ type ipv4_addr; }}
   set hairpins {{ type ipv4_addr . ipv4_addr; }}
   set published {{ type ipv4_addr . inet_proto . inet_service; }}
+  set open-to-outside {{ type ipv4_addr . inet_proto . inet_service; }}
+  set open-to-bridge {{ type ipv4_addr . inet_proto . inet_service; }}
   map policies {{ type ipv4_addr : verdict; }}
   chain refuse {{
     meta l4proto tcp reject with tcp reset
@@ -51,6 +53,11 @@ constexpr const char* network_chains = R"(
     # Tasks with the modes bridge and cni count as the default project.
     iifname "{bridge}" ip daddr @open-to-default accept
     ct status dnat iifname != "{task}*" ip daddr @open-to-default accept
+    iifname "{bridge}" ip daddr . meta l4proto . th dport @open-to-bridge accept
+    iifname "{bridge}" goto refuse
+    # Agents send what they admit to host ports through the tunnel. The rest may be from any task.
+    ip saddr @agents goto refuse
+    ct status dnat ip daddr . meta l4proto . th dport @open-to-outside accept
     goto refuse
   }}
   chain from-task {{
@@ -100,6 +107,31 @@ constexpr const char* network_chains = R"(
   }}
 )";
 
+// Service addresses and published ports are translated before these.
+constexpr const char* host_port_chains = R"(
+  set own-addresses { type ipv4_addr; }
+  set aliased { type ipv4_addr; }
+  map host-ports { type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }
+  chain to-host-port {
+    meta l4proto { tcp, udp } dnat ip to ip daddr . meta l4proto . th dport map @host-ports
+  }
+  # A task reaches all its own listeners at the host name, unless the machine has one there.
+  chain to-itself {
+    socket transparent 0 accept
+    dnat to ip saddr
+  }
+  chain host-prerouting {
+    type nat hook prerouting priority -98;
+    ip daddr 127.0.0.0/8 accept
+    jump to-host-port
+    ip saddr @aliased ip daddr @own-addresses meta l4proto tcp goto to-itself
+  }
+  chain host-output {
+    type nat hook output priority -98;
+    jump to-host-port
+  }
+)";
+
 // In a rootless router, uplinks carry mapped ports and outbound connections. The machine's loopback
 // addresses would lead around the policies: to mapped ports, or to HAProxy of another agent. The
 // table outlasts its agent, and must then not judge the tasks of others.
@@ -124,11 +156,13 @@ std::string network_frame(const AgentNetwork& own, const std::vector<NetworkPeer
   std::set<std::string> lost;
   std::set<std::string> machines;
   std::set<std::string> ports;
+  std::set<std::string> agents;
   for (const NetworkPeer& peer : peers) {
     const SubnetAddress subnet = subnet_of(peer.row->network);
     subnets.insert(subnet.text());
     ports.insert(std::to_string(peer.row->network.vxlan_port));
     if (peer.path == PeerPath::vxlan) machines.insert(peer.row->machine);
+    if (parse_ipv4(peer.row->machine)) agents.insert(peer.row->machine);
     if (peer.row->is_unreachable) {
       lost.insert(ipv4_text(subnet.gateway() + 1) + "-" + ipv4_text(subnet.last()));
     }
@@ -136,6 +170,7 @@ std::string network_frame(const AgentNetwork& own, const std::vector<NetworkPeer
   return constant_set("subnets", "ipv4_addr; flags interval", subnets) +
          constant_set("lost", "ipv4_addr; flags interval", lost) +
          constant_set("machines", "ipv4_addr", machines) +
+         constant_set("agents", "ipv4_addr", agents) +
          constant_set("vxlan-ports", "inet_service", ports) +
          fmt::format(
              fmt::runtime(network_chains), fmt::arg("own", subnet_of(own).text()),
@@ -162,6 +197,7 @@ std::vector<std::string> groups_of_client(const wire::NetworkTask& task) {
   std::vector<std::string> groups = segment_groups(task);
   groups.insert(groups.end(),
                 {"project " + project_of_task(task), "project *", "name " + task.name});
+  if (!task.role.empty()) groups.push_back("role " + task.role);
   return groups;
 }
 
@@ -172,6 +208,7 @@ std::vector<std::string> policy_of_server(const NetworkView& view, const wire::N
     return groups;
   }
   std::vector<std::string> groups = segment_groups(task);
+  if (task.admits_only_role) groups = {"role " + task.role};
   if (const wire::NetworkRow* project = view.find_project(project_of_task(task))) {
     for (const std::string& name : project->allow_from) groups.push_back("project " + name);
   }
@@ -205,9 +242,13 @@ std::string element_commands(const std::string& verb, const std::string& table, 
 std::string network_table_name(std::uint32_t subnet) { return "cluster-net-" + ipv4_text(subnet); }
 
 std::string FilterRules::update(const NetworkView& view, const wire::NetworkRow& own,
-                                const std::vector<NetworkPeer>& peers) {
+                                const std::vector<NetworkPeer>& peers, const HostRoutes& host) {
   const std::string table = "ip " + network_table_name(own.network.subnet);
   Table next{.frame = network_frame(own.network, peers)};
+  if (host.can_match_sockets) {
+    next.frame += host_port_chains;
+    add_host_ports(host, next);
+  }
   std::string commands;
   if (next.frame != table_.frame) {
     forget();
@@ -233,6 +274,7 @@ std::string FilterRules::update(const NetworkView& view, const wire::NetworkRow&
   for (const wire::NetworkTask& task : own.tasks) {
     const std::string address = ipv4_text(task.address);
     next.sets["hairpins"].try_emplace(address + " . " + address);
+    if (host.can_match_sockets && !task.host.empty()) next.sets["aliased"].try_emplace(address);
     if (!task.is_internal) next.sets["outbound"].try_emplace(address);
   }
   commands += changes_to(next, table);
@@ -264,6 +306,21 @@ void FilterRules::add_server(const NetworkView& view, const wire::NetworkTask& t
   }
   for (const std::uint16_t port : task.published_udp) {
     next.sets["published"].try_emplace(address + " . udp . " + std::to_string(port));
+  }
+}
+
+void FilterRules::add_host_ports(const HostRoutes& host, Table& next) {
+  const auto key_of = [](const HostSocket& socket) {
+    return fmt::format("{} . {} . {}", ipv4_text(socket.address), socket.is_udp ? "udp" : "tcp",
+                       socket.port);
+  };
+  for (const std::uint32_t address : host.own_addresses)
+    next.sets["own-addresses"].try_emplace(ipv4_text(address));
+  for (const auto& [socket, route] : host.routes) {
+    next.sets["host-ports"][key_of(socket)] =
+        fmt::format("{} . {}", ipv4_text(route.target.address), route.target.port);
+    if (route.admits_outside) next.sets["open-to-outside"].try_emplace(key_of(route.target));
+    if (route.admits_bridge) next.sets["open-to-bridge"].try_emplace(key_of(route.target));
   }
 }
 

@@ -1,9 +1,9 @@
 // The nftables table of one agent on the task network: who may connect to whom, and source NAT.
 // Pure.
 //
-// A task belongs to groups: its project, its segments and its service. Its policy is the list of
-// groups that may connect to it. Each policy is a chain, and each group that a policy names is a
-// set of addresses, so a task that starts or ends changes only elements.
+// A task belongs to groups: its project, its segments, its role and its service. Its policy is the
+// list of groups that may connect to it. Each policy is a chain, and each group that a policy names
+// is a set of addresses, so a task that starts or ends changes only elements.
 //
 // The client's agent judges every connection. The server's agent judges it again if it knows the
 // client (docs/adr/0036-task-network.md).
@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/network/proxy/network/host_routes.hpp"
 #include "agentlib/network/proxy/network/network_view.hpp"
 
 namespace cluster::proxy {
@@ -30,7 +31,7 @@ class FilterRules {
   // Returns the commands for nft that turn the table of the previous call into the present one.
   // Empty: nothing differs.
   std::string update(const NetworkView&, const wire::NetworkRow& own,
-                     const std::vector<NetworkPeer>&);
+                     const std::vector<NetworkPeer>&, const HostRoutes& = {});
   // Makes the next update replace the whole table.
   void forget() { table_ = {}; }
 
@@ -43,6 +44,7 @@ class FilterRules {
     std::map<std::string, Elements> sets{};
   };
   void add_server(const NetworkView&, const wire::NetworkTask&, Table&);
+  static void add_host_ports(const HostRoutes&, Table&);
   std::string changes_to(const Table& next, const std::string& table) const;
 
   Table table_;

@@ -10,7 +10,10 @@
 
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/network/cni_repair.hpp"
+#include "agentlib/network/host_alias.hpp"
 #include "agentlib/network/network_setup.hpp"
+#include "agentlib/network/proxy/conntrack.hpp"
+#include "agentlib/network/proxy/ipv4.hpp"
 #include "agentlib/network/proxy/network/forward_policy.hpp"
 #include "agentlib/network/proxy/network/machine_links.hpp"
 #include "agentlib/network/proxy/packet_filter.hpp"
@@ -61,6 +64,47 @@ std::uint32_t machine_mtu(const wire::NetworkRow& own, const std::vector<Network
   return std::min(
       ethernet_mtu,
       mtu_of(source_address_for(remote == peers.end() ? own.machine : remote->row->machine)));
+}
+
+// Other addresses of the loopback interface may belong to services.
+HostRoutes host_routes_of(const std::vector<NetworkPeer>& peers,
+                          const std::map<std::string, std::uint32_t>& addresses,
+                          const std::string& directory) {
+  // Hosts files give the machine's own name 127.0.0.1 or 127.0.1.1.
+  HostRoutes host{.own_addresses = {0x7f000001, 0x7f000101},
+                  .can_match_sockets = agentlib::supports_host_aliases(directory)};
+  for (const auto& [text, mtu] : addresses) {
+    if (const auto address = parse_ipv4(text); address && mtu < loopback_mtu)
+      host.own_addresses.insert(*address);
+  }
+  for (const NetworkPeer& peer : peers) {
+    if (peer.path == PeerPath::same_machine) host.own_addresses.insert(peer.row->network.subnet);
+  }
+  host.routes = plan_host_routes(peers, host.own_addresses);
+  return host;
+}
+
+std::string task_hosts_text(const HostRoutes& host) {
+  std::string text;
+  std::uint32_t last = 0;
+  for (const auto& [socket, route] : host.routes) {
+    if (std::exchange(last, socket.address) != socket.address) text += ipv4_text(last) + "\n";
+  }
+  return text;
+}
+
+// A client that keeps sending would otherwise never reach the port's next task.
+void forget_stale_udp_flows(const HostRoutes& before, const HostRoutes& after) {
+  const std::set<HostSocket> changed = changed_udp_routes(before, after);
+  if (changed.empty()) return;
+  sweep_flows(FlowSelection::all, [&](const Flow& flow) {
+    const HostSocket socket{parse_ipv4(flow.destination.address).value_or(0), flow.destination.port,
+                            flow.is_udp};
+    if (!changed.contains(socket)) return false;
+    const auto route = after.routes.find(socket);
+    return route == after.routes.end() ||
+           ipv4_text(route->second.target.address) != flow.backend.address;
+  });
 }
 
 std::string taken_port_text(const AgentNetwork& own, const LinkPlan& plan) {
@@ -177,11 +221,15 @@ void TaskNetwork::configure() {
   for (const auto& [address, mtu] : addresses) local.insert(address);
   const std::vector<NetworkPeer> peers = view_.peers_of(*own, local);
   agentlib::NetworkStatus status{.mtu = setup_.mtu, .problem = claim(subnet_of(own->network))};
+  const SubnetAddress range{.address = own->network.subnet, .bits = own->network.range_bits};
+  status.range = SubnetAddress{.address = range.first(), .bits = range.bits}.text();
+  status.machine = own->machine;
   if (status.mtu == 0) {
     status.mtu = default_task_mtu(own->network, machine_mtu(*own, peers, addresses));
   }
   // The filter comes first, so nothing is reachable without it.
-  if (status.problem.empty() && !is_inherited_) status.problem = configure_filter(*own, peers);
+  if (status.problem.empty() && !is_inherited_)
+    status.problem = configure_filter(*own, peers, host_routes_of(peers, addresses, directory_));
   has_failed_ = !status.problem.empty();
   warn(status.problem);
   if (!has_failed_) {
@@ -218,14 +266,23 @@ std::string TaskNetwork::claim(const SubnetAddress& subnet) {
 }
 
 std::string TaskNetwork::configure_filter(const wire::NetworkRow& own,
-                                          const std::vector<NetworkPeer>& peers) {
+                                          const std::vector<NetworkPeer>& peers, HostRoutes host) {
+  // Downloads must know these machines before they can reach their tasks.
+  if (const std::string text = task_hosts_text(host);
+      text != task_hosts_text(host_routes_) &&
+      agentlib::write_file(directory_, agentlib::task_hosts_file, text, {}) != 0)
+    warn("cannot write to " + directory_);
   Result<void> done;
   // If the changes do not fit what the kernel has, the second attempt replaces the table.
   for (int attempt = 0; attempt < 2; ++attempt) {
-    const std::string commands = filter_.update(view_, own, peers);
+    const std::string commands = filter_.update(view_, own, peers, host);
     if (commands.empty()) return {};
     done = change_packet_rules(directory_, commands);
-    if (done) return {};
+    if (done) {
+      forget_stale_udp_flows(host_routes_, host);
+      host_routes_ = std::move(host);
+      return {};
+    }
     filter_.forget();
   }
   return done.error().context;

@@ -47,7 +47,8 @@ class TaskNetwork {
   bool repair_other_rules();
   void configure();
   std::string claim(const SubnetAddress&);
-  std::string configure_filter(const wire::NetworkRow& own, const std::vector<NetworkPeer>&);
+  std::string configure_filter(const wire::NetworkRow& own, const std::vector<NetworkPeer>&,
+                               HostRoutes);
   void configure_links(const wire::NetworkRow& own, const std::vector<NetworkPeer>&, LinkPlan);
   void store();
   void warn(const std::string& problem);
@@ -61,6 +62,7 @@ class TaskNetwork {
   NetworkView view_;
   bool is_stored_ = true;
   FilterRules filter_;
+  HostRoutes host_routes_;  // The filter has these.
   // True while the kernel has the table of the previous agent, which may be newer than `view_`.
   bool is_inherited_ = true;
   std::optional<LinkPlan> links_;  // The kernel has these.
