@@ -1,6 +1,8 @@
 #include "agentlib/network/host_alias.hpp"
 
 #include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <unistd.h>
@@ -13,14 +15,14 @@
 #include <sstream>
 #include <vector>
 
-#include "agentlib/container/network_options.hpp"
+#include "agentlib/container/network_plugins.hpp"
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/network/host_alias_file.hpp"
-#include "agentlib/network/proxy/ipv4.hpp"
-#include "agentlib/network/proxy/network/machine_links.hpp"
 #include "agentlib/network/task_link.hpp"
+#include "api/model/agent_network.hpp"
 #include "api/model/host_ports.hpp"
+#include "base/files/address_range.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
@@ -40,7 +42,15 @@ bool needs_host_alias(const TaskSpec& task) {
 }
 
 bool is_routable_ipv4(const std::string& text) {
-  return proxy::parse_ipv4(text) && !text.starts_with("127.") && !text.starts_with("0.");
+  in_addr address{};
+  return ::inet_pton(AF_INET, text.c_str(), &address) == 1 && !text.starts_with("127.") &&
+         !text.starts_with("0.");
+}
+
+std::string text_of_ipv4_socket(const sockaddr* socket_address) {
+  sockaddr_in address{};
+  std::memcpy(&address, socket_address, sizeof address);
+  return task_address_text(ntohl(address.sin_addr.s_addr));
 }
 
 std::string resolve_to_ipv4(const std::string& name) {
@@ -48,10 +58,24 @@ std::string resolve_to_ipv4(const std::string& name) {
   hints.ai_family = AF_INET;
   addrinfo* found = nullptr;
   if (::getaddrinfo(name.c_str(), nullptr, &hints, &found) != 0) return {};
-  sockaddr_in address{};
-  std::memcpy(&address, found->ai_addr, sizeof address);
+  std::string address = text_of_ipv4_socket(found->ai_addr);
   ::freeaddrinfo(found);
-  return proxy::ipv4_text(ntohl(address.sin_addr.s_addr));
+  return address;
+}
+
+std::string first_interface_address() {
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return {};
+  std::string address;
+  for (const ifaddrs* one = all; one != nullptr && address.empty(); one = one->ifa_next) {
+    const std::string name = one->ifa_name;
+    if (one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET &&
+        (one->ifa_flags & IFF_LOOPBACK) == 0 && name != task_bridge &&
+        !name.starts_with(task_device_prefix))
+      address = text_of_ipv4_socket(one->ifa_addr);
+  }
+  ::freeifaddrs(all);
+  return address;
 }
 
 // Many machines resolve their own name to a loopback address, so the advertised one comes first.
@@ -60,21 +84,16 @@ std::string choose_host_alias(const TaskSpec& task, const NetworkContext& contex
   if (is_routable_ipv4(context.hostname)) return context.hostname;
   if (is_routable_ipv4(advertised)) return advertised;
   if (std::string named = resolve_to_ipv4(context.hostname); is_routable_ipv4(named)) return named;
-  const auto bridge = parse_network_range(context.bridge_range);
-  for (const auto& [address, mtu] : proxy::read_machine_addresses()) {
-    if (mtu <= UINT16_MAX && is_routable_ipv4(address) &&
-        (!bridge || address != proxy::ipv4_text(bridge->gateway())))
-      return address;
-  }
+  if (std::string first = first_interface_address(); !first.empty()) return first;
   // The machine has only its loopback interface, where the agent's subnet has its first address.
   const auto own = address_of_task(task);
-  return own ? proxy::ipv4_text(own->first()) : "";
+  return own ? task_address_text(own->first()) : "";
 }
 
 void add_machine_names(NetworkSettings& network, const std::string& hostname,
                        const std::string& alias) {
   for (const std::string& name : {hostname, system_hostname()}) {
-    if (!proxy::is_address(name) && name != "localhost") network.hosts.try_emplace(name, alias);
+    if (!parse_address_range(name) && name != "localhost") network.hosts.try_emplace(name, alias);
   }
   std::istringstream lines(read_file("/etc/hosts").value_or(""));
   for (std::string line; std::getline(lines, line);) {
