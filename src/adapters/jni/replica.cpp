@@ -24,6 +24,11 @@ Result<std::shared_ptr<Replica>> Replica::start(const ReplicaOptions& options) {
   if (!prepared) return std::move(prepared).error();
   auto certificates = v1client::read_tls_settings(v1client::own_variable);
   if (!certificates) return std::move(certificates).error();
+  if (*certificates && (*certificates)->chain.empty()) {
+    return Error{Errc::invalid_argument,
+                 "with TLS, a replica needs a member's certificate in LIBPROCESS_SSL_CERT_FILE and "
+                 "LIBPROCESS_SSL_KEY_FILE; `cluster certs member` makes one"};
+  }
   auto own = v1client::read_own_address(v1client::own_variable);
   if (!own) return std::move(own).error();
   if (own->listen.port == 0) {

@@ -66,12 +66,17 @@ Result<std::optional<CertificateFiles>> read_tls_settings(const Environment& var
   const CertificateFiles files{.chain = value_of(variable, "LIBPROCESS_SSL_CERT_FILE"),
                                .key = value_of(variable, "LIBPROCESS_SSL_KEY_FILE"),
                                .authorities = value_of(variable, "LIBPROCESS_SSL_CA_FILE")};
-  if (!files.chain.empty() && !files.key.empty() && !files.authorities.empty()) {
-    return std::optional(files);
+  if (files.authorities.empty()) {
+    return Error{Errc::invalid_argument,
+                 "LIBPROCESS_SSL_ENABLED needs the cluster's CA in LIBPROCESS_SSL_CA_FILE; "
+                 "`cluster apis env mesos --direct` sets both"};
   }
-  return Error{Errc::invalid_argument,
-               "LIBPROCESS_SSL_ENABLED needs PEM files in LIBPROCESS_SSL_CERT_FILE, "
-               "LIBPROCESS_SSL_KEY_FILE and LIBPROCESS_SSL_CA_FILE; `cluster certs` makes them"};
+  if (files.chain.empty() != files.key.empty()) {
+    return Error{Errc::invalid_argument,
+                 "set both LIBPROCESS_SSL_CERT_FILE and LIBPROCESS_SSL_KEY_FILE, or neither if the "
+                 "framework has a token"};
+  }
+  return std::optional(files);
 }
 
 Result<OwnAddress> read_own_address(const Environment& variable) {

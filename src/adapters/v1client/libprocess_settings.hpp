@@ -16,7 +16,7 @@ using Environment = std::function<const char*(const char*)>;
 const char* own_variable(const char* name);  // That of this process.
 
 // Returns the certificates for all connections; none: plain text. LIBPROCESS_SSL_ENABLED turns
-// encryption on, and needs LIBPROCESS_SSL_CERT_FILE, _KEY_FILE and _CA_FILE.
+// encryption on, and needs LIBPROCESS_SSL_CA_FILE. _CERT_FILE and _KEY_FILE are optional.
 Result<std::optional<CertificateFiles>> read_tls_settings(const Environment& variable);
 
 struct OwnAddress {

@@ -20,7 +20,7 @@ Environment with(const std::map<std::string, std::string>& variables) {
 
 }  // namespace
 
-TEST_CASE("TLS is off by default, and needs three files when it is on", "[v1client]") {
+TEST_CASE("TLS is off by default, and needs a CA when it is on", "[v1client]") {
   std::map<std::string, std::string> variables;
   CHECK(!*read_tls_settings(with(variables)));
   variables = {{"LIBPROCESS_SSL_ENABLED", "false"}, {"LIBPROCESS_SSL_KEY_FILE", "key"}};
@@ -37,6 +37,16 @@ TEST_CASE("TLS is off by default, and needs three files when it is on", "[v1clie
   CHECK(files->authorities == "ca");
   variables["LIBPROCESS_SSL_ENABLED"] = "yes";
   CHECK(!read_tls_settings(with(variables)));
+}
+
+TEST_CASE("a framework with a token needs no certificate, and half of one is refused",
+          "[v1client]") {
+  std::map<std::string, std::string> variables{{"LIBPROCESS_SSL_ENABLED", "true"},
+                                               {"LIBPROCESS_SSL_CA_FILE", "ca"}};
+  CHECK(read_tls_settings(with(variables)).value().value().authorities == "ca");
+  variables["LIBPROCESS_SSL_CERT_FILE"] = "chain";
+  CHECK(read_tls_settings(with(variables)).error().context.find("LIBPROCESS_SSL_KEY_FILE") !=
+        std::string::npos);
 }
 
 TEST_CASE("others use the advertised address, or that at which a process listens", "[v1client]") {
