@@ -81,6 +81,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void check(Time now);
   // Ends the connection. Queued data is sent if the socket accepts it immediately.
   void stop();
+  // Takes no further request, and ends the connection with this response.
+  void refuse(const HttpResponse&);
 
   void respond(const std::shared_ptr<Exchange>&, const HttpResponse&);
   void begin_stream(const std::shared_ptr<Exchange>&, const HttpResponse& head);
@@ -103,7 +105,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void on_plain(ByteView);
   void on_input_end();
   void begin(ReceivedRequest);
-  void refuse(const HttpResponse&);
   bool is_full() const;  // The client has to wait until the handlers have done something.
   void resume();         // Reads again unless it is full.
 

@@ -24,6 +24,7 @@ struct ResponseDecoder::Parser {
     settings.on_header_value = on_value;
     settings.on_headers_complete = on_head;
     settings.on_body = on_body;
+    settings.on_chunk_complete = on_chunk;
     settings.on_message_complete = on_complete;
     llhttp_init(&state, HTTP_RESPONSE, &settings);
     state.data = this;
@@ -56,6 +57,10 @@ struct ResponseDecoder::Parser {
     if (size > 0) of(parser).body->append(at, size);
     return HPE_OK;
   }
+  static int on_chunk(llhttp_t* parser) {
+    if (auto* ends = of(parser).chunk_ends) ends->push_back(of(parser).body->size());
+    return HPE_OK;
+  }
   static int on_complete(llhttp_t* parser) {
     of(parser).is_complete = true;
     return HPE_PAUSED;
@@ -86,6 +91,7 @@ struct ResponseDecoder::Parser {
   std::string line;  // The unfinished line of the head.
   std::size_t lines = 0;
   std::string* body = nullptr;  // It is valid during `push`.
+  std::vector<std::size_t>* chunk_ends = nullptr;
   bool has_head = false;
   bool is_complete = false;
 };
@@ -100,9 +106,11 @@ ResponseDecoder::ResponseDecoder() : parser_(std::make_unique<Parser>()) {}
 ResponseDecoder& ResponseDecoder::operator=(ResponseDecoder&&) noexcept = default;
 ResponseDecoder::~ResponseDecoder() = default;
 
-Result<void> ResponseDecoder::push(std::string_view data, std::string& body) {
+Result<void> ResponseDecoder::push(std::string_view data, std::string& body,
+                                   std::vector<std::size_t>* chunk_ends) {
   while (!data.empty()) {
     parser_->body = &body;
+    parser_->chunk_ends = chunk_ends;
     if (has_head()) return parser_->parse(data);
     const std::size_t size = data.find('\n');
     parser_->line += data.substr(0, size);

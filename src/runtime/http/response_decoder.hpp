@@ -26,7 +26,9 @@ class ResponseDecoder {
   ~ResponseDecoder();
 
   // Appends the part of the body that `data` contains to `body`. Fails with `protocol`.
-  Result<void> push(std::string_view data, std::string& body);
+  // `chunk_ends` gets the size of `body` at the end of each chunk.
+  Result<void> push(std::string_view data, std::string& body,
+                    std::vector<std::size_t>* chunk_ends = nullptr);
   // The server has closed the connection. Fails unless the response is complete now.
   Result<void> end();
 

@@ -1,16 +1,12 @@
 #include "runtime/http/server.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
-#include <algorithm>
 #include <cerrno>
 #include <set>
 #include <utility>
 
 #include "cluster/text.hpp"
 #include "runtime/http/connection.hpp"
+#include "runtime/http/keepalive.hpp"
 #include "runtime/net/socket.hpp"
 #include "runtime/net/threads/node_loop.hpp"
 #include "runtime/net/unix_socket.hpp"
@@ -20,17 +16,6 @@ namespace {
 
 constexpr Duration check_interval = std::chrono::seconds(2);
 constexpr Duration accept_pause = std::chrono::milliseconds(100);
-
-// Lets the system notice that a client's machine is gone.
-void limit_silence(int socket, Duration silence_max) {
-  const int time = static_cast<int>(silence_max / std::chrono::milliseconds(1));
-  ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &time, sizeof time);
-  const int is_on = 1;
-  const int seconds = std::max(time / 4000, 1);
-  ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &is_on, sizeof is_on);
-  ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
-  ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
-}
 
 }  // namespace
 
@@ -43,6 +28,7 @@ struct HttpServer::Impl {
                 .has_raw_input = std::move(options.has_raw_input),
                 .logger = options.logger.with_part("http"),
                 .loop = loop.executor()},
+        refusal_of_client(std::move(options.refusal_of_client)),
         listener(loop.io()) {
     context.needs_certificate = options.needs_certificate;
     if (options.tls) {
@@ -68,12 +54,14 @@ struct HttpServer::Impl {
       if (number == EINTR || number == ECONNABORTED) continue;
       if (number != 0) return pause();  // Mostly EMFILE; the connection stays in the backlog.
       limit_silence(socket.get(), context.limits.stalled_max);
+      const auto refusal = refusal_of_client ? refusal_of_client(socket.get()) : std::nullopt;
       net::WatchedSocket watched(loop.io());
       if (!watched.watch(std::move(socket))) continue;
       auto connection = std::make_shared<Connection>(context, std::move(watched));
       connections.insert(connection);
       open.add();
       connection->start();
+      if (refusal) connection->refuse(*refusal);
     }
     wait_acceptable();
   }
@@ -103,6 +91,7 @@ struct HttpServer::Impl {
 
   net::NodeLoop loop;
   ServerContext context;
+  const decltype(HttpServerOptions::refusal_of_client) refusal_of_client;
   net::WatchedSocket listener;
   Endpoint endpoint;
   std::set<std::shared_ptr<Connection>> connections;
@@ -144,6 +133,10 @@ std::shared_ptr<Executor> HttpServer::executor() const { return impl_->loop.exec
 std::unique_ptr<runtime::Alarm> HttpServer::make_alarm(std::function<void()> on_wake) {
   return impl_->loop.alarms().make_alarm(std::move(on_wake));
 }
+
+Time HttpServer::now() { return net::steady_now(); }
+
+net::NodeLoop& HttpServer::loop() { return impl_->loop; }
 
 Metrics HttpServer::metrics() const {
   const auto metric = [](const char* name, const char* help, Metric::Kind kind,

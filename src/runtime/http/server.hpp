@@ -19,6 +19,10 @@
 #include "runtime/http/http.hpp"
 #include "runtime/http/limits.hpp"
 
+namespace cluster::net {
+class NodeLoop;
+}
+
 namespace cluster::http {
 
 struct HttpServerOptions {
@@ -34,6 +38,8 @@ struct HttpServerOptions {
   std::function<bool(const HttpRequest&)> is_streamed{};
   // The same for requests that are followed by raw input although they ask for no upgrade.
   std::function<bool(const HttpRequest&)> has_raw_input{};
+  // Called with each accepted socket. A response that it returns is all that this client gets.
+  std::function<std::optional<HttpResponse>(int socket)> refusal_of_client{};
 };
 
 class HttpServer {
@@ -52,6 +58,8 @@ class HttpServer {
   std::shared_ptr<Executor> executor() const;
   // The server's thread only. The alarm must be destroyed there too.
   std::unique_ptr<runtime::Alarm> make_alarm(std::function<void()> on_wake);
+  static Time now();      // Alarms use this clock.
+  net::NodeLoop& loop();  // For other sockets on the server's thread.
   Metrics metrics() const;
 
  private:
