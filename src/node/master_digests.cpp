@@ -1,5 +1,7 @@
 #include "node/master_digests.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -9,6 +11,9 @@
 
 namespace cluster::node {
 namespace {
+
+constexpr Duration new_format_wait_max = std::chrono::seconds(3);
+constexpr Duration new_format_interval = std::chrono::milliseconds(5);
 
 Result<std::string> difference_of(SnapshotReader& here, SnapshotReader& there) {
   auto ours = registry::restore_shared(here);
@@ -22,7 +27,8 @@ Result<std::string> difference_of(SnapshotReader& here, SnapshotReader& there) {
 
 MasterDigests::MasterDigests(runtime::Host& host, Log& log, registry::RegistryDriver& registry,
                              MasterDigestOptions options)
-    : log_(log),
+    : host_(host),
+      log_(log),
       registry_(registry),
       version_(std::move(options.version)),
       logger_(host.logger().with_part("registry")),
@@ -38,11 +44,31 @@ MasterDigests::MasterDigests(runtime::Host& host, Log& log, registry::RegistryDr
                   },
               .is_urgent =
                   [&registry] { return registry.state().format() < registry::format_newest(); },
-              .difference = difference_of}) {
+              .difference = difference_of}),
+      expected_until_(options.interval > Duration() &&
+                              registry::format_newest() > registry::format_first
+                          ? Time::max()
+                          : Time::min()),
+      alarm_(host.make_alarm([this] { release_waiting(); })) {
   registry_.on_note([this](Position at, const registry::DigestNote& note) { on_note(at, note); });
 }
 
 MasterDigests::~MasterDigests() { registry_.on_note(nullptr); }
+
+bool MasterDigests::expects_new_format() const {
+  return registry_.state().format() == registry::format_first && host_.now() < expected_until_;
+}
+
+void MasterDigests::after_new_format(Callback then) {
+  expected_until_ = std::min(expected_until_, host_.now() + new_format_wait_max);
+  waiting_.push_back(std::move(then));
+  if (waiting_.size() == 1) alarm_->set(host_.now());
+}
+
+void MasterDigests::release_waiting() {
+  if (expects_new_format()) return alarm_->set(host_.now() + new_format_interval);
+  for (Callback& then : std::exchange(waiting_, {})) then();
+}
 
 void MasterDigests::on_note(Position at, const registry::DigestNote& note) {
   if (const auto* report = std::get_if<registry::ReportDigest>(&note)) {
@@ -64,6 +90,7 @@ void MasterDigests::raise_format() {
     if (member.role != MemberRole::witness && member.has_joined) keepers.push_back(member.id);
   }
   const auto agreed = formats_.agreed(keepers);
+  if (agreed == registry::format_first) expected_until_ = Time::min();
   if (!agreed || *agreed <= registry_.state().format()) return;
   // Proposes only once. If the command is lost, the next comparison repeats it.
   formats_.begin({});

@@ -4,7 +4,9 @@
 // docs/concepts/key-value-store.md, "Formats".
 #pragma once
 
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "cluster/log.hpp"
 #include "master/replica/driver.hpp"
@@ -31,16 +33,26 @@ class MasterDigests {
 
   registry::DigestWatch& watch() { return watch_; }
 
+  // True while the state has its first format and the members are likely to agree on a newer one.
+  bool expects_new_format() const;
+  // Calls back when that is over: after a few seconds at most, because a member may be down.
+  void after_new_format(Callback);
+
  private:
   void on_note(Position at, const registry::DigestNote&);
   void raise_format();
+  void release_waiting();
 
+  runtime::Host& host_;
   Log& log_;
   registry::RegistryDriver& registry_;
   const std::string version_;
   const Logger logger_;
   registry::FormatAgreement formats_;
   registry::DigestWatch watch_;
+  Time expected_until_;
+  std::vector<Callback> waiting_;
+  std::unique_ptr<runtime::Alarm> alarm_;
 };
 
 }  // namespace cluster::node

@@ -140,7 +140,10 @@ void MasterNode::begin(const MasterNodeOptions& options) {
               },
           .metrics = [this] { return process_metrics(); },
           .secrets = options.secrets,
-          .images = [this] { return controller<master::RequestResolver>(); }},
+          .images = [this] { return controller<master::RequestResolver>(); },
+          .expects_new_format = [this] { return digests_->expects_new_format(); },
+          .after_new_format =
+              [this](Callback then) { digests_->after_new_format(std::move(then)); }},
       operators::ServiceOptions{.self = log_->self(),
                                 .cluster = replog::cluster_of(*log_),
                                 .ping_interval = ping_interval_of(options),

@@ -18,4 +18,13 @@ TEST_CASE("the core alone runs a job, and shows its output and the status", "[fe
   CHECK(value_of(client.masters()).at(0).missing_features.size() == 10);
 }
 
+TEST_CASE("a job that is submitted while its cluster forms keeps its result", "[features]") {
+  for (int round = 0; round < 5; ++round) {
+    LeanNode lean;
+    Node& node = lean.node.emplace(value_of(lean.try_open({})));
+
+    CHECK(run_job(node.client(), "shell = 'echo -n 42 > $CLUSTER_RESULT'") == "42");
+  }
+}
+
 }  // namespace cluster::test

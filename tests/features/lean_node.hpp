@@ -58,8 +58,6 @@ class LeanNode {
   Client open(const std::vector<NodeFeature>& features) {
     Node& opened = node.emplace(value_of(try_open(features)));
     value_of(opened.wait_until_serving());
-    // This call waits until a new cluster has raised its state format, which results need.
-    if (opened.has_registry()) value_of(opened.client().host_privileges());
     return opened.client().with({.timeout = std::chrono::minutes(1)});
   }
 

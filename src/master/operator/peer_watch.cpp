@@ -71,6 +71,11 @@ std::string PeerWatch::http_of(NodeId id) const {
   return peer == peers_.end() ? "" : peer->second.http;
 }
 
+bool PeerWatch::is_https(NodeId id) const {
+  const auto peer = peers_.find(id);
+  return peer != peers_.end() && peer->second.status && peer->second.status->is_https;
+}
+
 void PeerWatch::set_http(Watched& peer, std::string http) {
   if (peer.http == http) return;
   peer.http = std::move(http);

@@ -37,6 +37,7 @@ class PeerWatch final : private runtime::SessionHandler {
   std::optional<CertificateExpiry> certificate_of(NodeId) const;
   // Returns where another member serves HTTP, or "" if it does not, or is not connected.
   std::string http_of(NodeId) const;
+  bool is_https(NodeId) const;
   // Called when a result of `http_of` has changed.
   void on_http(std::function<void()> observer) { on_http_ = std::move(observer); }
 

@@ -8,6 +8,7 @@
 #include "api/model/caller.hpp"
 #include "api/model/format.hpp"
 #include "api/pki/signer.hpp"
+#include "api/wire/task_messages.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/authority/documents.hpp"
 #include "master/control/controller_roles.hpp"
@@ -181,6 +182,10 @@ void Service::handle(Request request, Reply reply) {
                                         master::Effects& effects) mutable {
     if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
     if (handover_.is_expected()) return reply(wire::AdminRedirect{});
+    // A job is valid in every format, but the first one would drop its results.
+    if (request.body.is<wire::SubmitJobRequest>() && parts_.expects_new_format())
+      return parts_.after_new_format(
+          lifeline_.guard([this, request, reply] { handle(request, reply); }));
     const Caller sender = request.caller;
     const auto caller = parts_.master.identify(sender);
     if (caller && requests_->replay(request, *caller, reply)) return;

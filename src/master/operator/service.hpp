@@ -69,6 +69,10 @@ struct ServiceParts {
   std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
   // Returns null if deployments do not wait for the digests of their images.
   std::function<master::RequestResolver*()> images = [] { return nullptr; };
+  // True while a new cluster is about to leave the first format of its state. `after_new_format`
+  // calls back when that is over.
+  std::function<bool()> expects_new_format = [] { return false; };
+  std::function<void(Callback)> after_new_format = {};
 };
 
 struct ServiceOptions {
@@ -122,6 +126,9 @@ class Service {
   SecretBox* secrets() const { return parts_.secrets.get(); }  // It may be null.
   // Returns where a master serves HTTP; "" if it does not, or is not connected to this one.
   std::string http_of(NodeId member);
+  bool is_https(NodeId member) const {
+    return member == options_.self ? is_https_ : peers_.is_https(member);
+  }
   // Called when a result of `http_of` has changed. Null: nobody observes it.
   void on_http(std::function<void()> observer) { peers_.on_http(std::move(observer)); }
 
