@@ -53,7 +53,8 @@ Result<void> Node::Impl::open(Runtime& runtime) {
   runtime::run_on_node(outer, [this] { alarm = outer.make_alarm([this] { look_after_waits(); }); });
   if (options.is_member) {
     if (options.gateway) {
-      if (auto opened = options.gateway->open(inner->host()); !opened) return opened;
+      const Endpoint member = enrolled ? enrolled->advertised() : options.listen;
+      if (auto opened = options.gateway->open(inner->host(), member); !opened) return opened;
     }
     if (auto opened = open_member(); !opened) return opened;
   }

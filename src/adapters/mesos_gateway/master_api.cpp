@@ -67,6 +67,10 @@ class MesosMasterApi final : public HttpApi {
   }
 
   bool serves(const HttpRequest&) const override { return true; }
+  bool shows_redirect(const HttpRequest& request) const override {
+    const std::string_view path = without_master_prefix(request.path);
+    return path == "/api/v1/scheduler" || path == "/redirect";
+  }
 
   void handle(HttpRequest request, std::shared_ptr<HttpReply> reply) override {
     const bool is_open = (news_.is_open_to_all || is_open_endpoint(request.path)) &&

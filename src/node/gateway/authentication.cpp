@@ -86,6 +86,9 @@ Caller caller_of(const HttpRequest& request) {
   Caller caller = cluster::caller_of(request.names, is_master, request.address);
   if (const auto token = credentials(request, "bearer")) {
     caller.token = *token;
+  } else if (const auto header = request.header("authorization"); header.starts_with("token=")) {
+    caller.token =
+        without_spaces(header.substr(header.find('=') + 1));  // DC/OS' clients write this.
   } else if (auto password = basic_password(request)) {
     caller.token = *std::move(password);
   } else {

@@ -45,8 +45,9 @@ class Gateway {
  public:
   virtual ~Gateway() = default;
 
-  // Starts listening; clients are told to try again until `serve`.
-  virtual Result<void> open(runtime::Host&) = 0;
+  // Starts listening; clients are told to try again until `serve`. `member` is the address
+  // at which others reach this master, as far as it is known.
+  virtual Result<void> open(runtime::Host&, const Endpoint& member) = 0;
   virtual Endpoint endpoint() const = 0;
   virtual Metrics metrics() const = 0;
   // Serves the master until `leave` returns. Node thread only.

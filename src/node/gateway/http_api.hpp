@@ -38,8 +38,10 @@ class HttpApi {
   // Ends what uses the server, if `open` was called. Called on neither of the following threads.
   virtual void close() = 0;
 
-  // These two are called on the server's thread. A request goes to the first API that serves it.
+  // These are called on the server's thread. A request goes to the first API that serves it.
   virtual bool serves(const HttpRequest&) const = 0;
+  // True if the client must see a redirect to the leader. Otherwise the gateway follows it.
+  virtual bool shows_redirect(const HttpRequest&) const { return false; }
   virtual void handle(HttpRequest, std::shared_ptr<HttpReply>) = 0;
 
   // The others are called on the node thread, the last two only between `serve` and `leave`. The

@@ -16,9 +16,14 @@ constexpr Duration look_interval = std::chrono::milliseconds(250);
 
 std::optional<HttpResponse> redirect(const LeaderNews& news, const std::string& target) {
   if (news.is_self) return std::nullopt;
-  if (!news.leader) return refusal(503, "No leader elected");
+  if (!news.leader) {
+    HttpResponse later = refusal(503, "No leader elected");
+    later.headers.emplace_back("Retry-After", "1");  // The request has had no effect.
+    return later;
+  }
   HttpResponse elsewhere{.status = 307};
-  elsewhere.headers.emplace_back("Location", "//" + to_string(*news.leader) + target);
+  elsewhere.headers.emplace_back("Location",
+                                 news.other_scheme + "//" + to_string(*news.leader) + target);
   return elsewhere;
 }
 
@@ -69,6 +74,9 @@ void LeaderWatch::look() {
   }
   if (!news.is_self && !now.is_self && now.leader) {
     if (auto http = parse_endpoint(parts_.operators.http_of(now.leader))) news.leader = *http;
+    const bool is_https = parts_.operators.is_https(now.leader);
+    if (news.leader && is_https != parts_.operators.is_https(parts_.log.self()))
+      news.other_scheme = is_https ? "https:" : "http:";
   }
   if (news != news_) {
     news_ = std::move(news);

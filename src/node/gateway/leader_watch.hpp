@@ -20,6 +20,10 @@ struct LeaderNews {
   std::optional<Endpoint> leader;
   bool is_open_to_all = false;     // It is known that there are no permissions.
   std::vector<Endpoint> others{};  // The HTTP addresses of the other masters that are connected.
+  std::string other_scheme{};  // "http:" or "https:" if the leader's differs from this master's.
+
+  // Says whether the leader serves HTTPS, given whether this master does.
+  bool uses_https(bool is_own_https) const { return is_own_https == other_scheme.empty(); }
 
   friend bool operator==(const LeaderNews&, const LeaderNews&) = default;
 };

@@ -4,9 +4,11 @@
 
 #include "api/model/caller.hpp"
 #include "cluster/gateway.hpp"
+#include "cluster/text.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "node/gateway/authentication.hpp"
+#include "node/gateway/forwarding/follower.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/gateway/http_api.hpp"
 #include "node/gateway/leader_watch.hpp"
@@ -31,7 +33,7 @@ class MasterGateway final : public Gateway {
         own_names_(own_names(options_)) {}
   ~MasterGateway() override { close(); }
 
-  Result<void> open(runtime::Host& host) override {
+  Result<void> open(runtime::Host& host, const Endpoint& member) override {
     if (apis_.empty() && !options_.zookeeper.empty()) {
       return Error{Errc::unsupported,
                    "this build cannot register masters in ZooKeeper: it has no APIs of Mesos"};
@@ -61,6 +63,11 @@ class MasterGateway final : public Gateway {
     if (!server) return std::move(server).error();
     server_ = *std::move(server);
     address_ = told_address(options_, server_->endpoint());
+    // Clients may be unable to resolve the machine's name.
+    if (has_open_host(options_) && !member.host.empty() && !is_wildcard_host(member.host) &&
+        !is_loopback(member))
+      address_.host = member.host;
+    start_forwarding(host, *tls);
     if (options_.oidc) {
       oidc_ = std::make_shared<OidcLogin>(OidcFlow(*options_.oidc,
                                                    make_fetch(options_.oidc->authorities_file),
@@ -92,11 +99,14 @@ class MasterGateway final : public Gateway {
                                     [this] { return leader_ ? leader_->news() : LeaderNews(); });
     for (const auto& api : apis_) api->serve(parts);
     parts.operators.set_https(options_.tls.has_value());
-    leader_ = std::make_unique<LeaderWatch>(
-        parts, address_, has_open_host(options_), [this](const LeaderNews& news) {
-          for (const auto& api : apis_) api->on_leader(news);
-          server_->executor()->execute([this, news] { news_ = news; });
-        });
+    leader_ = std::make_unique<LeaderWatch>(parts, address_, has_open_host(options_),
+                                            [this](const LeaderNews& news) {
+                                              for (const auto& api : apis_) api->on_leader(news);
+                                              server_->executor()->execute([this, news] {
+                                                news_ = news;
+                                                if (follower_) follower_->on_leader(news);
+                                              });
+                                            });
     parts.operators.after_start([node = node_] { node->open(); });
   }
 
@@ -116,11 +126,33 @@ class MasterGateway final : public Gateway {
   void close() override {
     if (!server_) return;
     for (const auto& api : apis_) api->close();
+    run_on_server(*server_, [this] { follower_.reset(); });
     oidc_.reset();
     server_.reset();
   }
 
  private:
+  void start_forwarding(runtime::Host& host, const std::optional<Tls>& tls) {
+    Follower::Parts parts{.server = *server_,
+                          .is_https = tls.has_value(),
+                          .certificates = tls ? tls->certificates : nullptr,
+                          .serve = [this](HttpRequest request, std::shared_ptr<HttpReply> reply) {
+                            HttpApi* api = api_for(request);
+                            api->handle(std::move(request), std::move(reply));
+                          }};
+    if (!tls)
+      runtime::run_on_node(host,
+                           [&] { parts.certificates = host.transport().certificate_source(); });
+    run_on_server(*server_, [&] { follower_ = std::make_unique<Follower>(parts); });
+  }
+
+  HttpApi* api_for(const HttpRequest& request) const {
+    for (const auto& api : apis_) {
+      if (api->serves(request)) return api.get();
+    }
+    return nullptr;
+  }
+
   // The metrics of the process, with those of this server.
   MasterParts with_own_metrics(const MasterParts& parts) {
     MasterParts all = parts;
@@ -188,8 +220,10 @@ class MasterGateway final : public Gateway {
     if (request.path == "/metrics" || request.path.starts_with(web_api_path)) {
       return handle_web(std::move(request), std::move(reply));
     }
-    for (const auto& api : apis_) {
-      if (api->serves(request)) return api->handle(std::move(request), std::move(reply));
+    if (HttpApi* api = api_for(request)) {
+      if (!follower_ || api->shows_redirect(request))
+        return api->handle(std::move(request), std::move(reply));
+      return follower_->handle(std::move(request), std::move(reply));
     }
     if (request.path != "/health") return reply->respond(no_such_api(request));
     // The pages look for another master with this request if their own has gone.
@@ -226,6 +260,7 @@ class MasterGateway final : public Gateway {
   // These are used on the server's thread.
   bool is_open_ = false;
   LeaderNews news_;
+  std::unique_ptr<Follower> follower_;
 };
 
 }  // namespace

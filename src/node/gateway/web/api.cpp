@@ -175,7 +175,7 @@ void WebApi::serve_metrics(HttpRequest request, const std::shared_ptr<HttpReply>
 void WebApi::redirect(const WebCall& call) const {
   const LeaderNews news = leader_();
   if (!news.leader) return call.refuse(Errc::no_leader, "there is no leader at present");
-  const char* scheme = settings_.sessions.is_secure ? "https://" : "http://";
+  const char* scheme = news.uses_https(settings_.sessions.is_secure) ? "https://" : "http://";
   HttpResponse elsewhere =
       json_refusal({Errc::no_leader, "this master does not lead"}, call.caller);
   elsewhere.status = 307;
