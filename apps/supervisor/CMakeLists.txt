@@ -1,6 +1,7 @@
 # One per task, so it is small: no library of ours, and no dynamic linking where that is possible.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 add_executable(cluster_supervisor ${sources}
+  ${PROJECT_SOURCE_DIR}/src/base/files/client_socket.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_records.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp

@@ -146,6 +146,7 @@ Duration Call::timeout() const {
   return std::min(state_->connection->options().timeout, call_time_max);
 }
 const std::string& Call::token() const { return state_->token; }
+const std::string& Call::token_file() const { return state_->connection->options().token_file; }
 bool Call::is_literal() const { return state_->connection->is_literal(); }
 std::shared_ptr<void>& Call::exec_sessions() const { return state_->connection->exec_sessions(); }
 std::atomic<bool>& Call::has_seen_receipts() const { return state_->connection->has_receipts(); }

@@ -116,6 +116,7 @@ class Call {
   std::vector<Endpoint> masters() const;  // Returns the known masters.
   std::optional<Endpoint> socket() const;
   const std::string& token() const;
+  const std::string& token_file() const;  // It has the token if `token` is empty.
   // The scope of `Client::with_project`: "shop", "default", or empty for all projects.
   const std::string& project() const;
   bool shows(std::string_view name) const;  // True if lists include this qualified name.

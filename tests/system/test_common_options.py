@@ -80,7 +80,8 @@ SHOWING = dict.fromkeys(commands("""
     "quota": "team-a", "quota show": "team-a", "reservations": "team-a", "roles": "team-a", "status": "running",
     "plan": "nothing would change"}
 # test_teams.py logs in with the invitation, and test_migration.py has the second cluster.
-TESTED_ELSEWHERE = {"join-tokens create", "migrations"}
+# test_mesos_proxy.py runs the proxy.
+TESTED_ELSEWHERE = {"join-tokens create", "migrations", "apis proxy"}
 # A change with a guard gets these objects instead of "ghost", by its first word. The default is the service.
 EXISTING = {"agents": "AGENT", "jobs": "guarded", "projects": "blog", "quota": "team-a", "retry": "idle", "roles": "team-a",
             "schedules": "nightly", "secrets": "key", "tasks": "guarded", "volumes": "data"}

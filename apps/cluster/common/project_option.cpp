@@ -28,7 +28,7 @@ ProjectUse project_use_of(std::string_view command) {
       is_one_of({"jobs show", "routes show", "secrets show"});
   if (takes_names) return ProjectUse::names;
   if (is_one_of({"status", "projects", "jobs", "routes", "secrets", "migrations"}) ||
-      is_one_of({"quota", "quota show", "roles", "reservations", "apis env"}) ||
+      is_one_of({"quota", "quota show", "roles", "reservations", "apis env", "apis proxy"}) ||
       is_one_of({"rights", "rights grant", "rights revoke", "rights remove", "join-tokens",
                  "join-tokens create"}))
     return ProjectUse::scope;

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <memory>
 
+#include "api_proxy.hpp"
+#include "cluster/mesos_proxy.hpp"
 #include "cluster/text.hpp"
 #include "json.hpp"
 #include "text.hpp"
@@ -18,11 +20,18 @@ constexpr Duration shell_key_lifetime = std::chrono::hours(12);
 struct ApiEnvironmentCommand : ListOptions {
   std::string name;  // Empty: all that are enabled.
   bool wraps_docker = false;
+  bool is_direct = false;
+  std::uint16_t proxy_port = 0;
 };
 
 std::string path_for_any_directory(const std::string& path) {
   std::error_code ignored;
   return path.empty() ? path : std::filesystem::absolute(path, ignored).string();
+}
+
+std::string certificate_folder(const FoundCluster& cluster, const SecurityOptions& named) {
+  return path_for_any_directory(
+      named.directory.empty() && named.chain.empty() ? cluster.certificates : named.directory);
 }
 
 // Returns the API's variables, with the user's certificate, token and project.
@@ -37,8 +46,7 @@ std::map<std::string, std::string> api_variables(const OptionalApiInfo& api,
   if (is_docker && !cluster.token.empty())
     variables["DOCKER_CUSTOM_HEADERS"] = "Authorization=Bearer " + cluster.token;
   if (!api.urls.front().starts_with("https:")) return variables;
-  const std::string folder = path_for_any_directory(
-      named.directory.empty() && named.chain.empty() ? cluster.certificates : named.directory);
+  const std::string folder = certificate_folder(cluster, named);
   const std::string authorities =
       folder.empty() ? path_for_any_directory(named.authorities) : folder + "/ca.pem";
   if (is_docker && !folder.empty()) variables["DOCKER_CERT_PATH"] = folder;
@@ -71,9 +79,51 @@ void print_docker_wrapper(const FoundCluster& cluster) {
       shell_word(cluster.context));
 }
 
+// With a token, the framework must not get a certificate, which may have more permissions.
+CertificateFiles framework_certificates(const FoundCluster& cluster, const SecurityOptions& named) {
+  const std::string folder = certificate_folder(cluster, named);
+  const auto file = [&](const std::string& given, const char* name) {
+    return given.empty() && !folder.empty() ? folder + name : path_for_any_directory(given);
+  };
+  const bool has_token = !cluster.token.empty();
+  return {.chain = has_token ? "" : file(named.chain, "/cert.pem"),
+          .key = has_token ? "" : file(named.key, "/key.pem"),
+          .authorities = file(named.authorities, "/ca.pem")};
+}
+
+int print_mesos_environment(const CliClient& client, const ApiEnvironmentCommand& options) {
+  if (options.wraps_docker)
+    return fail({Errc::invalid_argument, "--wrap-docker is not for mesos; leave it out"});
+  if (options.is_direct && !client.found().project.empty())
+    return fail(
+        {Errc::invalid_argument,
+         "only the proxy selects a project; leave out --direct, or --project and CLUSTER_PROJECT"});
+  MesosEnvironmentOptions access{
+      .certificates = framework_certificates(client.found(), options.client.security)};
+  if (!options.is_direct) {
+    const auto proxy = find_or_start_proxy(client, options.client, options.proxy_port);
+    if (!proxy) return fail(proxy.error());
+    access.proxy = *proxy;
+  }
+  const auto variables = mesos_environment(client, access);
+  if (!variables) return fail(variables.error());
+  if (options.json) {
+    print_json(Json(*variables));
+    return 0;
+  }
+  print_api_variables(*variables);
+  if (access.proxy) std::puts("# A proxy acts as you until: cluster apis proxy --stop");
+  if (!access.proxy && !client.found().token.empty())
+    std::puts("# Give the token to the framework as the secret of its credential.");
+  return 0;
+}
+
 int cmd_api_environment(const ApiEnvironmentCommand& options) {
+  if (options.name != "mesos" && (options.is_direct || options.proxy_port != 0))
+    return fail({Errc::invalid_argument, "--direct and --port are for `cluster apis env mesos`"});
   const auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  if (options.name == "mesos") return print_mesos_environment(**client, options);
   const FoundCluster& cluster = (*client)->found();
   const auto apis = (*client)->apis().get();
   if (!apis) return fail(apis.error());
@@ -123,8 +173,17 @@ void add_api_environment(CliCommand apis) {
   const auto options = std::make_shared<ApiEnvironmentCommand>();
   const CliCommand command = apis.add("env", "Print the variables with which clients act as you",
                                       [options] { return cmd_api_environment(*options); });
-  command.option("name", options->name, "Only this API; ecs also creates keys for 12 hours")
-      .one_of({"dcos", "docker", "ecs"});
+  command
+      .option("name", options->name,
+              "Only this API; ecs also creates keys for 12 hours, and mesos starts a proxy for "
+              "Mesos, Marathon and Chronos")
+      .one_of({"dcos", "docker", "ecs", "mesos"});
+  const CliOption direct = command.flag(
+      "--direct", options->is_direct, "For mesos: start no proxy, because the client can use TLS");
+  command
+      .number("--port", options->proxy_port, "For mesos: the proxy's port; default: a free one", 1,
+              65535)
+      .excludes(direct);
   const CliOption json = command.json(options->json);
   command
       .flag("--wrap-docker", options->wraps_docker,
@@ -133,7 +192,7 @@ void add_api_environment(CliCommand apis) {
   add_client(command, options->client);
   command.footer(
       "Examples:\n  eval \"$(cluster apis env --wrap-docker)\"\n  cluster apis env docker "
-      "--project shop");
+      "--project shop\n  eval \"$(cluster apis env mesos)\"");
 }
 
 }  // namespace cluster::app

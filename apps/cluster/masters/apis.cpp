@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "api_proxy.hpp"
 #include "api_variables.hpp"
 #include "cli.hpp"
 #include "client.hpp"
@@ -96,6 +97,7 @@ void add_apis(CliCommand program) {
   const CliCommand disable =
       apis.add("disable", "Stop serving an API; its workloads continue", run(disable_api));
   add_api_environment(apis);
+  add_api_proxy(apis);
   enable.number("--port", options->settings.port,
                 "Its port; default: the usual one, or a free one above it", 1, 65535);
   const auto set_packages = [options](const std::string& path) {

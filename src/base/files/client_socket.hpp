@@ -1,0 +1,16 @@
+// Finds the other end of a TCP connection within this machine.
+#pragma once
+
+#include <optional>
+
+namespace cluster::agentlib {
+
+struct ClientSocket {
+  unsigned user = 0;
+  unsigned long inode = 0;
+};
+
+// `connection` is an accepted IPv4 connection. None: its client is elsewhere, or has closed it.
+std::optional<ClientSocket> find_client_socket(int connection);
+
+}  // namespace cluster::agentlib
