@@ -22,12 +22,12 @@ def why_missing() -> str:
 
 
 @contextlib.contextmanager
-def server(scratch: str) -> Iterator[str]:
-    """Runs a server on this machine, and yields its address: "127.0.0.1:PORT"."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
+def server(scratch: str, host: str = "127.0.0.1") -> Iterator[str]:
+    """Runs a server on this machine, and yields its address: "HOST:PORT"."""
+    with socket.create_server((host, 0)) as free:
         port = free.getsockname()[1]
     pathlib.Path(f"{scratch}/zookeeper.cfg").write_text(
-        f"dataDir={scratch}/zookeeper\nclientPort={port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n",
+        f"dataDir={scratch}/zookeeper\nclientPort={port}\nclientPortAddress={host}\nadmin.enableServer=false\n",
         encoding="utf-8")
     with subprocess.Popen(["java", "-XX:TieredStopAtLevel=1", "-Dzookeeper.forceSync=no", "-cp", "/usr/share/java/*",
                            "org.apache.zookeeper.server.ZooKeeperServerMain", f"{scratch}/zookeeper.cfg"],
@@ -36,13 +36,13 @@ def server(scratch: str) -> Iterator[str]:
             deadline = time.monotonic() + PATIENCE
             while True:
                 try:
-                    Reader(f"127.0.0.1:{port}", 10).close()
+                    Reader(f"{host}:{port}", 10).close()
                     break
                 except (OSError, struct.error):  # It closes connections until it is ready.
                     if process.poll() is not None or time.monotonic() > deadline:
                         raise RuntimeError("ZooKeeper does not start") from None
                     time.sleep(0.2)  # poll
-            yield f"127.0.0.1:{port}"
+            yield f"{host}:{port}"
         finally:
             process.kill()
 

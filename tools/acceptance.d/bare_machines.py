@@ -4,6 +4,7 @@ They have no systemd, and by default no cgroups. Use them only in private networ
 """
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import pathlib
@@ -33,6 +34,7 @@ class Machine:
         self.name = name
         self.address = address(number)
         self.disk = disk
+        self.has_cgroups = False
         self.log = disk / "node.log"
         self.node: subprocess.Popen[bytes] | None = None
         self.environment = {"PATH": f"{program.parent}:/usr/sbin:/usr/bin", "HOME": HOME}
@@ -63,6 +65,11 @@ class Machine:
             raise Failure(f"{self.name}$ {script}\n{done.stdout}{done.stderr}")
         return done.stdout.strip()
 
+    def uncover_cgroups(self) -> None:
+        """Makes the limits of tasks apply."""
+        self.run("umount /sys/fs/cgroup")
+        self.has_cgroups = True
+
     def query(self, words: str) -> typing.Any:
         return json.loads(self.run(f"cluster {words} --json"))
 
@@ -83,6 +90,20 @@ class Machine:
         os.killpg(self.node.pid, signal.SIGTERM)
         self.node.wait()
         until(lambda: self.attempt("pgrep -x cluster").returncode != 0, 60, f"the node of {self.name} has stopped")
+
+    def kill_processes(self) -> None:
+        """Kills what a dead node has left, such as supervisors and tasks. The machine still takes commands."""
+        children: dict[int, list[int]] = {}
+        for line in subprocess.check_output(["ps", "-eo", "pid=,ppid=", "--sort=start_time"], text=True).splitlines():
+            process, parent = map(int, line.split())
+            children.setdefault(parent, []).append(process)
+        [init] = children[self.power.pid]
+        left = children[init][1:]  # The oldest one is the `cat` of INIT.
+        while left:
+            process = left.pop()
+            left += children.get(process, [])
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(process, signal.SIGKILL)
 
     def power_off(self) -> None:
         if self.power.poll() is None:
@@ -113,6 +134,9 @@ class Network(dict[str, Machine]):
         for machine in self.values():
             if failure is not None and machine.power.poll() is None and machine.log.exists():
                 print(f"--- {machine.name}", *machine.log.read_text(errors="replace").splitlines()[-15:], sep="\n")
+        for machine in self.values():
+            if machine.has_cgroups:
+                machine.attempt("cluster leave --yes --force")  # Its cgroups would outlast the machine.
         for machine in self.values():
             machine.power_off()
         ip("link", "delete", "bridge0")

@@ -64,18 +64,10 @@ class SecureCluster(local_mesos.Servers):
         """Returns a file of the framework's certificate."""
         return f"{self.certs}/client-java/{name}.pem"
 
-    def get(self, server: str, path: str) -> tuple[int, str, str]:
+    def connect(self, server: str) -> http.client.HTTPConnection:
         context = ssl.create_default_context(cafile=self.file("ca"))
         context.load_cert_chain(self.file("cert"), self.file("key"))
-        connection = http.client.HTTPSConnection(server, timeout=10, context=context)
-        try:
-            connection.request("GET", path)
-            response = connection.getresponse()
-            return response.status, response.getheader("Location", ""), response.read().decode()
-        except http.client.HTTPException as error:
-            raise OSError(str(error)) from error
-        finally:
-            connection.close()
+        return http.client.HTTPSConnection(server, timeout=10, context=context)
 
 
 def run(build: pathlib.Path, java: list[str], environment: dict[str, str]) -> None:

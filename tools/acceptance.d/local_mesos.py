@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import collections.abc
-import http.client
 import json
 import os
 import pathlib
@@ -14,6 +13,7 @@ import tempfile
 import time
 import types
 import typing
+from http.client import HTTPConnection, HTTPException
 
 T = typing.TypeVar("T")
 
@@ -90,14 +90,17 @@ class Servers:
     def kill(self, name: str) -> None:
         raise NotImplementedError
 
+    def connect(self, server: str) -> HTTPConnection:
+        return HTTPConnection(server, timeout=10)
+
     def get(self, server: str, path: str) -> tuple[int, str, str]:
         """Returns the status, the header Location and the body."""
-        connection = http.client.HTTPConnection(server, timeout=10)
+        connection = self.connect(server)
         try:
             connection.request("GET", path)
             response = connection.getresponse()
             return response.status, response.getheader("Location", ""), response.read().decode()
-        except http.client.HTTPException as error:
+        except HTTPException as error:
             raise OSError(str(error)) from error
         finally:
             connection.close()
@@ -148,15 +151,13 @@ class Cluster(Servers):
         self.environment = dict(own, CLUSTER_DIR=self.home)
         self.http = []
         self.agent_http: list[str] = []
-        self.mesos_url = ""  # For `--master`, as `cluster up` prints it.
 
     def __enter__(self) -> Cluster:
         try:
             output = subprocess.run([self.program, "up", *self.options], env=self.environment, check=True,
                                     stdout=subprocess.PIPE, text=True).stdout
             print(output, end="", flush=True)
-            self.mesos_url = output.split("--master mesos://")[1].split()[0]
-            self.http = self.http_addresses("masters")
+            self.http = output.split("--master mesos://")[1].split()[0].split(",")
             self.agent_http = self.http_addresses("agents")
         except BaseException:
             self.remove(has_failed=True)
@@ -250,6 +251,9 @@ def run_client(command: list[str], expected: str, seconds: float, environment: d
                 code = process.wait(seconds)
             except subprocess.TimeoutExpired:
                 code = -1
+            except Failure as failure:
+                output.seek(0)
+                raise Failure(f"{failure}\n{' '.join(command)} has printed:\n{output.read()[-6000:]}") from failure
             finally:
                 try:
                     os.killpg(process.pid, signal.SIGKILL)

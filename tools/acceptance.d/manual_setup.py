@@ -1,4 +1,4 @@
-"""Runs the manual's commands on bare machines, with the tokens that `cluster create` has printed."""
+"""Runs the manual's commands on bare machines, with the tokens that `create` and `teams create` have printed."""
 from __future__ import annotations
 
 import re
@@ -12,10 +12,12 @@ class Reader:
 
     def type(self, machine: Machine, command: str) -> str:
         """Returns the output."""
-        if "cluster create" in command:
-            output = machine.start(command, last_words="cluster login")
-            self.tokens = {kind: token for token, kind in re.findall(r"(cluster-(master|agent|user)-\S{20,})", output)}
-            return output
         kind = "user" if "login" in command else "master" if "--as master" in command else "agent"
         command = re.sub(r"\w*TOKEN\b", lambda _: self.tokens[kind], command)
-        return machine.start(command) if "cluster join " in command else machine.run(command)
+        if "cluster create" in command:
+            output = machine.start(command, last_words="cluster login")
+        else:
+            output = machine.start(command) if "cluster join " in command else machine.run(command)
+        if re.search("cluster (teams )?create", command):
+            self.tokens |= {kind: token for token, kind in re.findall(r"(cluster-(master|agent|user)-\S{20,})", output)}
+        return output

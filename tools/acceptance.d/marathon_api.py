@@ -11,6 +11,7 @@ import typing
 import urllib.request
 
 import local_mesos
+import testbeds
 
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -22,13 +23,12 @@ def fetch(url: str, method: str = "GET", body: object = None) -> str:
         return str(response.read().decode())
 
 
-def call(cluster: local_mesos.Cluster, path: str, method: str = "GET", body: object = None) -> typing.Any:
-    leader = cluster.http[int(cluster.leader().split("-")[1]) - 1]
-    return json.loads(fetch(f"http://{leader}{path}", method, body))
+def call(bed: testbeds.Testbed, path: str, method: str = "GET", body: object = None) -> typing.Any:
+    return json.loads(fetch(f"http://{bed.masters()[0]}{path}", method, body))
 
 
-def settle(cluster: local_mesos.Cluster) -> None:
-    local_mesos.until(lambda: not call(cluster, "/v2/deployments"), 180, "the deployments end")
+def settle(bed: testbeds.Testbed) -> None:
+    local_mesos.until(lambda: not call(bed, "/v2/deployments"), 180, "the deployments end")
 
 
 @contextlib.contextmanager

@@ -6,17 +6,23 @@ import subprocess
 
 import installation
 import local_mesos
+import testbeds
+from gates import Gates
 
 HERE = pathlib.Path(__file__).resolve().parent
 PYTHON = "/usr/bin/python3"
 
 
-def run(build: pathlib.Path, _: installation.Cache) -> None:
+def run(build: pathlib.Path, _: installation.Cache, kind: str) -> None:
     if subprocess.run([PYTHON, "-c", "import marathon"], capture_output=True, check=False).returncode != 0:
         raise installation.Missing("install the Debian package python3-marathon")
-    with local_mesos.Cluster(build) as cluster:
-        leader = cluster.leader()
-        # The client gets the address of a master that does not lead, and is redirected.
-        other = next(server for number, server in enumerate(cluster.http, 1) if f"master-{number}" != leader)
-        output = local_mesos.run_client([PYTHON, str(HERE / "marathon_requests.py"), f"http://{other}"], "passed", 180)
-        print(output, end="", flush=True)
+    with testbeds.testbed(kind, build) as bed, Gates(bed.laptop) as gates:
+        def lose_leader() -> None:
+            with gates.holding("created"):
+                bed.expect_in_quota(0.2)
+                bed.kill_leader()
+
+        bed.start()
+        command = [PYTHON, str(HERE / "marathon_requests.py"), f"http://{bed.masters()[0]}", bed.task_address,
+                   f"{gates.url}/created"]
+        print(local_mesos.run_client(command, "passed", 240, bed.environment(), meanwhile=lose_leader), end="", flush=True)

@@ -1,7 +1,11 @@
-"""Uses every request of python3-marathon that is of use: `marathon_requests.py URL`. Prints "passed" at the end."""
+"""Uses every request of python3-marathon that is of use: `marathon_requests.py URL ADDRESS GATE`.
+
+Tasks listen at ADDRESS. After creating an app, it waits at the URL GATE for a failover. Prints "passed" at the end.
+"""
 from __future__ import annotations
 
 import collections.abc
+import contextlib
 import sys
 import threading
 import time
@@ -13,9 +17,10 @@ from marathon.exceptions import ConflictError, NotFoundError  # type: ignore
 from marathon.models import MarathonApp, MarathonGroup, MarathonHealthCheck  # type: ignore
 
 T = typing.TypeVar("T")
+URL, ADDRESS, GATE = sys.argv[1:]
 # Serves what Marathon tells its tasks.
 SERVER = ('echo "$MARATHON_APP_ID $COLOUR $MESOS_TASK_ID $PORT" > index.html;'
-          ' exec /usr/bin/python3 -m http.server --bind 127.0.0.1 $PORT0')
+          f' exec /usr/bin/python3 -m http.server --bind {ADDRESS} $PORT0')
 
 
 def until(condition: collections.abc.Callable[[], T], what: str) -> T:
@@ -39,12 +44,19 @@ class Requests:
     def __init__(self, url: str) -> None:
         self.client = MarathonClient(url, timeout=20)
         self.events: list[typing.Any] = []
-        threading.Thread(target=self.listen, daemon=True).start()
-        until(lambda: self.events, "the event stream is open")
+        self.listener = self.subscribe()
+
+    def subscribe(self) -> threading.Thread:
+        known = len(self.events)
+        listener = threading.Thread(target=self.listen, daemon=True)
+        listener.start()
+        until(lambda: self.events[known:], "the event stream is open")
+        return listener
 
     def listen(self) -> None:
-        for event in self.client.event_stream():
-            self.events.append(event)
+        with contextlib.suppress(OSError):  # The stream breaks when the leader dies.
+            for event in self.client.event_stream():
+                self.events.append(event)
 
     def await_deployment(self, answer: dict[str, str]) -> None:
         until(lambda: answer["deploymentId"] not in [one.id for one in self.client.list_deployments()],
@@ -54,8 +66,9 @@ class Requests:
         """What each instance of the app serves."""
         pages = []
         for task in self.client.list_tasks(app):
+            host = task.host if ADDRESS == "0.0.0.0" else ADDRESS
             try:
-                with urllib.request.urlopen(f"http://127.0.0.1:{task.ports[0]}", timeout=5) as page:
+                with urllib.request.urlopen(f"http://{host}:{task.ports[0]}", timeout=5) as page:
                     pages.append(page.read().decode())
             except OSError:
                 return []
@@ -77,6 +90,13 @@ class Requests:
         expect(len(listed.tasks) == 2 and listed.health_checks[0].path == "/", listed)
         expect(self.client.list_apps(label="tier==back") == [], "no other app")
         expect(len(self.client.list_endpoints()) == 2, "endpoints of both tasks")
+
+    def fail_over(self) -> None:
+        pages = self.pages("/shop/web")
+        urllib.request.urlopen(GATE).close()
+        until(lambda: not self.listener.is_alive(), "the event stream ends with its leader")
+        self.listener = self.subscribe()
+        until(lambda: self.pages("/shop/web") == pages, "the next leader shows the same tasks")
 
     def scale(self) -> None:
         self.await_deployment(self.client.scale_app("/shop/web", instances=3))
@@ -165,11 +185,11 @@ class Requests:
 
 
 def main() -> None:
-    requests = Requests(sys.argv[1])
+    requests = Requests(URL)
     expect(requests.client.ping() == b"pong", "ping")
     expect(requests.client.get_info().leader == requests.client.get_leader()["leader"], "the leader")
-    for step in (requests.create, requests.scale, requests.deploy, requests.undo, requests.kill, requests.group,
-                 requests.refuse, requests.remove):
+    for step in (requests.create, requests.fail_over, requests.scale, requests.deploy, requests.undo, requests.kill,
+                 requests.group, requests.refuse, requests.remove):
         begun = time.monotonic()
         step()
         print(f"{step.__name__}: {time.monotonic() - begun:.1f} s", flush=True)

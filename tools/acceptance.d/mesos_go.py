@@ -1,12 +1,13 @@
 """mesos-go 0.0.11: its command line tools, and its example of a scheduler with an executor."""
 from __future__ import annotations
 
-import os
 import pathlib
 import subprocess
 
 import installation
 import local_mesos
+import testbeds
+from gates import Gates
 
 COMMANDS = "github.com/mesos/mesos-go/api/v1/cmd"
 MODULES = ["github.com/mesos/mesos-go@v0.0.11", "github.com/gogo/protobuf@v1.3.2",
@@ -18,35 +19,50 @@ def install(cache: installation.Cache) -> pathlib.Path:
                                           ("msh", "mwatch", "example-scheduler", "example-executor")])
 
 
-def run(build: pathlib.Path, cache: installation.Cache) -> None:
+def use_tools(bed: testbeds.Testbed, programs: pathlib.Path, master: str) -> None:
+    host, port = master.split(":")
+    events = pathlib.Path(bed.cluster.directory) / "events"
+
+    def run_and_watch() -> bool:
+        def check_quota() -> None:
+            with gates.holding("msh"):
+                bed.expect_in_quota(0.25)
+
+        with Gates(bed.laptop) as gates:
+            local_mesos.run_client([str(programs / "msh"), "-master", master, "-cpus", "0.25", "--", "/bin/sh", "-c",
+                                    f"{gates.command('msh')} && exit 3"], "", 60, bed.environment(),
+                                   meanwhile=check_quota, code_expected=3)
+        return all(event in events.read_text() for event in ("FRAMEWORK_ADDED", "TASK_ADDED", "TASK_UPDATED"))
+
+    with open(events, "wb") as output, subprocess.Popen([programs / "mwatch", "-master", host, "-port", port],
+                                                        stdout=output, stderr=output, env=bed.environment()) as watch:
+        try:
+            # mwatch does not say when it is subscribed, so it may miss the first run.
+            local_mesos.until(run_and_watch, 60, "mwatch shows the events of msh")
+        finally:
+            watch.kill()
+    print("msh: returns the exit code; mwatch: shows its task", flush=True)
+
+
+def use_example(bed: testbeds.Testbed, programs: pathlib.Path, master: str) -> None:
+    """The agents download the executor from the scheduler, which listens at LIBPROCESS_IP."""
+    local_mesos.run_client(
+        [str(programs / "example-scheduler"), "-url", f"http://{master}/api/v1/scheduler", "-server.port",
+         str(local_mesos.free_ports(1)[0]), "-exec.image", "", "-tasks", "5", "-cpu", "0.1", "-failoverTimeout", "0s"],
+        "mission accomplished", 120, dict(bed.environment(), EXEC_BINARY=str(programs / "example-executor")),
+        code_expected=1)  # It ends all its runs so.
+    print("example-scheduler and example-executor: mission accomplished", flush=True)
+
+
+def run(build: pathlib.Path, cache: installation.Cache, kind: str) -> None:
+    installation.require(curl="curl")
     programs = install(cache)
-    with local_mesos.Cluster(build) as cluster:
-        leader = cluster.http[int(cluster.leader().split("-")[1]) - 1]
-        host, port = leader.split(":")
-        events = pathlib.Path(cluster.directory) / "events"
-        with open(events, "wb") as output, subprocess.Popen(
-                [str(programs / "mwatch"), "-master", host, "-port", port], stdout=output, stderr=output) as watch:
-            try:
-                def run_and_watch() -> bool:
-                    code = subprocess.run([str(programs / "msh"), "-master", leader, "-silent", "--", "/bin/sh", "-c",
-                                           "exit 3"], timeout=60, check=False).returncode
-                    if code != 3:
-                        raise local_mesos.Failure(f"msh returns {code}, but its command returned 3")
-                    shown = events.read_text()
-                    return all(event in shown for event in ("FRAMEWORK_ADDED", "TASK_ADDED", "TASK_UPDATED"))
-
-                # mwatch does not say when it is subscribed, so it may miss the first run.
-                local_mesos.until(run_and_watch, 60, "mwatch shows the events of msh")
-                print("msh: returns the exit code; mwatch: shows its task", flush=True)
-            finally:
-                watch.kill()
-
-        metrics = f"{local_mesos.free_ports(1)[0]}"
-        local_mesos.run_client(
-            [str(programs / "example-scheduler"), "-url", f"http://{leader}/api/v1/scheduler", "-server.address",
-             "127.0.0.1", "-server.port", metrics, "-exec.image", "", "-tasks", "5", "-cpu", "0.1",
-             "-failoverTimeout", "0s"],
-            "mission accomplished", 120, dict(os.environ, EXEC_BINARY=str(programs / "example-executor")),
-            code_expected=1)  # It ends all its runs so.
-        print("example-scheduler and example-executor: mission accomplished", flush=True)
-        cluster.expect_no_framework()
+    with testbeds.testbed(kind, build) as bed:
+        bed.start()
+        master = bed.masters()[0]
+        use_tools(bed, programs, master)
+        bed.cluster.expect_no_framework()
+        bed.kill_leader()
+        use_example(bed, programs, master)
+        use_tools(bed, programs, master)
+        bed.cluster.expect_no_framework()

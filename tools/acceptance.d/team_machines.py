@@ -7,10 +7,12 @@ from __future__ import annotations
 import collections.abc
 import contextlib
 import copy
+import http.client
 import json
 import os
 import pathlib
 import signal
+import ssl
 import tempfile
 
 import bare_machines
@@ -31,6 +33,7 @@ class TeamCluster(local_mesos.Servers):
         self.directory = str(network.directory)
         self.http = [f"{network[f'master-{number}'].address}:5050" for number in machines.MACHINES]
         self.environment = self._account("alice")
+        self.admin_pki = network.directory / "admin/.config/cluster/contexts/default/pki"
         as_admin = copy.copy(self)
         as_admin.environment = self._account("admin")
         self.admin = local_mesos.Operator(as_admin)
@@ -40,19 +43,20 @@ class TeamCluster(local_mesos.Servers):
         home.mkdir()
         return {"PATH": os.environ["PATH"], "HOME": str(home)}
 
-    def create(self, options: str, has_ingress: bool = False) -> None:
-        """Every node gets `options`. With `has_ingress`, the agents serve routes at port 80."""
+    def create(self, options: str, has_ingress: bool = False, master_options: str | None = None) -> None:
+        """Agents get `options`, and by default masters too. With `has_ingress`, the agents serve routes at port 80."""
+        master_options = options if master_options is None else master_options
         reader = manual_setup.Reader()
-        reader.type(self.network["master-1"], f"cluster create --no-agent {options}")
+        reader.type(self.network["master-1"], f"cluster create --no-agent {master_options}")
         self.admin.run("login", reader.tokens["user"])
         for number in machines.MACHINES[1:]:
-            reader.type(self.network[f"master-{number}"], f"cluster join TOKEN --as master --no-agent {options}")
+            reader.type(self.network[f"master-{number}"], f"cluster join TOKEN --as master --no-agent {master_options}")
         if has_ingress:
             reader.tokens["agent"] = self.admin.run("join-tokens", "create", "--rights", "ingress", "--uses", "3").strip()
             options += " --ingress"
         for number in machines.MACHINES:
             agent = self.network[f"agent-{number}"]
-            agent.run("umount /sys/fs/cgroup")  # This uncovers the cgroups, so that the limits of tasks apply.
+            agent.uncover_cgroups()
             reader.type(agent, f"cluster join TOKEN {options}")
 
     def invite(self, *projects: str) -> None:
@@ -61,6 +65,16 @@ class TeamCluster(local_mesos.Servers):
             team = json.loads(self.admin.run("teams", "create", project, "--limit", QUOTA, "--member", "alice", "--json"))
             if invitation := team["members"][0]["invitation"]:
                 local_mesos.Operator(self).run("login", invitation)
+
+    def await_voters(self) -> None:
+        """Waits until the cluster survives the loss of a master."""
+        local_mesos.until(lambda: self.admin.run("members").count(" voter ") == len(self.http), 120, "all masters vote")
+
+    def connect(self, server: str) -> http.client.HTTPConnection:
+        """Connects as the administrator."""
+        context = ssl.create_default_context(cafile=self.admin_pki / "ca.pem")
+        context.load_cert_chain(self.admin_pki / "cert.pem", self.admin_pki / "key.pem")
+        return http.client.HTTPSConnection(server, timeout=10, context=context)
 
     def leader(self) -> str:
         def ask() -> str:
@@ -94,7 +108,7 @@ def team_cluster(build: pathlib.Path) -> collections.abc.Iterator[TeamCluster]:
         with bare_machines.Network(pathlib.Path(directory), program) as network:
             try:
                 yield TeamCluster(network)
-            finally:
-                for name, machine in network.items():
-                    if name.startswith("agent"):
-                        machine.attempt("cluster leave --yes --force")  # Its cgroups would outlast the machine.
+            except local_mesos.Failure:
+                for log in sorted(network.directory.glob("**/sandbox/stderr"), key=os.path.getmtime)[-5:]:
+                    print(f"--- {log.relative_to(directory)}\n{log.read_text(errors='replace')[-2000:]}")
+                raise

@@ -11,6 +11,7 @@ import threading
 import installation
 import local_mesos
 import machines
+import testbeds
 from marathon_api import call, fetch, server, settle
 
 VERSION = "2.11.2"
@@ -27,7 +28,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 time.sleep(3)
-http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT0"])), Handler).serve_forever()
+http.server.ThreadingHTTPServer(("", int(os.environ["PORT0"])), Handler).serve_forever()
 """
 APP = {"id": "/shop/web", "cmd": f"exec /usr/bin/python3 -c {shlex.quote(SERVER)}", "cpus": 0.1, "mem": 64,
        "instances": 2, "portDefinitions": [{"port": 0, "name": "http"}],
@@ -58,12 +59,12 @@ def scraped_tasks() -> set[str]:
             if one["health"] == "up" and one["discoveredLabels"]["__meta_marathon_app_label_team"] == "shop"}
 
 
-def expect_routes(cluster: local_mesos.Cluster, visitor: Visitor, instances: int, when: str) -> None:
+def expect_routes(bed: testbeds.Testbed, visitor: Visitor, instances: int, when: str) -> None:
     def running() -> set[str]:
-        tasks = {task["id"] for framework in cluster.frameworks() for task in framework["tasks"]}
+        tasks = {task["id"] for framework in bed.cluster.frameworks() for task in framework["tasks"]}
         return tasks if len(tasks) == instances else set()
 
-    settle(cluster)
+    settle(bed)
     tasks = local_mesos.until(running, 60, f"only the wanted tasks run {when}")
     first = len(visitor.tasks)
     local_mesos.until(lambda: set(visitor.tasks[first:][-20:]) == tasks, 60, f"Traefik routes to {tasks} {when}")
@@ -73,42 +74,43 @@ def expect_routes(cluster: local_mesos.Cluster, visitor: Visitor, instances: int
     print(f"{len(visitor.tasks)} requests and no failure {when}; Prometheus scrapes {instances} tasks", flush=True)
 
 
-def use(cluster: local_mesos.Cluster, visitor: Visitor) -> None:
+def use(bed: testbeds.Testbed, visitor: Visitor) -> None:
     path = "/v2/apps/shop/web"
-    expect_routes(cluster, visitor, 2, "at the start")
-    call(cluster, path, "PUT", {"env": {"COLOUR": "green"}})
-    expect_routes(cluster, visitor, 2, "after a deployment")
+    expect_routes(bed, visitor, 2, "at the start")
+    call(bed, path, "PUT", {"env": {"COLOUR": "green"}})
+    expect_routes(bed, visitor, 2, "after a deployment")
     for instances in (3, 2):
-        call(cluster, path, "PUT", {"instances": instances})
-        expect_routes(cluster, visitor, instances, f"after scaling to {instances}")
-    agent = call(cluster, f"{path}/tasks")["tasks"][0]["slaveId"]
-    local_mesos.Operator(cluster).run("agents", "drain", agent, "--wait")
-    expect_routes(cluster, visitor, 2, "after a drain")
-    cluster.kill(cluster.leader())
-    local_mesos.until(lambda: bool(call(cluster, path, "PUT", {"env": {"COLOUR": "red"}})), 60, "the next leader deploys")
-    expect_routes(cluster, visitor, 2, "after a failover and a deployment")
+        call(bed, path, "PUT", {"instances": instances})
+        expect_routes(bed, visitor, instances, f"after scaling to {instances}")
+    agent = call(bed, f"{path}/tasks")["tasks"][0]["slaveId"]
+    bed.admin.run("agents", "drain", agent, "--wait")
+    expect_routes(bed, visitor, 2, "after a drain")
+    bed.kill_leader()
+    local_mesos.until(lambda: bool(call(bed, path, "PUT", {"env": {"COLOUR": "red"}})), 60, "the next leader deploys")
+    expect_routes(bed, visitor, 2, "after a failover and a deployment")
 
 
-def run(build: pathlib.Path, cache: installation.Cache) -> None:
+def run(build: pathlib.Path, cache: installation.Cache, kind: str) -> None:
     installation.require(prometheus="prometheus")
     traefik = cache.conda("traefik", f"traefik={VERSION}") / "bin/traefik"
     machines.go_apart()
-    with local_mesos.Cluster(build) as cluster:
-        call(cluster, "/v2/apps", "POST", APP)
-        settle(cluster)
-        discovery = {"servers": [f"http://{one}" for one in cluster.http], "refresh_interval": "1s"}
-        pathlib.Path(cluster.directory, "prometheus.yml").write_text(json.dumps(
+    with testbeds.testbed(kind, build) as bed:
+        bed.start(as_admin=True)
+        call(bed, "/v2/apps", "POST", APP)
+        settle(bed)
+        discovery = {"servers": [f"http://{one}" for one in bed.masters()], "refresh_interval": "1s"}
+        pathlib.Path(bed.cluster.directory, "prometheus.yml").write_text(json.dumps(
             {"scrape_configs": [{"job_name": "apps", "scrape_interval": "2s", "marathon_sd_configs": [discovery]}]}))
-        with (server(cluster.directory, str(traefik), "--global.checknewversion=false",
+        with (server(bed.cluster.directory, str(traefik), "--global.checknewversion=false",
                      "--global.sendanonymoususage=false", f"--entrypoints.web.address={ENTRY}",
-                     f"--providers.marathon.endpoint=http://{','.join(cluster.http)}"),
-              server(cluster.directory, "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=metrics",
+                     f"--providers.marathon.endpoint=http://{','.join(bed.masters())}"),
+              server(bed.cluster.directory, "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=metrics",
                      f"--web.listen-address={PROMETHEUS}")):
             local_mesos.until(lambda: fetch(f"http://{ENTRY}/"), 60, "Traefik has the route")
             visitor = Visitor()
             visitor.start()
             try:
-                use(cluster, visitor)
+                use(bed, visitor)
             finally:
                 visitor.done.set()
                 visitor.join()
