@@ -2,15 +2,14 @@
 from __future__ import annotations
 
 import json
-import os
-import sys
+import socket
 import unittest
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "system"))
-from client import Address, Framework, Message, request  # noqa: E402
-from harness import Cluster, free_ports, until  # noqa: E402
-from messages import JSON, PROTOBUF, Codec  # noqa: E402
+from client import Address, Framework, Message, request
+from clusters import Cluster
+from harness import until
+from messages import JSON, PROTOBUF, Codec
 
 
 def wait_for_attributes(cluster: Cluster) -> None:
@@ -22,19 +21,9 @@ def wait_for_attributes(cluster: Cluster) -> None:
     until(has_attributes, 60, "the agents have attributes")
 
 
-def set_option(cluster: Cluster, daemons: str, name: str, value: str) -> None:
-    """Sets an option of all "masters" or "agents". They have it when they start again."""
-    path = f"{cluster.directory}/cluster.json"
-    with open(path, encoding="utf-8") as file:
-        description = json.load(file)
-    for daemon in description[daemons]:
-        arguments = daemon["arguments"]
-        if name in arguments:
-            arguments[arguments.index(name) + 1] = value
-        else:
-            arguments += [name, value]
-    with open(path, "w", encoding="utf-8") as file:
-        json.dump(description, file)
+def packed_ip(address: Address) -> int:
+    """Returns the host as `MasterInfo.ip` has it."""
+    return int.from_bytes(socket.inet_aton(address[0]), "little")
 
 
 class Shared:
@@ -43,10 +32,9 @@ class Shared:
     cluster: Cluster
     address: Address
 
-    def start(self, *arguments: str) -> None:
-        port = free_ports(1)[0]
-        self.address = ("127.0.0.1", port)
-        self.cluster = Cluster("--masters", "1", "--insecure", "--http-port", str(port), *arguments)
+    def start(self, **sizes: int) -> None:
+        self.cluster = Cluster(**sizes)
+        self.address = self.cluster.http("master-1")
         wait_for_attributes(self.cluster)
 
     def remove(self) -> None:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import socket
+import ssl
 import time
 from dataclasses import dataclass
 from typing import Any, Callable
@@ -11,6 +12,7 @@ from messages import Codec
 PATIENCE = 30.0  # Seconds.
 Address = tuple[str, int]
 Message = dict[str, Any]
+CREDENTIALS: dict[Address, tuple[ssl.SSLContext, str]] = {}  # The CA and a token for each server with HTTPS.
 
 
 @dataclass
@@ -25,11 +27,21 @@ class Connection:
 
     def __init__(self, address: Address) -> None:
         self.socket = socket.create_connection(address, PATIENCE)
+        self.authorization: list[str] = []
+        if address in CREDENTIALS:
+            context, token = CREDENTIALS[address]
+            self.socket = context.wrap_socket(self.socket, server_hostname=address[0])
+            self.authorization = [f"Authorization: Bearer {token}"]
         self.file = self.socket.makefile("rb")
 
     def send(self, method: str, path: str, body: bytes = b"", *headers: str) -> None:
-        lines = [f"{method} {path} HTTP/1.1", "Host: test", f"Content-Length: {len(body)}", *headers]
-        self.socket.sendall("\r\n".join(lines).encode() + b"\r\n\r\n" + body)
+        self.socket.sendall(self.request_head(method, path, f"Content-Length: {len(body)}", *headers) + body)
+
+    def request_head(self, method: str, path: str, *headers: str) -> bytes:
+        lines = [f"{method} {path} HTTP/1.1", "Host: test", *headers]
+        if not any(header.startswith("Authorization:") for header in headers):
+            lines += self.authorization
+        return "\r\n".join(lines).encode() + b"\r\n\r\n"
 
     def head(self) -> Response:
         status = self.file.readline().split()

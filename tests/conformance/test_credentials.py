@@ -4,8 +4,8 @@ from __future__ import annotations
 import base64
 import unittest
 
-from cases import Cluster, free_ports
 from client import Connection, Message, Stream
+from clusters import IS_SECURE, Cluster, main
 from messages import JSON, PROTOBUF, Codec
 
 CALL: Message = {"type": "SUBSCRIBE", "subscribe": {"framework_info": {"user": "root", "name": "n", "role": "web"}}}
@@ -14,22 +14,20 @@ CALL: Message = {"type": "SUBSCRIBE", "subscribe": {"framework_info": {"user": "
 class CredentialTest(unittest.TestCase):
     def test_credentials(self) -> None:
         """12, 28, 29."""
-        # Only clusters with certificates have permissions. HTTP is in plain text, because it is for this machine.
-        port = free_ports(1)[0]
-        cluster = Cluster("--masters", "1", "--agents", "1", "--http-port", str(port))
+        cluster = Cluster(has_certificates=True)
         self.addCleanup(cluster.remove)
 
         def subscribe(codec: Codec, secret: str, **info: str) -> Stream:
             call = {**CALL, "subscribe": {"framework_info": {**CALL["subscribe"]["framework_info"], **info}}}
             credential = base64.b64encode(f"anybody:{secret}".encode()).decode()
-            connection = Connection(("127.0.0.1", port))
+            connection = Connection(cluster.http("master-1"))
             self.addCleanup(connection.close)
             connection.send("POST", "/api/v1/scheduler", codec.encode(call, "scheduler.Call"),
                             f"Content-Type: {codec.media_type}", f"Accept: {codec.media_type}",
                             f"Authorization: Basic {credential}")
             return Stream(connection, codec, "scheduler.Event")
         # They are ignored as long as there are no permissions.
-        self.assertEqual(subscribe(JSON, "").response.status, 200)
+        self.assertEqual(subscribe(JSON, "").response.status, 401 if IS_SECURE else 200)
 
         cluster("rights", "grant", "local", "admin", check=True)
         cluster("rights", "grant", "alice", "framework", "--role", "web", check=True)
@@ -48,4 +46,4 @@ class CredentialTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

@@ -6,9 +6,10 @@ import time
 import unittest
 from typing import Any
 
-from cases import FormatCase, Shared, cpus_of, in_both_formats, load, set_option
+from cases import FormatCase, Shared, cpus_of, in_both_formats, load
 from client import Connection, Framework, Message, Stream, request, task
-from harness import Cluster, free_ports, until
+from clusters import Cluster, main
+from harness import until
 from messages import JSON, PROTOBUF
 
 SHARED = Shared()
@@ -17,7 +18,7 @@ LONG = {"refuse_seconds": 3600.0}
 
 
 def setUpModule() -> None:  # pylint: disable=invalid-name
-    SHARED.start("--agents", "2", "--agent-cpus", "2", "--agent-mem", "512")
+    SHARED.start(agents=2, cpus=2, mem=512)
 
 
 def tearDownModule() -> None:  # pylint: disable=invalid-name
@@ -260,12 +261,10 @@ OfferJsonTest, OfferProtobufTest = in_both_formats(OfferTests)
 class GpuTest(unittest.TestCase):
     def test_gpus(self) -> None:
         """43. An agent offers what its option says, even on a machine without GPUs."""
-        address = ("127.0.0.1", free_ports(1)[0])
-        cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port", str(address[1]))
+        cluster = Cluster()
         self.addCleanup(cluster.remove)
-        set_option(cluster, "agents", "--resources", "cpus:2;mem:512;gpus:2")
-        cluster.kill("agent-1")
-        cluster.start("agent-1")
+        address = cluster.http("master-1")
+        cluster.restart_agent(resources="cpus:2;mem:512;gpus:2")
         until(lambda: json.loads(request(address, "GET", "/slaves").body)["slaves"][0]["resources"]["gpus"] == 2,
               60, "the agent has GPUs")
         for codec in (JSON, PROTOBUF):
@@ -282,12 +281,10 @@ class GpuTest(unittest.TestCase):
 class RevocableTest(unittest.TestCase):
     def test_revocable(self) -> None:
         """43. Tasks use what others were given and do not need, if their framework knows about it."""
-        address = ("127.0.0.1", free_ports(1)[0])
-        cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port", str(address[1]))
+        cluster = Cluster()
         self.addCleanup(cluster.remove)
-        set_option(cluster, "agents", "--resources", "cpus:2;mem:512;revocable_cpus:1;revocable_mem:64")
-        cluster.kill("agent-1")
-        cluster.start("agent-1")
+        address = cluster.http("master-1")
+        cluster.restart_agent(resources="cpus:2;mem:512;revocable_cpus:1;revocable_mem:64")
         until(lambda: json.loads(request(address, "GET", "/slaves").body)["slaves"][0]["resources"].get(
             "cpus_revocable") == 1, 60, "the agent has revocable resources")
         for codec in (JSON, PROTOBUF):
@@ -324,4 +321,4 @@ def load_tests(*_: Any) -> unittest.TestSuite:
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

@@ -12,11 +12,11 @@ import threading
 import unittest
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "system"))
-from cases import wait_for_attributes  # noqa: E402
-from client import Address, Connection, Framework, Message, Response, Stream, request, task  # noqa: E402
-from harness import Cluster, free_ports, until  # noqa: E402
-from messages import JSON, PROTOBUF, Codec  # noqa: E402
+from cases import wait_for_attributes
+from client import Address, Connection, Framework, Message, Response, Stream, request, task
+from clusters import Cluster, main
+from harness import until
+from messages import JSON, PROTOBUF, Codec
 
 EXECUTOR = os.path.join(os.path.dirname(os.path.abspath(__file__)), "executor_program.py")
 
@@ -37,14 +37,9 @@ class OperatorTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        port = free_ports(1)[0]
-        cls.master = ("127.0.0.1", port)
-        cls.cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port",
-                              str(port), "--agent-cpus", "4", "--agent-mem", "1024")
+        cls.cluster = Cluster()
         wait_for_attributes(cls.cluster)
-        arguments = cls.cluster.daemons()["agent-1"]["arguments"]
-        host, _, agent_port = arguments[arguments.index("--http") + 1].rpartition(":")
-        cls.agent = (host, int(agent_port))
+        cls.master, cls.agent = cls.cluster.http("master-1"), cls.cluster.http("agent-1")
 
     @classmethod
     def tearDownClass(cls) -> None:
@@ -122,8 +117,8 @@ class OperatorTest(unittest.TestCase):
 
         for path in ("/state", "/master/state", "/state.json", "/master/state.json"):
             old = get(self.master, path)
-            self.assertEqual(old["leader"], f"master@127.0.0.1:{self.master[1]}")
-        self.assertEqual(old["slaves"][0]["pid"], f"slave(1)@127.0.0.1:{self.agent[1]}")
+            self.assertEqual(old["leader"], f"master@{self.master[0]}:{self.master[1]}")
+        self.assertEqual(old["slaves"][0]["pid"], f"slave(1)@{self.agent[0]}:{self.agent[1]}")
         its = next(one for one in old["frameworks"] if one["id"] == framework.id)
         self.assertEqual((its["name"], its["tasks"][0]["id"]), ("shown", "shown:1"))
         self.assertEqual(its["tasks"][0]["labels"], labels["labels"])
@@ -305,9 +300,9 @@ class OperatorTest(unittest.TestCase):
         session, stream = self.open_session(framework, "interactive", "read a; echo got $a; read b; exit $b")
         connection = Connection(self.agent)
         self.addCleanup(connection.close)
-        connection.socket.sendall(
-            b"POST /api/v1 HTTP/1.1\r\nHost: test\r\nContent-Type: application/recordio\r\n"
-            b"Transfer-Encoding: chunked\r\nMessage-Content-Type: " + self.codec.media_type.encode() + b"\r\n\r\n")
+        connection.socket.sendall(connection.request_head(
+            "POST", "/api/v1", "Content-Type: application/recordio", "Transfer-Encoding: chunked",
+            f"Message-Content-Type: {self.codec.media_type}"))
 
         def send(content: Message) -> None:
             call = {"type": "ATTACH_CONTAINER_INPUT", "attach_container_input": content}
@@ -452,4 +447,4 @@ class ProtobufTest(OperatorTest):
 del OperatorTest  # Only its subclasses have a format and can run.
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

@@ -6,16 +6,17 @@ import unittest
 import urllib.parse
 from typing import Any
 
-from cases import FormatCase, Shared, in_both_formats, load, set_option
+from cases import FormatCase, Shared, in_both_formats, load
 from client import Framework, Message, Response, request, task
-from harness import Cluster, free_ports, until
+from clusters import Cluster, main
+from harness import until
 from messages import JSON
 
 SHARED = Shared()
 
 
 def setUpModule() -> None:  # pylint: disable=invalid-name
-    SHARED.start("--agents", "1", "--agent-cpus", "2", "--agent-mem", "512")
+    SHARED.start(agents=1, cpus=2, mem=512)
 
 
 def tearDownModule() -> None:  # pylint: disable=invalid-name
@@ -189,12 +190,10 @@ ReservationJsonTest, ReservationProtobufTest = in_both_formats(ReservationTests)
 class StaticTest(unittest.TestCase):
     def test_static_reservation(self) -> None:
         """42, 95: what an agent reserves itself is for the role alone, and stays."""
-        address = ("127.0.0.1", free_ports(1)[0])
-        cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port", str(address[1]))
+        cluster = Cluster()
         self.addCleanup(cluster.remove)
-        set_option(cluster, "agents", "--resources", "cpus(eng):1;mem(eng):64;cpus:1;mem:256")
-        cluster.kill("agent-1")
-        cluster.start("agent-1")
+        address = cluster.http("master-1")
+        cluster.restart_agent(resources="cpus(eng):1;mem(eng):64;cpus:1;mem:256")
 
         def agent() -> Any:
             return json.loads(request(address, "GET", "/slaves").body)["slaves"][0]
@@ -224,4 +223,4 @@ def load_tests(*_: Any) -> unittest.TestSuite:
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

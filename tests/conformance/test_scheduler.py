@@ -5,16 +5,14 @@ Each test names the statements that it covers. docs/reference/mesos.md lists wha
 from __future__ import annotations
 
 import json
-import os
-import sys
 import unittest
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "system"))
-from cases import wait_for_attributes  # noqa: E402
-from client import Connection, Framework, Message, request, task  # noqa: E402
-from harness import Cluster, free_ports, until  # noqa: E402
-from messages import JSON, PROTOBUF, Codec  # noqa: E402
+from cases import packed_ip, wait_for_attributes
+from client import Connection, Framework, Message, Stream, request, task
+from clusters import IS_SECURE, Cluster, main
+from harness import until
+from messages import JSON, PROTOBUF, Codec
 
 TERMINAL = ("TASK_FINISHED", "TASK_FAILED", "TASK_KILLED", "TASK_ERROR", "TASK_LOST")
 AWARE: Message = {"capabilities": [{"type": "PARTITION_AWARE"}]}
@@ -30,10 +28,8 @@ class SchedulerTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        port = free_ports(1)[0]
-        cls.address = ("127.0.0.1", port)
-        cls.cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port",
-                              str(port), "--agent-cpus", "4", "--agent-mem", "1024")
+        cls.cluster = Cluster()
+        cls.address = cls.cluster.http("master-1")
         wait_for_attributes(cls.cluster)
 
     @classmethod
@@ -78,7 +74,7 @@ class SchedulerTest(unittest.TestCase):
         self.assertEqual(subscribed["heartbeat_interval_seconds"], 15)
         master = subscribed["master_info"]
         self.assertEqual(master["port"], self.address[1])
-        self.assertEqual(master["ip"], 0x0100007F)
+        self.assertEqual(master["ip"], packed_ip(self.address))
         self.assertRegex(master["version"], r"^[0-9]+\.[0-9]+\.[0-9]+$")
         self.assertEqual(framework.stream.event(), {"type": "HEARTBEAT"})
         self.assertNotEqual(self.framework({"id": {"value": ""}}).id, framework.id)
@@ -253,8 +249,9 @@ class JsonTest(SchedulerTest):
         body = json.dumps({"framework_id": {"value": framework.id}, "type": "DECLINE", "extra": 1,
                            "decline": {"offer_ids": {"value": "7"},
                                        "filters": {"refuse_seconds": "1.5"}}}).encode()
+        empty_credential = [] if IS_SECURE else ["Authorization: Basic Og=="]
         response = request(self.address, "POST", "/api/v1/scheduler", body,
-                           "Content-Type: application/json", "Authorization: Basic Og==",
+                           "Content-Type: application/json", *empty_credential,
                            f"Mesos-Stream-Id: {framework.stream_id}")
         self.assertEqual(response.status, 202)
 
@@ -271,20 +268,28 @@ class ProtobufTest(SchedulerTest):
 class LeaderTest(unittest.TestCase):
     """Three masters."""
 
-    def test_redirect_and_new_leader(self) -> None:
-        """15 to 17, 20, 75, 99."""
-        cluster = Cluster("--masters", "3", "--agents", "1", "--insecure", "--http-port",
-                          str(free_ports(1)[0]))
-        self.addCleanup(cluster.remove)
+    def assert_forwards(self, follower: tuple[str, int], leader: tuple[str, int]) -> None:
+        place = f"{leader[0]}:{leader[1]}"
+        moved = request(follower, "GET", "/redirect")
+        self.assertEqual((moved.status, moved.headers["location"]), (307, f"//{place}"))
+        for path in ("/v2/apps", "/v1/scheduler/jobs", "/state"):
+            self.assertEqual(request(follower, "GET", path).status, 200, path)
+        self.assertEqual(json.loads(request(follower, "GET", "/state").body)["pid"], f"master@{place}")
+        connection = Connection(follower)
+        self.addCleanup(connection.close)
+        connection.send("POST", "/api/v1", b'{"type": "SUBSCRIBE"}', "Content-Type: application/json")
+        self.assertTrue(Stream(connection, JSON, "master.Event").next("SUBSCRIBED"))
 
-        def address(name: str) -> tuple[str, int]:
-            arguments = cluster.daemons()[name]["arguments"]
-            return "127.0.0.1", int(arguments[arguments.index("--http") + 1].rpartition(":")[2])
+    def test_redirect_and_new_leader(self) -> None:
+        """15 to 17, 20, 75, 99. Followers redirect schedulers, and forward the other APIs."""
+        cluster = Cluster(masters=3)
+        self.addCleanup(cluster.remove)
+        address = cluster.http
+        masters = ("master-1", "master-2", "master-3")
 
         def leader() -> tuple[str, int]:
             name = cluster.leader()
-            other = next(one for one in ("master-1", "master-2", "master-3")
-                         if one != name and one not in dead)
+            other = next(one for one in masters if one != name and one not in dead)
             while True:
                 moved = request(address(other), "POST", "/api/v1/scheduler?x=1")
                 if moved.status == 307:
@@ -292,6 +297,7 @@ class LeaderTest(unittest.TestCase):
                 self.assertEqual(moved.status, 503)
             host, port = address(name)
             self.assertEqual(moved.headers["location"], f"//{host}:{port}/api/v1/scheduler?x=1")
+            self.assert_forwards(address(other), (host, port))
             return host, port
 
         dead: list[str] = []
@@ -307,13 +313,11 @@ class LeaderTest(unittest.TestCase):
         cluster.kill(dead[0])
         self.assertTrue(framework.stream.ends())
         # Some clients ask a dead leader for ever, so nobody is sent there once its death is known.
-        other = address(next(name for name in cluster.daemons() if name not in (*dead, "agent-1")))
-        dead_place = f"//{old[0]}:{old[1]}/state"
-        places = []
-        while (answer := request(other, "GET", "/state")).status != 200:
-            places.append(answer.headers.get("location", ""))
-            if places[-1] not in ("", dead_place):
-                break
+        other = address(next(name for name in masters if name not in dead))
+        dead_place = f"//{old[0]}:{old[1]}"
+        places: list[str] = []
+        while not places or places[-1] in ("", dead_place):
+            places.append(request(other, "GET", "/redirect").headers.get("location", ""))
         self.assertNotIn(dead_place, places[places.index(""):] if "" in places else [])
 
         again = Framework(leader(), JSON, {**info, "id": {"value": framework.id}})
@@ -335,4 +339,4 @@ class LeaderTest(unittest.TestCase):
 del SchedulerTest  # Only its subclasses have a format and can run.
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

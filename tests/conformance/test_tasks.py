@@ -6,7 +6,7 @@ from typing import Any
 
 from cases import FormatCase, Shared, cpus_of, in_both_formats, load, wait_for_attributes
 from client import Framework, Message, task
-from harness import Cluster, free_ports
+from clusters import Cluster, main
 from messages import JSON, PROTOBUF
 
 SHARED = Shared()
@@ -14,7 +14,7 @@ SLEEP = "exec sleep 1000"
 
 
 def setUpModule() -> None:  # pylint: disable=invalid-name
-    SHARED.start("--agents", "1", "--agent-cpus", "4", "--agent-mem", "1024")
+    SHARED.start(agents=1, cpus=4, mem=1024)
 
 
 def tearDownModule() -> None:  # pylint: disable=invalid-name
@@ -111,7 +111,8 @@ class TaskTests(FormatCase):
                 continue
             self.assertEqual((ended["message"], ended["executor_id"]), (messages.pop(name), {"value": name}))
             [network] = ended["container_status"]["network_infos"]
-            self.assertEqual([one["ip_address"] for one in network["ip_addresses"]], ["127.0.0.1"])
+            self.assertEqual([one["ip_address"] for one in network["ip_addresses"]],
+                             [self.shared.cluster.http("agent-1")[0]])
 
     def test_time_limit(self) -> None:
         """83."""
@@ -128,15 +129,13 @@ TaskJsonTest, TaskProtobufTest = in_both_formats(TaskTests)
 class LostAgentTest(unittest.TestCase):
     def test_lost_agent(self) -> None:
         """79, with a framework for each format on the same agent."""
-        port = free_ports(1)[0]
-        cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port", str(port),
-                          "--agent-timeout", "10s")
+        cluster = Cluster("--agent-timeout", "10s")
         self.addCleanup(cluster.remove)
         wait_for_attributes(cluster)
         aware = {"capabilities": [{"type": "PARTITION_AWARE"}]}
         frameworks = []
         for codec, info, state in ((JSON, {}, "TASK_LOST"), (PROTOBUF, aware, "TASK_GONE")):
-            framework = Framework(("127.0.0.1", port), codec, info)
+            framework = Framework(cluster.http("master-1"), codec, info)
             self.addCleanup(framework.close)
             offer = framework.offer()
             framework.accept(offer, task(offer, "lost", SLEEP), refuse=3600.0)
@@ -162,4 +161,4 @@ def load_tests(*_: Any) -> unittest.TestSuite:
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()
