@@ -72,7 +72,7 @@ class TestScheduler(Scheduler):  # type: ignore[misc]
                 if EXECUTOR and state == "TASK_RUNNING":
                     driver.sendFrameworkMessage({"value": "executor"}, status["agent_id"], encode_data(MESSAGE))
             return
-        self.ends[name] = state
+        self.ends.setdefault(name, state)  # A repeated kill of an ended task is answered with TASK_LOST.
         if name == "killed":
             (FOLDER / "end").write_text(state)
 
@@ -88,9 +88,9 @@ class TestScheduler(Scheduler):  # type: ignore[misc]
 def kill_when_told(driver: MesosSchedulerDriver, scheduler: TestScheduler) -> None:
     while not ((FOLDER / "kill").exists() and scheduler.is_reconciled and scheduler.is_answered):
         time.sleep(0.1)
-    driver.killTask({"value": "killed"})
     while "killed" not in scheduler.ends:
-        time.sleep(0.1)
+        driver.killTask({"value": "killed"})  # The driver drops calls while it is not connected.
+        time.sleep(2)
     # A scheduler that continues has missed the other tasks' ends.
     is_good = all(ENDS[name] == state for name, state in scheduler.ends.items())
     print("passed" if is_good else f"failed: {scheduler.ends}", flush=True)
