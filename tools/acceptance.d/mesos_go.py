@@ -19,8 +19,14 @@ def install(cache: installation.Cache) -> pathlib.Path:
                                           ("msh", "mwatch", "example-scheduler", "example-executor")])
 
 
-def use_tools(bed: testbeds.Testbed, programs: pathlib.Path, master: str) -> None:
-    host, port = master.split(":")
+def scheduler_address(bed: testbeds.Testbed) -> str:
+    """mesos-go follows a redirect only for SUBSCRIBE, so its other calls need the leader or the proxy."""
+    return bed.masters()[-1]
+
+
+def use_tools(bed: testbeds.Testbed, programs: pathlib.Path) -> None:
+    master = scheduler_address(bed)
+    host, port = bed.masters()[0].split(":")
     events = pathlib.Path(bed.cluster.directory) / "events"
 
     def run_and_watch() -> bool:
@@ -44,8 +50,9 @@ def use_tools(bed: testbeds.Testbed, programs: pathlib.Path, master: str) -> Non
     print("msh: returns the exit code; mwatch: shows its task", flush=True)
 
 
-def use_example(bed: testbeds.Testbed, programs: pathlib.Path, master: str) -> None:
+def use_example(bed: testbeds.Testbed, programs: pathlib.Path) -> None:
     """The agents download the executor from the scheduler, which listens at LIBPROCESS_IP."""
+    master = scheduler_address(bed)
     local_mesos.run_client(
         [str(programs / "example-scheduler"), "-url", f"http://{master}/api/v1/scheduler", "-server.port",
          str(local_mesos.free_ports(1)[0]), "-exec.image", "", "-tasks", "5", "-cpu", "0.1", "-failoverTimeout", "0s"],
@@ -59,10 +66,9 @@ def run(build: pathlib.Path, cache: installation.Cache, kind: str) -> None:
     programs = install(cache)
     with testbeds.testbed(kind, build) as bed:
         bed.start()
-        master = bed.masters()[0]
-        use_tools(bed, programs, master)
+        use_tools(bed, programs)
         bed.cluster.expect_no_framework()
         bed.kill_leader()
-        use_example(bed, programs, master)
-        use_tools(bed, programs, master)
+        use_example(bed, programs)
+        use_tools(bed, programs)
         bed.cluster.expect_no_framework()

@@ -50,7 +50,7 @@ class Testbed(abc.ABC):
 
     @abc.abstractmethod
     def masters(self) -> list[str]:
-        """Returns the addresses for clients. The first one survives the death of the present leader."""
+        """Returns the addresses for clients. The first outlives the present leader, and the last does not redirect."""
 
     @abc.abstractmethod
     def kill_machine(self, agent_http: str) -> None:
