@@ -7,6 +7,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
+#include "cluster/rules.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
 #include "text.hpp"
@@ -64,12 +65,28 @@ int cmd_set_project(const Client& client, const ProjectCommandOptions& options) 
                        options.json);
 }
 
+// Reservations belong to the role, which other projects may share.
+void report_kept_reservations(const Client& client, const std::string& role) {
+  const auto agents = client.agents().get();
+  if (!agents || role == "*") return;
+  for (const AgentInfo& agent : *agents) {
+    for (const Reservation& one : agent.reservations) {
+      if (one.holders.back().is_static || !rules::is_role_within(one.holders.back().role, role))
+        continue;
+      complain("role " + role + " keeps " + one.resources.to_string() + " reserved on " +
+               agent.hostname + "; Mesos' /unreserve frees that");
+    }
+  }
+}
+
 int cmd_remove_project(const Client& client, const ProjectCommandOptions& options) {
   const std::string& name = options.name;
+  const auto before = client.project(name).get();
   const auto done = client.with({.timeout = options.wait.limit})
                         .remove_project(name, options.removal, options.change)
                         .get();
   if (!done) return fail(done.error());
+  if (before) report_kept_reservations(client, before->role);
   if (options.json) return print_removed_name(name);
   std::printf("removed project %s\n", name.c_str());
   std::fflush(stdout);

@@ -322,7 +322,8 @@ void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, c
   }
   if (failing > log_notice_delay && !std::exchange(has_warned_of_agent_, true)) {
     emit(LogEventKind::warning, ref, task,
-         fmt::format("the agent of {} does not answer ({}); trying again", task.key.task.value(),
+         fmt::format("the agent of {} {} ({}); trying again", task.key.task.value(),
+                     error.code == Errc::not_found ? "has no output of it" : "does not answer",
                      error.context));
   }
   output.retry_at =

@@ -16,6 +16,7 @@
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/task/framework_volumes.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/receipts.hpp"
 #include "client/steps/call_host.hpp"
@@ -167,7 +168,10 @@ Result<KnownVolumes> project_volumes(const Call& call) {
     if (known->skipped.empty()) holders = agents_with_project_data(call, *known);
     if (!holders) return holders.error();
     known->skipped.push_back({.agent = row.record.id.value()});
-    if (!holders->contains(row.record.id.value())) continue;
+    const bool has_reserved = std::ranges::any_of(row.record.volumes, [&](const Volume& volume) {
+      return project_of_reserved_volume(volume.id.value()) == call.project();
+    });
+    if (!has_reserved && !holders->contains(row.record.id.value())) continue;
     return Error{Errc::unreachable, "agent " + row.record.id.value() + " (" + row.record.hostname +
                                         ") does not respond and may have volumes of the project; "
                                         "nothing is deleted until it returns or is removed"};
@@ -205,11 +209,36 @@ Result<void> delete_project_data(StepRunner& steps, const Call& call, const Proj
   return remove_if_closed(call, closure, std::move(requests));
 }
 
+// Returns the requests that destroy the volumes of the project's frameworks.
+std::vector<wire::AdminBody> framework_volume_removals(const Call& call,
+                                                       const KnownVolumes& known) {
+  std::vector<wire::AdminBody> requests;
+  for (const VolumesOfAgent& one : known.answers) {
+    for (const Volume& volume : one.agent.volumes) {
+      if (project_of_reserved_volume(volume.id.value()) != call.project() ||
+          volume.state == Volume::State::destroying)
+        continue;
+      requests.emplace_back(
+          wire::ChangeReservationRequest{.agent = one.agent.id,
+                                         .kind = OperationRecord::Kind::destroy_volume,
+                                         .reservation = {},
+                                         .volume = volume});
+    }
+  }
+  return requests;
+}
+
 // Without `deletes`, it releases only a project that has no data.
 Result<void> release_project(StepRunner& steps, const Call& call, const ProjectClosure& closure,
                              bool deletes, bool may_release) {
   auto known = project_volumes(call);
   if (!known) return known.error();
+  std::vector<wire::AdminBody> reserved = framework_volume_removals(call, *known);
+  if (!reserved.empty()) {
+    if (!deletes) return {};
+    if (auto removed = remove_if_closed(call, closure, std::move(reserved)); !removed)
+      return removed;
+  }
   if (deletes) {
     const auto project = closed_project(call, closure);
     if (!project) return project.error();

@@ -6,6 +6,7 @@
 
 #include "api/wire/service_messages.hpp"
 #include "base/files/volume_names.hpp"
+#include "base/task/framework_volumes.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/external_volumes.hpp"
 #include "client/volumes/keyed_volumes.hpp"
@@ -116,7 +117,9 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
   }
   mark_snapshots(list.volumes);
   if (list.warnings.empty()) add_backup_times(call, list);
-  std::erase_if(list.volumes, [&](const VolumeInfo& one) { return !call.shows(one.name); });
+  std::erase_if(list.volumes, [&](const VolumeInfo& one) {
+    return !call.shows(qualified_name(project_of_reserved_volume(one.name), one.name));
+  });
   if (list.volumes.empty() && known->failure) return *known->failure;
   return list;
 }

@@ -10,6 +10,7 @@
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/task/framework_volumes.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/state/access_control.hpp"
@@ -79,8 +80,10 @@ std::string refusal_for_volume(const ClusterState& state, const Caller& caller,
   const std::string& volume = question.stored_volume;
   if (question.right == Right::view) {
     if (volume == wire::any_job && access.rights_of(caller).allows_some(Right::view)) return "";
-    return refusal_of(access, caller, Right::view,
-                      registry::object_of_volume(state, volume, question.role));
+    return refusal_of(
+        access, caller, Right::view,
+        registry::object_of_volume(
+            state, qualified_name(project_of_reserved_volume(volume), volume), question.role));
   }
   for (const auto& need : registry::needs_to_manage_volume(state, caller, volume, question.role)) {
     const std::string refusal = access.refusal(caller, need.right, need.object);

@@ -10,6 +10,7 @@
 #include "api/model/host_privileges.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/framework_names.hpp"
+#include "base/task/framework_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/usage.hpp"
 #include "master/parts/access.hpp"
@@ -45,6 +46,19 @@ std::string reserved_volume(const AgentRecord* agent, const TaskSpec& task,
   return {};
 }
 
+// A quota may have room for only a part of one agent. Without a refusal, the framework would get
+// that agent again and again, and never another.
+Duration refusal_of_unused(const Parts& parts, const Grant& grant, Duration asked) {
+  constexpr Duration least = std::chrono::seconds(1);
+  if (asked >= least) return asked;
+  for (std::string_view role = parts.frameworks.role_of(grant.framework); !role.empty();
+       role = rules::role_around(role)) {
+    const RoleRecord* record = parts.state.roles().get(std::string(role));
+    if (record != nullptr && !record->limit.empty()) return least;
+  }
+  return asked;
+}
+
 }  // namespace
 
 // Schedules a round immediately if there was none recently; frequent changes share a round.
@@ -74,8 +88,20 @@ void Offers::rescind_of(Timestamp at, const FrameworkId& framework, Effects& eff
 }
 
 void Offers::rescind_old(Timestamp at, Effects& effects) {
-  if (parts_.options.offer_timeout <= Duration::zero()) return;
-  rescind(outstanding_.take_made_before(at.now - parts_.options.offer_timeout), at, effects);
+  // An offer has all free ports of its agent, so a team's hung framework would stop other teams.
+  // They get their turn while it is refused.
+  constexpr Duration team_offer_timeout = std::chrono::seconds(20);
+  constexpr Duration team_offer_refusal = std::chrono::seconds(5);
+  const Duration timeout = parts_.options.offer_timeout;
+  const bool has_timeout = timeout > Duration::zero();
+  std::vector<OfferId> expired;
+  for (const auto& [id, offer] : outstanding_.all()) {
+    if (at.now - offer.made_at <= (has_timeout ? timeout : team_offer_timeout)) break;
+    if (!project_of_framework(offer.grant.framework.value()).empty()) expired.push_back(id);
+  }
+  for (const OfferId id : expired)
+    rescind({*outstanding_.take(id)}, at, effects, team_offer_refusal);
+  if (has_timeout) rescind(outstanding_.take_made_before(at.now - timeout), at, effects);
 }
 
 void Offers::make(Timestamp at, Effects& effects) {
@@ -108,6 +134,7 @@ void Offers::make(Timestamp at, Effects& effects) {
     offer.attributes = parts_.agents.attributes(grant.agent);
     offer.reserved = made.reserves.reserved;
     offer.volumes = made.reserves.volumes;
+    for (Volume& volume : offer.volumes) volume.id = VolumeId(offered_volume_id(volume.id.value()));
     for (const AgentFeature& one : parts_.agents.features(grant.agent)) {
       if (one.missing.empty()) offer.features.push_back(one.name);
     }
@@ -129,7 +156,12 @@ std::vector<OutstandingOffer> Offers::divide(Timestamp at) {
     leave_revocable(grant, at);
     if (!grant.resources.empty()) made.push_back({.grant = std::move(grant)});
   }
-  std::vector<Reserves::Lot> lots = parts_.reserves.allocate(at.now);
+  Reserves::Offered offered;
+  for (const OutstandingOffer& offer : made) {
+    if (parts_.reserves.use().has(offer.grant.agent))
+      offered.emplace(offer.grant.framework, offer.grant.agent);
+  }
+  std::vector<Reserves::Lot> lots = parts_.reserves.allocate(at.now, offered);
   if (lots.empty()) return made;
   std::map<std::pair<FrameworkId, AgentId>, std::size_t> places;
   for (std::size_t i = 0; i < made.size(); ++i) {
@@ -184,9 +216,10 @@ void Offers::recover(const OutstandingOffer& offer, Duration refuse, Timestamp a
   on_change(at);
 }
 
-void Offers::rescind(std::vector<OutstandingOffer> offers, Timestamp at, Effects& effects) {
+void Offers::rescind(std::vector<OutstandingOffer> offers, Timestamp at, Effects& effects,
+                     Duration refuse) {
   for (const OutstandingOffer& offer : offers) {
-    recover(offer, Duration::zero(), at);
+    recover(offer, refuse, at);
     ++parts_.counters.offers_rescinded;
     if (const SessionId session = parts_.frameworks.session_of(offer.grant.framework)) {
       effects.send(session, wire::SchedulerMessage(wire::Rescind{offer.id}));
@@ -211,7 +244,8 @@ void Offers::decline(Timestamp at, const FrameworkId& framework, const wire::Dec
     const OutstandingOffer* offer = outstanding_.find(id);
     if (!offer || offer->grant.framework != framework) continue;
     ++parts_.counters.offers_declined;
-    recover(*outstanding_.take(id), call.refuse, at);
+    const Duration refuse = refusal_of_unused(parts_, offer->grant, call.refuse);
+    recover(*outstanding_.take(id), refuse, at);
   }
 }
 
@@ -239,6 +273,8 @@ void Offers::accept(Timestamp at, const FrameworkId& framework, const wire::Acce
   const std::uint64_t number = ++last_accept_;
   Accepted& accepted = settling_[number];
   accepted = {.framework = framework, .agent = taken.front().grant.agent, .refuse = call.refuse};
+  if (call.tasks.empty() && call.operations.empty())
+    accepted.refuse = refusal_of_unused(parts_, taken.front().grant, call.refuse);
   for (const OutstandingOffer& offer : taken) {
     accepted.left.add({.unreserved = offer.grant.resources});
     accepted.left.add(offer.reserves);
@@ -251,8 +287,10 @@ void Offers::accept(Timestamp at, const FrameworkId& framework, const wire::Acce
       perform(at, number, *operation, effects);
     }
     if (is_end) break;
-    launch(at, accepted, call.tasks[i], i < call.details.size() ? call.details[i] : TaskDetails(),
-           effects);
+    TaskDetails details = i < call.details.size() ? call.details[i] : TaskDetails();
+    for (VolumeId& id : details.volumes)
+      id = VolumeId(stored_volume_id(framework.value(), id.value()));
+    launch(at, accepted, call.tasks[i], details, effects);
   }
   if (accepted.operations == 0) settle(at, number);
 }
@@ -275,6 +313,10 @@ std::string Offers::problem_of(const Accepted& accepted, const OperationRecord& 
   }
   const Holders& holders = operation.reservation.holders;
   const std::string& role = parts_.frameworks.role_of(accepted.framework);
+  if (is_of_volume(operation.kind) && project_of_reserved_volume(volume.id.value()) !=
+                                          project_of_framework(accepted.framework.value()))
+    return "the volume's id " + volume.id.value() +
+           " is that of a project's volume; choose another";
   // A reserved volume adopts the data of its name, which may be that of the default project.
   if (operation.kind == Kind::create_volume &&
       !project_of_framework(accepted.framework.value()).empty()) {
@@ -297,6 +339,8 @@ void Offers::perform(Timestamp at, std::uint64_t accept, const wire::OfferOperat
   row.agent = accepted.agent;
   row.framework = asked.is_told ? accepted.framework : FrameworkId();
   row.since = at.wall;
+  if (row.volume.id)
+    row.volume.id = VolumeId(stored_volume_id(accepted.framework.value(), row.volume.id.value()));
   std::string problem = problem_of(accepted, row);
   if (problem.empty() && row.kind == OperationRecord::Kind::create_volume) {
     problem = problem_of_volume_operation(parts_.agents.volumes(), row);

@@ -75,7 +75,7 @@ class Offers {
   void leave_revocable(Grant&, Timestamp);
   void recover(const OutstandingOffer&, Duration refuse, Timestamp);
   void rescind_reserved(Timestamp, const AgentId&, const std::vector<Reservation>&, Effects&);
-  void rescind(std::vector<OutstandingOffer>, Timestamp, Effects&);
+  void rescind(std::vector<OutstandingOffer>, Timestamp, Effects&, Duration refuse = {});
   // Refuses the tasks and operations of a call whose offers are not valid.
   void refuse_all(Timestamp, const FrameworkId&, const wire::Accept&, const std::string& why,
                   Effects&);

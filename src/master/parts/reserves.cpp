@@ -3,11 +3,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/task/framework_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/parts/offers.hpp"
 #include "master/parts/tasks.hpp"
 
 namespace cluster::master {
+namespace {
+
+bool may_use_volume(const FrameworkId& framework, const Volume& volume) {
+  return project_of_reserved_volume(volume.id.value()) == project_of_framework(framework.value());
+}
+
+AgentResources part_for(const FrameworkId& framework, AgentResources part) {
+  std::erase_if(part.volumes, [&](const Volume& one) { return !may_use_volume(framework, one); });
+  return part;
+}
+
+}  // namespace
 
 void Reserves::add(const FrameworkId& id, const std::string& role) {
   frameworks_[id] = {.role = role};
@@ -87,8 +100,11 @@ AgentResources Reserves::find_free(const AgentRecord& agent) const {
   return free;
 }
 
-std::vector<Reserves::Lot> Reserves::allocate(Time now) {
+std::vector<Reserves::Lot> Reserves::allocate(Time now, const Offered& offered) {
   end_refusals(now);
+  for (const auto& [framework, agent] : offered) {
+    if (refusals_.contains(agent)) changed_.insert(agent);
+  }
   std::vector<Lot> lots;
   std::set<AgentId> later;
   for (const AgentId& id : std::exchange(changed_, {})) {
@@ -104,8 +120,11 @@ std::vector<Reserves::Lot> Reserves::allocate(Time now) {
     for (const Reservation& one : free.reserved) by_role[one.holders.back().role].add(one);
     for (const Volume& one : free.volumes) by_role[one.holders.back().role].add(one);
     for (auto& [role, part] : by_role) {
-      if (FrameworkId framework = choose(role, id, part)) {
-        lots.push_back({std::move(framework), id, std::move(part)});
+      while (const FrameworkId framework = choose(role, id, part, offered)) {
+        lots.push_back({framework, id, part_for(framework, part)});
+        part.reserved.clear();
+        std::erase_if(part.volumes,
+                      [&](const Volume& one) { return may_use_volume(framework, one); });
       }
     }
   }
@@ -115,12 +134,15 @@ std::vector<Reserves::Lot> Reserves::allocate(Time now) {
 
 // Frameworks that got the fewest lots come first.
 FrameworkId Reserves::choose(const std::string& role, const AgentId& agent,
-                             const AgentResources& part) {
+                             const AgentResources& part, const Offered& offered) {
+  if (part.empty()) return {};
   const auto refusals = refusals_.find(agent);
   const auto refuses = [&](const FrameworkId& id) {
-    return refusals != refusals_.end() &&
+    const AgentResources own = part_for(id, part);
+    if (own.empty()) return true;
+    return refusals != refusals_.end() && !offered.contains({id, agent}) &&
            std::ranges::any_of(refusals->second, [&](const Refusal& one) {
-             return one.framework == id && AgentResources(one.returned).take(part).empty();
+             return one.framework == id && AgentResources(one.returned).take(own).empty();
            });
   };
   std::pair<const FrameworkId, Framework>* best = nullptr;

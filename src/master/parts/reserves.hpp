@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "master/parts/parts.hpp"
@@ -37,7 +38,10 @@ class Reserves {
     AgentId agent;
     AgentResources resources;
   };
-  std::vector<Lot> allocate(Time now);
+  // These frameworks get unreserved resources of these agents now. Such an offer is larger than any
+  // lot that they have refused, and a task may need both.
+  using Offered = std::set<std::pair<FrameworkId, AgentId>>;
+  std::vector<Lot> allocate(Time now, const Offered&);
   // Until then, the framework is not offered a part of `returned`.
   void refuse(const FrameworkId&, const AgentId&, AgentResources returned, Time until);
   Time deadline() const { return next_end_; }  // When the next refusal ends.
@@ -61,7 +65,8 @@ class Reserves {
   // Returns false if tasks still use a part of what the agent has reserved since they began.
   bool has_room(const AgentRecord&, const AgentResources& unused) const;
   // Returns who gets it; none if nobody wants it.
-  FrameworkId choose(const std::string& role, const AgentId&, const AgentResources&);
+  FrameworkId choose(const std::string& role, const AgentId&, const AgentResources&,
+                     const Offered&);
   void end_refusals(Time now);
   void drop_refusals(const FrameworkId&);
   void look_at_all();

@@ -51,6 +51,15 @@ void RegistryApply::on(const RegisterAgent& command) {
   }
   AgentRecord row = registry::record_after_registration(state_, agent);
   std::string problem = registry::problem_of_holdings(row);
+  std::string dynamic;
+  for (const Reservation& one : row.reservations) {
+    if (problem.empty() || one.holders.empty() || one.holders.back().is_static) continue;
+    dynamic += (dynamic.empty() ? "" : ", ") + one.resources.to_string() + " for role " +
+               one.holders.back().role;
+  }
+  if (!dynamic.empty())
+    problem += ": it must keep " + dynamic +
+               "; start it with its former --resources, and end those reservations first";
   for (const Reservation& one :
        known == nullptr ? std::vector<Reservation>() : known->reservations) {
     const Resources used = used_within(agent.id, one.holders);

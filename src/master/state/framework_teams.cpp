@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "base/task/framework_volumes.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
 #include "master/state/access_control.hpp"
@@ -238,8 +239,11 @@ void move_into_project(TaskSpec& task, const FrameworkIdentity& framework,
   for (std::string& name : settings.allow_from) name = qualified_name(settings.project, name);
   for (SecretUse& secret : settings.secrets) qualify(secret.name);
   for (VolumeMount& volume : settings.volumes) {
-    const bool is_reserved = std::ranges::count(reserved, VolumeId(volume.source)) > 0;
-    if (volume.kind == VolumeKind::persistent && !is_reserved) qualify(volume.source);
+    if (volume.kind == VolumeKind::persistent) {
+      const VolumeId stored(stored_volume_id(framework.id.value(), volume.source));
+      qualify(volume.source);
+      if (std::ranges::count(reserved, stored) > 0) volume.source = stored.value();
+    }
     qualify(volume.backup.credentials_secret);
   }
 }

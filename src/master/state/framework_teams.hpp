@@ -32,8 +32,8 @@ bool is_of_removed_project(const ClusterState&, const FrameworkId&);
 
 bool confines_framework(const ClusterState&, const Caller&, const FrameworkId&);
 
-// Qualifies the names in a task of a project's framework. The `reserved` volumes keep theirs,
-// because they belong to a role.
+// Qualifies the names in a task of a project's framework. `reserved` has the stored ids of its
+// reserved volumes.
 void move_into_project(TaskSpec&, const FrameworkIdentity&, const std::vector<VolumeId>& reserved);
 
 // Returns a framework of the project that is not removed, or whose tasks still run; else null.

@@ -1,4 +1,6 @@
 // Tests reservations and volumes: who is offered them, and what frameworks and operators change.
+#include <set>
+
 #include "base/task/task_needs.hpp"
 #include "master/invariants.hpp"
 #include "tests/unit/master/world.hpp"
@@ -278,6 +280,60 @@ TEST_CASE("refused reserved resources are offered again when the refusal ends, o
     world.advance(6s);
     CHECK(world.heard<wire::Offers>(framework).empty());
   }
+}
+
+TEST_CASE("a refused reservation is offered again with unreserved resources",
+          "[master][reservations]") {
+  Reserving world;
+  const SessionId framework = world.subscribe("f", "eng");
+  world.perform_on(framework, world.offers(framework).at(0).id,
+                   {world.change(Operation::Kind::reserve, "disk:50")});
+  world.scheduler_says(framework, wire::Decline{{world.offers(framework).at(0).id}, 2s});
+  const SessionId other = world.subscribe("g", "ops");
+  const OfferId held = world.offers(other).at(0).id;
+  world.advance(3s);
+  const wire::Offer alone = world.offers(framework).at(0);
+  REQUIRE(alone.resources.empty());
+  world.scheduler_says(framework, wire::Decline{{alone.id}, 1h});
+
+  world.scheduler_says(other, wire::Decline{{held}, 1h});
+
+  const wire::Offer both = world.offers(framework).at(0);
+  CHECK(both.resources == resources("cpus:4;mem:1000;disk:50"));
+  CHECK(both.reserved == alone.reserved);
+}
+
+TEST_CASE("a framework under a quota that refuses nothing is offered each agent",
+          "[master][reservations]") {
+  Reserving world;
+  world.agent("b");
+  world.apply(
+      SetQuota{.role = "eng", .limit = {{"cpus", Scalar::whole(1)}, {"mem", Scalar::whole(100)}}});
+  const SessionId framework = world.subscribe("f", "eng");
+  std::set<AgentId> offered;
+
+  for (int round = 0; round < 4; ++round) {
+    for (const wire::Offer& offer : world.offers(framework)) {
+      if (offer.resources.cpus() > Scalar()) offered.insert(offer.agent);
+      world.scheduler_says(framework, wire::Decline{{offer.id}, 0s});
+    }
+  }
+
+  CHECK(offered.size() == 2);
+}
+
+TEST_CASE("an agent that has less than is reserved learns what to do", "[master][reservations]") {
+  Reserving world;
+  const SessionId framework = world.subscribe("f", "eng");
+  world.perform_on(framework, world.offers(framework).at(0).id,
+                   {world.change(Operation::Kind::reserve, "disk:50")});
+
+  const SessionId again = world.open(Lane::agent);
+  world.agent_says(again, world.description("a", "cpus:4;mem:1000;disk:10"));
+  world.apply_all();
+
+  CHECK_THAT(world.heard<wire::AgentRefused>(again).at(0).error.context,
+             Catch::Matchers::Contains("must keep disk:50 for role eng"));
 }
 
 }  // namespace cluster::master::test

@@ -8,6 +8,7 @@
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/maintenance_calls.hpp"
 #include "adapters/operator_api/reservations.hpp"
+#include "base/task/framework_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/operator/queries/role_queries.hpp"
 
@@ -155,6 +156,17 @@ Changes change_reservations(const mesos::AgentID& agent, Result<Operations> oper
   for (OperationRecord& one : *operations) {
     if (one.kind == OperationRecord::Kind::create_volume && one.volume.target.empty()) {
       return refused(400, "Expecting 'volume' to be set for persistent volume");
+    }
+    if (is_of_volume(one.kind) && one.kind != OperationRecord::Kind::create_volume) {
+      std::vector<Volume> meant = state.find(id)->volumes;
+      std::erase_if(meant, [&](const Volume& volume) {
+        return volume.state == Volume::State::destroying ||
+               offered_volume_id(volume.id.value()) != one.volume.id.value();
+      });
+      if (meant.size() > 1)
+        return refused(409,
+                       "Several projects have a volume with this id; let its framework change it");
+      if (!meant.empty()) one.volume.id = meant.front().id;
     }
     changes.requests.push_back(
         wire::ChangeReservationRequest{.agent = id,

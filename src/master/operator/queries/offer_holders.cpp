@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/holdings.hpp"
+#include "api/model/job_reserves.hpp"
 #include "base/reasons/reasons.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
@@ -74,6 +75,10 @@ std::string OfferHolders::why(const wire::TaskRow& waiting) const {
   // The job scheduler knows no offers of others.
   const TypedReason reason = wire::typed_reason_of(waiting);
   if (view_.offers.empty() || reason != reasons::no_free_resources) return waiting.why;
+  // Offers of a reservation are rescinded for the role's jobs, so they hold nothing back.
+  const JobRecord* job = waiting.job ? view_.state.jobs.get(waiting.job->job) : nullptr;
+  if (job != nullptr && uses_only_reserved(job->spec.stages[waiting.job->stage]))
+    return waiting.why;
   const auto [known, is_new] = holders_.try_emplace(waiting.resources.to_string());
   if (is_new) known->second = holders_of(waiting.resources);
   if (known->second.empty()) return waiting.why;
