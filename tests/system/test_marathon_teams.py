@@ -156,14 +156,15 @@ class MarathonTeams(team_cluster.TeamTest):
         self.assertEqual(self.call(self.bob, "GET", "/v2/queue"), {"queue": []})
 
     def test_events_stay_in_their_project_or_role(self):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
+        server = http.server.ThreadingHTTPServer(("", 0), Receiver)
         server.events = []
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        hook = f"/v2/eventSubscriptions?callbackUrl=http://127.0.0.1:{server.server_port}/"
-        self.call(self.bob, "POST", hook)
-        self.addCleanup(self.call, self.bob, "DELETE", hook)
+        for host in ADDRESS, "127.0.0.1":
+            hook = f"/v2/eventSubscriptions?callbackUrl=http://{host}:{server.server_port}/{host}"
+            self.call(self.bob, "POST", hook)
+            self.addCleanup(self.call, self.bob, "DELETE", hook)
         streams = {user: Stream(self.send(user, "GET", "/v2/events")) for user in (self.alice, self.bob, self.rita)}
         default, every = (Stream(self.send(self.admin, "GET", prefix + "/v2/events")) for prefix in ("", "/projects/*"))
 
@@ -180,7 +181,11 @@ class MarathonTeams(team_cluster.TeamTest):
         self.assertEqual(apps_in(default.data), {"/rita"})
         self.assertEqual(apps_in(every.data), {"/shop~alice", "/blog~bob", "/rita"})
         self.assertEqual({json.loads(body).get("appId") for _, body in server.events} - {None}, {"/bob"})
+        self.assertEqual({path.lstrip("/") for path, _ in server.events}, {ADDRESS}, "the master's loopback is closed to members")
         self.assertEqual(self.call(self.alice, "GET", "/v2/eventSubscriptions"), {"callbackUrls": []})
+
+    def test_the_project_is_no_field_of_the_info(self):
+        self.assertNotIn("project", self.call(self.bob, "GET", "/v2/info"), "python3-marathon rejects unknown fields")
 
     def test_errors_give_advice_that_these_clients_can_follow(self):
         both = self.invite("both", "developer", "--project", "shop")

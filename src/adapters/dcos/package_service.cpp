@@ -126,8 +126,9 @@ class PackageRequest {
     if (response->status == 401 || response->status == 403)
       return Error{Errc::permission, text_of(info, "message")};
     if (response->status != 200) return refuse("MarathonBadResponse", text_of(info, "message"));
-    project_ = text_of(info, "project");
-    if (project_ == default_project) project_.clear();
+    for (const auto& [name, value] : response->headers) {
+      if (name == "marathon-project") project_ = value;
+    }
     role_ = text_of(member_of(info, "marathon_config"), "mesos_role");
     return {};
   }

@@ -27,16 +27,6 @@ namespace {
 // The version of Marathon whose API this is. Clients compare it.
 constexpr const char* marathon_version = "1.11.24";
 
-// DC/OS and its clients write "Authorization: token=..." instead of "Bearer ...".
-void accept_token(HttpRequest& request) {
-  constexpr std::string_view prefix = "token=";
-  for (auto& [name, value] : request.headers) {
-    if (name == "authorization" && value.starts_with(prefix)) {
-      value = "Bearer " + value.substr(prefix.size());
-    }
-  }
-}
-
 }  // namespace
 
 MarathonApi::MarathonApi(const gateway::MasterParts& parts, MarathonSettings settings,
@@ -53,7 +43,6 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
   if (request.path == "/ping") {
     return reply->respond({.content_type = "text/plain; charset=utf-8", .body = "pong"});
   }
-  accept_token(request);
   const ClusterState& state = parts_.registry.state();
   auto caller = gateway::admit(request, settings_.admission, state, parts_.host.wall_now(),
                                parts_.master.token_keys());
@@ -177,22 +166,25 @@ void MarathonApi::respond_info(const Call& call) const {
   const std::string url =
       (settings_.is_secure ? "https://" : "http://") + to_string(settings_.http);
   const std::string role = call.scope.role();
-  call.reply->respond(answer(
-      {{"name", settings_.cluster_name.empty() ? "marathon" : settings_.cluster_name},
-       {"version", marathon_version},
-       {"elected", true},
-       {"project", call.scope.project.empty() ? std::string(default_project) : call.scope.project},
-       {"leader", to_string(settings_.http)},
-       {"frameworkId", apps_framework().value()},
-       {"http_config", {{"http_port", settings_.http.port}}},
-       {"zookeeper_config", Json::object()},
-       {"marathon_config",
-        {{"ha", true},
-         {"framework_name", framework_name},
-         {"hostname", settings_.http.host},
-         {"mesos_leader_ui_url", url},
-         {"mesos_role", role.empty() ? "*" : role},
-         {"webui_url", url}}}}));
+  HttpResponse info =
+      answer({{"name", settings_.cluster_name.empty() ? "marathon" : settings_.cluster_name},
+              {"version", marathon_version},
+              {"elected", true},
+              {"leader", to_string(settings_.http)},
+              {"frameworkId", apps_framework().value()},
+              {"http_config", {{"http_port", settings_.http.port}}},
+              {"zookeeper_config", Json::object()},
+              {"marathon_config",
+               {{"ha", true},
+                {"framework_name", framework_name},
+                {"hostname", settings_.http.host},
+                {"mesos_leader_ui_url", url},
+                {"mesos_role", role.empty() ? "*" : role},
+                {"webui_url", url}}}});
+  // Clients reject unknown fields in the body.
+  if (!call.scope.project.empty())
+    info.headers.emplace_back("Marathon-Project", call.scope.project);
+  call.reply->respond(std::move(info));
 }
 
 std::string MarathonApi::next_version() {

@@ -89,8 +89,8 @@ bool keep_stored_tasks(const TeamScope& scope, const App& current, bool is_resid
   Json definition = definition_of(*current.version, app_note);
   if (!definition.is_object()) return false;
   ConvertedService before = convert_app(definition, assigned_ports_of(&current), is_resident);
-  settle_roles(&current, definition, before);
   assign_to_team(scope, &current, definition, before);
+  settle_roles(&current, definition, before);
   add_api_defaults(definition, before);
   StageSpec& stage = job.stages.front();
   const std::uint32_t instances = before.job.stages.front().instances = stage.instances;
@@ -298,8 +298,8 @@ class Planner {
       definition["version"] = version;
       ConvertedService converted =
           target.is_pod ? convert_pod(definition) : convert_app(definition, assigned, is_resident);
-      settle_roles(current, definition, converted);
       assign_to_team(reading_.scope(), current, definition, converted);
+      settle_roles(current, definition, converted);
       return converted;
     };
     if (current != nullptr && current->job != nullptr && !target.is_restart) {

@@ -31,7 +31,8 @@ std::vector<Callback> active_callbacks(const ClusterState& state, WallTime now) 
 EventCallbacks::EventCallbacks(runtime::Host& host, services::HttpClient http)
     : host_(host), logger_(host.logger().with_part("marathon")), http_(std::move(http)) {}
 
-void EventCallbacks::set(const std::vector<Callback>& callbacks, const RightsOf& rights_of) {
+void EventCallbacks::set(const std::vector<Callback>& callbacks, const RightsOf& rights_of,
+                         bool enforces_host) {
   if (!http_) return;
   std::map<std::string, Target> before = std::exchange(targets_, {});
   for (const Callback& callback : callbacks) {
@@ -40,6 +41,7 @@ void EventCallbacks::set(const std::vector<Callback>& callbacks, const RightsOf&
       target = std::move(known->second);
     }
     target.rights = rights_of(callback);
+    target.is_remote_only = enforces_host && !target.rights.allows_some(Right::host);
     target.project = callback.project;
   }
 }
@@ -73,7 +75,10 @@ void EventCallbacks::send_next(const std::string& url, Target& target) {
   std::string text = std::move(target.waiting.front());
   target.waiting.pop_front();
   target.waiting_bytes -= text.size();
-  http_({.url = url, .json_body = std::move(text), .timeout = answer_max},
+  http_({.url = url,
+         .json_body = std::move(text),
+         .timeout = answer_max,
+         .is_remote_only = target.is_remote_only},
         lifeline_.guard(
             [this, url](const Result<services::HttpAnswer>& answer) { on_answer(url, answer); }));
 }

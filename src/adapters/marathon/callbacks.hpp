@@ -32,7 +32,7 @@ class EventCallbacks {
 
   // Replaces the URLs. Those that stay keep their waiting events, and get new rights.
   using RightsOf = std::function<registry::CallerRights(const Callback&)>;
-  void set(const std::vector<Callback>&, const RightsOf&);
+  void set(const std::vector<Callback>&, const RightsOf&, bool enforces_host = false);
   bool empty() const { return targets_.empty(); }
   std::set<std::string> projects() const;
 
@@ -47,6 +47,7 @@ class EventCallbacks {
     std::string project{};
     std::deque<std::string> waiting{};
     std::size_t waiting_bytes = 0;
+    bool is_remote_only = false;  // Its subscriber may not use what only this machine reaches.
     bool is_busy = false;
     Time resting_until{};
     Duration rest{};  // After the last failure; 0: the last event arrived.

@@ -15,6 +15,7 @@
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/host_policy.hpp"
 #include "master/state/revoked_users.hpp"
 #include "node/gateway/agent_address.hpp"
 
@@ -78,10 +79,12 @@ void MarathonEvents::read_callbacks() {
   const ClusterState& state = parts_.registry.state();
   const bool had_listeners = has_listeners();
   const std::set<std::string> projects = callbacks_.projects();
-  callbacks_.set(active_callbacks(state, parts_.host.wall_now()), [&](const Callback& callback) {
+  const auto rights_of = [&](const Callback& callback) {
     return registry::AccessControl(state).rights_of(
         {.name = callback.principal, .groups = callback.groups});
-  });
+  };
+  callbacks_.set(active_callbacks(state, parts_.host.wall_now()), rights_of,
+                 registry::enforces_host_privileges(state.tables()));
   if (callbacks_.empty()) return;
   if (!had_listeners) begin();
   if (callbacks_.projects() != projects) look_at_new_projects();
