@@ -43,11 +43,11 @@ class User:
         assert done.returncode != 0, f"{self.name} may run {arguments}: {done.stdout}"
         return done.stderr
 
-    def http(self, path, body=None):
+    def http(self, path, body=None, url=URL):
         """Returns the status and the text of the response. With a body, it sends a POST."""
         self.token = self.token or self("tokens", "make").stdout.strip()
         headers = {"Authorization": f"Bearer {self.token}", "X-Cluster-Request": "1", "Content-Type": "application/json"}
-        request = urllib.request.Request(URL + path, None if body is None else json.dumps(body).encode(), headers)
+        request = urllib.request.Request(url + path, None if body is None else json.dumps(body).encode(), headers)
         https = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.authority))
         try:
             response = urllib.request.build_opener(urllib.request.ProxyHandler({}), https).open(request, timeout=30 * SLOWNESS)

@@ -98,6 +98,26 @@ class TeamFrameworkTest(team_cluster.TeamTest):
             self.assertEqual(framework.id, "etl")
             self.assert_runs(framework.launch(f"e{number}"))
         self.assertEqual(self.roles(self.admin), {"framework-shop.id.etl": "team-a", "framework-blog.id.etl": "team-b"})
+        self.assertEqual([task["id"] for task in json.loads(self.bob.http("/tasks?framework_id=etl")[1])["tasks"]], ["e1"])
+        self.assertEqual(len(json.loads(self.bob.http("/frameworks?framework_id=etl")[1])["frameworks"]), 1)
+        window = {"machine_ids": [{"ip": team_cluster.ADDRESS}], "unavailability": {"start": {"nanoseconds": 4 * 10**18}}}
+        self.addCleanup(self.admin.http, "/maintenance/schedule", {})
+        self.assertEqual(self.admin.http("/maintenance/schedule", {"windows": [window]})[0], 200)
+        self.assertEqual(framework.take("INVERSE_OFFERS")["inverse_offers"][0]["framework_id"], {"value": "etl"})
+        self.assertEqual(status_of(self.admin, "/teardown", "frameworkId=etl"), 400)
+        self.assertEqual(status_of(self.bob, "/teardown", "frameworkId=etl"), 200)
+        self.assertEqual(list(self.roles(self.admin)), ["framework-shop.id.etl"])
+
+    def test_a_hung_framework_keeps_neither_the_ports_nor_its_quota(self):
+        Framework(self, self.bob).offer()
+        for user in (self.alice, self.bob):
+            self.assertEqual(user.http("/v2/apps", {"id": "web", "cmd": "exec sleep 600", "cpus": 0.1, "mem": 32})[0], 201)
+            self.addCleanup(user, "services", "remove", "web")
+        for user in (self.alice, self.bob):
+            until(lambda user=user: json.loads(user.http("/v2/apps/web")[1])["app"]["tasksRunning"], 40, "the app runs")
+
+    def test_the_id_of_the_marathon_api_is_taken(self):
+        self.assertIn("choose another", Framework(self, self.dave, framework_id="jobs-marathon").error)
 
     def test_the_header_or_the_role_selects_the_project(self):
         erin = self.invite("erin", "developer", "--project", "shop")
@@ -132,9 +152,35 @@ class TeamFrameworkTest(team_cluster.TeamTest):
                       {"type": "CREATE", "create": {"volumes": [volume]}}]
         self.assert_runs(framework.launch("stateful", before=operations, resources=[volume]))
         self.alice("exec", "stateful", "--", "touch", "data/file")
+        self.assertEqual([row["name"] for row in self.alice.json("volumes")], ["framework-shop.team-a_x00v"])
+        self.assertEqual(self.bob.json("volumes"), [])
         self.assertIn({"principal": "spark"}, [one.get("reservation") for one in framework.offer()["resources"]])
         self.alice("frameworks", "remove", framework.id)
         self.assertEqual({one["role"] for one in Framework(self, self.alice).offer()["resources"]}, {"*"})
+
+    def test_a_reserved_volume_belongs_to_its_project(self):
+        for name in ("first", "second"):
+            self.admin("projects", "create", name, "--role", "lab")
+        owner = Framework(self, self.admin, project="first", role="lab")
+        disk = scalar("disk", 10, role="lab", reservation={"principal": "spark"})
+        volume = disk | {"disk": {"persistence": {"id": "v"}, "volume": {"container_path": "data", "mode": "RW"}}}
+        operations = [{"type": "RESERVE", "reserve": {"resources": [disk]}}, {"type": "CREATE", "create": {"volumes": [volume]}}]
+        self.assert_runs(owner.launch("writer", before=operations, resources=[volume]))
+        self.admin("exec", "first~writer", "--", "touch", "data/file")
+        self.admin("frameworks", "remove", owner.id)
+        until(lambda: self.admin.json("agents")[0]["tasks"] == 0, 30, "the volume is free")
+        for project in ("second", "default", "first"):
+            framework = Framework(self, self.admin, project=project, role="lab")
+            offer = framework.offer()
+            self.assertEqual("persistence" in json.dumps(offer), project == "first", project)
+            if project != "first":
+                self.admin("frameworks", "remove", framework.id)
+        self.assert_runs(framework.launch("reader", offer=offer, resources=[volume]))
+        self.admin("exec", "first~reader", "--", "test", "-e", "data/file")
+        self.assertIn("volumes and secrets are kept", self.admin("projects", "remove", "first").stderr)
+        self.assertIn("framework-first.", self.admin("volumes").stdout)
+        self.assertIn("role lab keeps disk:10", self.admin("projects", "remove", "--volumes", "first").stderr)
+        until(lambda: "framework-first." not in self.admin("volumes").stdout, 30, "the volume is deleted")
 
     def test_removing_a_project_ends_its_frameworks(self):
         self.admin("teams", "create", "short")

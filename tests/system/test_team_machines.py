@@ -22,6 +22,10 @@ class TeamMachines(team_cluster.TeamTest):
             self.assertEqual(status, 201, text)
         until(lambda: json.loads(self.alice.http("/v2/apps/web")[1])["app"]["tasksRunning"], 30, "the app runs")
         self.assertIn("reserved for role team-b", self.bob("why", "web", check=False).stdout)
+        self.assertEqual([task["role"] for task in json.loads(self.alice.http("/tasks")[1])["tasks"]], ["team-a"])
+        state = json.loads(self.alice.http("/state", url=f"https://{team_cluster.ADDRESS}:5051")[1])
+        self.assertEqual(state["frameworks"][0]["executors"][0]["tasks"][0]["role"], "team-a")
+        self.assertEqual((state["reserved_resources"]["team-a"]["cpus"], state["unreserved_resources"]["cpus"]), (1, 0))
 
 
 if __name__ == "__main__":

@@ -110,6 +110,11 @@ std::string role_framework_id(std::string_view framework, std::string_view role)
   return role_framework_prefix(framework).append(to_cluster_id(role));
 }
 
+bool names_framework(std::string_view mesos_id, std::string_view framework) {
+  return to_mesos_id(framework) == mesos_id ||
+         framework_id_in(project_of_framework(framework), to_cluster_id(mesos_id)) == framework;
+}
+
 std::string_view whole_framework_id(std::string_view framework) {
   if (!project_of_framework(framework).empty()) return framework.substr(0, framework.find(mark));
   if (!framework.starts_with(mark)) return framework;

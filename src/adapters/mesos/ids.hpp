@@ -46,5 +46,8 @@ std::string role_framework_id(std::string_view framework, std::string_view role)
 std::string role_framework_prefix(std::string_view framework);
 // Returns the id without the role.
 std::string_view whole_framework_id(std::string_view framework);
+// True if a client's id means this framework: as lists show it, or as it has chosen it in a
+// project.
+bool names_framework(std::string_view mesos_id, std::string_view framework);
 
 }  // namespace cluster::mesos

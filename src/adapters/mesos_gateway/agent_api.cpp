@@ -43,6 +43,9 @@ class MesosAgentApi final : public AgentApi {
                      .directory = agentlib::AgentParts::directory(agent),
                      .started = context.host.wall_now()};
     if (facts.record.hostname.empty()) facts.record.hostname = agentlib::system_hostname();
+    for (const auto& [role, resources] : context.options.reserved)
+      facts.record.reservations.push_back(
+          {.holders = {{.role = role, .is_static = true}}, .resources = resources});
     check_ = context.check;
     sender_of_ = context.sender_of;
     AgentRecord initial = facts.record;

@@ -35,6 +35,12 @@ bool is_app(const TaskKey& key, const TaskSpec& spec) {
          environment.contains(app_variable);
 }
 
+const std::string& role_of_task(const TaskRecord& task, const JobRecord* job,
+                                const std::string& of_framework) {
+  const bool has_stage = job != nullptr && task.job && task.job->stage < job->spec.stages.size();
+  return has_stage ? role_of(job->spec.stages[task.job->stage]) : of_framework;
+}
+
 AppVersion app_version_of(const Command& command, const TaskSettings& settings) {
   AppVersion app{.network = settings.network};
   for (std::string id = command.environment.at(app_variable); !id.empty();) {

@@ -14,6 +14,10 @@ namespace cluster::gateway {
 bool is_app(const JobSpec&);
 bool is_app(const TaskKey&, const TaskSpec&);
 
+// The tasks of all jobs share a framework, but not its role. `job` is null if it is forgotten.
+const std::string& role_of_task(const TaskRecord&, const JobRecord* job,
+                                const std::string& of_framework);
+
 // All tasks of one version of an app have this in common.
 struct AppVersion {
   std::string name{};  // "web.shop" for the app "/shop/web"; "blog~web.shop" in a project.

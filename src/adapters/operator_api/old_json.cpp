@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "adapters/operator_api/convert.hpp"
+#include "adapters/operator_api/reservations.hpp"
 #include "node/gateway/agent_address.hpp"
+#include "schema/mesos/cluster.pb.h"
 
 namespace cluster::gateway {
 namespace {
@@ -169,6 +171,40 @@ void write(JsonWriter& out, const TaskFacts& task) {
   if (info.has_discovery()) put_message(out, "discovery", info.discovery());
   if (info.has_container()) put_message(out, "container", info.container());
   if (info.has_health_check()) put_message(out, "health_check", info.health_check());
+  out.close_object();
+}
+
+void put_reservations(JsonWriter& out, const AgentRecord& agent) {
+  const AgentResources all = all_of(agent);
+  std::map<std::string, AgentResources> by_role;
+  for (const Reservation& one : all.reserved) by_role[one.holders.back().role].add(one);
+  for (const Volume& one : all.volumes) by_role[one.holders.back().role].add(one);
+  out.key("reserved_resources");
+  out.open_object();
+  for (const auto& [role, resources] : by_role) {
+    Resources sum = resources.total();
+    for (const Volume& volume : resources.volumes) {
+      Resources disk;
+      disk.set("disk", volume.disk);
+      if (sum.compatible(disk)) sum += disk;
+    }
+    put(out, role, sum);
+  }
+  out.close_object();
+  put(out, "unreserved_resources", all.unreserved);
+  if (by_role.empty()) return;
+  out.key("reserved_resources_full");
+  out.open_object();
+  for (const auto& [role, resources] : by_role) {
+    mesos::AgentInfo full;
+    append(resources, *full.mutable_resources(), ReservationForm::both);
+    out.key(role);
+    out.open_array();
+    for (const mesos::Resource& one : full.resources()) {
+      out.raw(mesos::encode(one, mesos::Format::json));
+    }
+    out.close_array();
+  }
   out.close_object();
 }
 

@@ -9,6 +9,7 @@
 
 #include "adapters/mesos/codec.hpp"
 #include "adapters/operator_api/task_facts.hpp"
+#include "api/model/records.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
@@ -22,6 +23,8 @@ void write(JsonWriter&, const mesos::Labels&);
 void write(JsonWriter&, const mesos::CommandInfo&);
 // The members of an ExecutorInfo, for an object that has further ones.
 void write_members(JsonWriter&, const mesos::ExecutorInfo&);
+// Writes what is reserved by role. The whole resources are in the form of the v1 API.
+void put_reservations(JsonWriter&, const AgentRecord&);
 void write_attributes(JsonWriter&, const std::map<std::string, std::string>& attributes);
 void write(JsonWriter&, const TaskFacts&);
 // Writes a member as the v1 API has it.

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "adapters/marathon/task_metadata.hpp"
 #include "adapters/mesos/ids.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -78,6 +79,8 @@ std::string problem_of(const mesos::FrameworkInfo& framework) {
   if (!(timeout >= 0)) return "The framework failover_timeout is invalid: it must be from 0 on";
   const std::string& id = framework.id().value();
   if (id.empty()) return {};
+  if (id == marathon::apps_framework().value())
+    return "FrameworkID '" + id + "' belongs to the cluster's Marathon API; choose another";
   if (std::string problem = mesos::problem_of_id("FrameworkID", id); !problem.empty()) {
     return problem;
   }

@@ -235,8 +235,12 @@ void SchedulerSession::ask_for_agents() {
   std::set<AgentId> offered;
   for (const auto& [offer, note] : offers_) offered.insert(note.agent);
   const Time now = net::steady_now();
-  const SchedulerEvent event = inverse_offers_.make(framework_, offered, now);
-  if (event.has_inverse_offers()) send(event);
+  SchedulerEvent event = inverse_offers_.make(framework_, offered, now);
+  if (event.has_inverse_offers()) {
+    for (mesos::InverseOffer& offer : *event.mutable_inverse_offers()->mutable_inverse_offers())
+      offer.mutable_framework_id()->set_value(id_);
+    send(event);
+  }
   if (!ask_again_) ask_again_ = environment_.make_alarm([this] { ask_for_agents(); });
   ask_again_->set(inverse_offers_.deadline(now));
 }

@@ -23,6 +23,12 @@ void fill_framework(const FrameworkId& id, AgentFramework& framework) {
   framework.info.set_user("");
 }
 
+std::string allocation_role_of(const TaskSpec& spec) {
+  if (!spec.job_role.empty()) return spec.job_role;
+  const auto told = spec.command.environment.find("MESOS_ALLOCATION_ROLE");
+  return told == spec.command.environment.end() ? "*" : told->second;
+}
+
 AgentTask task_of(const agentlib::TaskRow& row, const TaskSpec& spec, mesos::TaskInfo info) {
   const bool is_of_app = is_app(row.key, spec);
   if (is_of_app) describe(app_version_of(spec.command, spec.settings), spec.resources, info);
@@ -33,7 +39,8 @@ AgentTask task_of(const agentlib::TaskRow& row, const TaskSpec& spec, mesos::Tas
           .kill_requested = row.kill_requested,
           .info = std::move(info),
           .process = TaskId(spec.settings.executor),
-          .is_app = is_of_app};
+          .is_app = is_of_app,
+          .role = allocation_role_of(spec)};
 }
 
 void add_task(AgentExecutor& executor, AgentTask task) {
@@ -67,6 +74,8 @@ std::map<FrameworkId, AgentFramework> index_tasks(const std::vector<agentlib::Ta
     AgentFramework& framework =
         frameworks[is_app(row.key, *spec) ? marathon::apps_framework()
                                           : whole_framework(row.key.framework)];
+    if (!framework.info.has_id())
+      framework.info.set_role(spec->job ? "*" : allocation_role_of(*spec));
     Submitted submitted = read_submitted(row.key, row.spec);
     if (submitted.executor) {
       if (submitted.executor->has_framework_info()) {

@@ -22,6 +22,7 @@ struct AgentTask {
   mesos::TaskInfo info{};
   TaskId process{};  // See `TaskFacts`.
   bool is_app = false;
+  std::string role = "*";
 };
 
 struct AgentExecutor {

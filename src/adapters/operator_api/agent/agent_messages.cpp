@@ -13,14 +13,13 @@ namespace {
 using TaskList = google::protobuf::RepeatedPtrField<mesos::Task>;
 
 void append_tasks(const AgentView& view, const std::vector<AgentTask>& tasks, TaskList& to) {
-  static const std::string no_role;
   static const std::vector<TaskDetails::Step> no_steps;
   for (const AgentTask& task : tasks) {
     write(TaskFacts{.key = task.key,
                     .name = task.name,
                     .agent = view.agent.record.id,
                     .resources = task.resources,
-                    .role = no_role,
+                    .role = task.role,
                     .state = task.status.state,
                     .status = task.status,
                     .steps = no_steps,

@@ -17,14 +17,13 @@ namespace cluster::gateway {
 namespace {
 
 void write_agent_task(JsonWriter& out, const AgentView& view, const AgentTask& task) {
-  static const std::string any_role = "*";
   static const std::vector<TaskDetails::Step> no_steps;
   const bool is_killing = task.kill_requested && !is_terminal(task.status.state);
   write(out, TaskFacts{.key = task.key,
                        .name = task.name,
                        .agent = view.agent.record.id,
                        .resources = task.resources,
-                       .role = any_role,
+                       .role = task.role,
                        .state = is_killing ? TaskState::killing : task.status.state,
                        .status = task.status,
                        .steps = no_steps,
@@ -128,9 +127,7 @@ std::string agent_state_page(const AgentView& view) {
   out.field("pid", agent_pid(record));
   out.field("hostname", reachable_hostname(record));
   put(out, "resources", record.total);
-  put(out, "unreserved_resources", record.total);
-  out.key("reserved_resources");
-  out.raw("{}");
+  put_reservations(out, record);
   out.key("attributes");
   write_attributes(out, record.attributes);
   out.key("flags");

@@ -1,6 +1,8 @@
 #include "adapters/operator_api/master/call_rights.hpp"
 
+#include "adapters/mesos/ids.hpp"
 #include "base/task/spec_rules.hpp"
+#include "master/state/framework_teams.hpp"
 
 namespace cluster::gateway {
 
@@ -35,6 +37,17 @@ std::string refusal_of_change(const ClusterState& state, const registry::CallerR
     case Type::SHRINK_VOLUME: return {};
     default: return access.refusal(caller, right, {});
   }
+}
+
+mesos::master::Call with_callers_framework(const ClusterState& state,
+                                           const registry::CallerRights& rights,
+                                           mesos::master::Call call) {
+  if (!call.has_teardown()) return call;
+  mesos::FrameworkID& id = *call.mutable_teardown()->mutable_framework_id();
+  const auto own = registry::resolve_framework(
+      state, rights.caller(), {FrameworkId(mesos::to_cluster_id(id.value())), "*"});
+  if (own && state.find(own->id) != nullptr) id.set_value(mesos::to_mesos_id(own->id.value()));
+  return call;
 }
 
 }  // namespace cluster::gateway

@@ -15,4 +15,8 @@ std::string refusal_of_metrics(const ClusterState&, const registry::CallerRights
 std::string refusal_of_change(const ClusterState&, const registry::CallerRights&,
                               const mesos::master::Call&);
 
+// Returns the call with the id that its framework would get if the caller subscribed with that id.
+mesos::master::Call with_callers_framework(const ClusterState&, const registry::CallerRights&,
+                                           mesos::master::Call);
+
 }  // namespace cluster::gateway

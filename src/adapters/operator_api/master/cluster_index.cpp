@@ -129,8 +129,10 @@ void ClusterIndex::add_tasks() {
       const auto app = known.record->job && id == jobs_framework()
                            ? apps_.find(known.record->job->job)
                            : apps_.end();
+      const JobRecord* job =
+          known.record->job ? view_.state.jobs.get(known.record->job->job) : nullptr;
       const TaskEntry task{.record = known.record,
-                           .role = role,
+                           .role = &role_of_task(*known.record, job, *role),
                            .status = known.status,
                            .steps = &known.steps(),
                            .state = known.state(),

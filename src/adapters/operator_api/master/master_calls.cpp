@@ -194,10 +194,11 @@ void MasterEndpoints::run(const MasterCall& call, const Asked& asked, OnAnswer o
 
 void MasterEndpoints::change(const MasterCall& call, const Asked& asked,
                              const OnAnswer& on_answer) {
-  Changes changes = changes_of(call, parts_.registry.state());
+  const registry::CallerRights rights = rights_of(asked.caller);
+  Changes changes = changes_of(with_callers_framework(parts_.registry.state(), rights, call),
+                               parts_.registry.state());
   // A request checks and audits its own permission. But a call may need no request, and whether it
   // does can reveal hidden rows.
-  const registry::CallerRights rights = rights_of(asked.caller);
   if (changes.requests.empty() || !rights.allows(Right::view, {})) {
     if (auto why = refusal_of_change(parts_.registry.state(), rights, call); !why.empty())
       return on_answer(403, why, nullptr);

@@ -257,19 +257,21 @@ void MasterEvents::on_task(Position at, const TaskKey& key) {
   }
   MasterEvent added;
   added.set_type(MasterEvent::TASK_ADDED);
-  write(TaskFacts{.key = record->key,
-                  .name = record->name,
-                  .agent = record->agent,
-                  .resources = *record->resources,
-                  .role = framework->role,
-                  .state = record->status.state,
-                  .status = record->status,
-                  .steps = record->details->steps,
-                  .address = {},
-                  .info = std::move(submitted.task),
-                  .process = submitted.process,
-                  .is_app = app != nullptr},
-        *added.mutable_task_added()->mutable_task());
+  write(
+      TaskFacts{.key = record->key,
+                .name = record->name,
+                .agent = record->agent,
+                .resources = *record->resources,
+                .role = role_of_task(*record, record->job ? state.find(record->job->job) : nullptr,
+                                     framework->role),
+                .state = record->status.state,
+                .status = record->status,
+                .steps = record->details->steps,
+                .address = {},
+                .info = std::move(submitted.task),
+                .process = submitted.process,
+                .is_app = app != nullptr},
+      *added.mutable_task_added()->mutable_task());
   send(at, added, key);
 }
 

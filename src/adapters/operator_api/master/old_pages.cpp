@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/old_rows.hpp"
 #include "base/task/app_task_id.hpp"
@@ -49,7 +50,7 @@ void put_frameworks(JsonWriter& out, const ClusterIndex& cluster, const std::str
     for (const FrameworkEntry& framework : cluster.frameworks()) {
       const FrameworkRecord& record = framework.row->record;
       if ((record.state == FrameworkRecord::State::removed) != is_removed) continue;
-      if (only.empty() || mesos_id(record.id) == only) {
+      if (only.empty() || mesos::names_framework(only, record.id.value())) {
         write(out, cluster, framework, Detail::full);
       }
     }
@@ -169,8 +170,8 @@ std::string tasks_page(const ClusterIndex& cluster, const Parameters& parameters
   const std::string task_id = parameter(parameters, "task_id");
   std::vector<const TaskEntry*> found;
   for (const FrameworkEntry& framework : cluster.frameworks()) {
-    const bool is_named =
-        framework_id.empty() || mesos_id(framework.row->record.id) == framework_id;
+    const bool is_named = framework_id.empty() ||
+                          mesos::names_framework(framework_id, framework.row->record.id.value());
     for (const std::vector<TaskEntry>* tasks : {&framework.tasks, &framework.completed}) {
       for (const TaskEntry& task : *tasks) {
         // The tasks of apps are also found by the cluster's own ids.
