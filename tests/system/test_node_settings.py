@@ -202,7 +202,8 @@ class PlainHttp(team_cluster.TeamTest):
             scope = [f"--{name}={grant[name]}" for name in ("project", "role", "job") if grant.get(name)]
             self.admin("rights", "revoke", grant["principal"], *scope, "--dir", self.base / "node")
         self.assertEqual(self.admin.json("rights"), [])
-        self.assertIn(plain_status(5050), (401, 403))
+        for port in (5050, 5051):
+            self.assertIn(plain_status(port), (401, 403))
 
 
 if __name__ == "__main__":

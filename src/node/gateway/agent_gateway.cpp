@@ -129,7 +129,7 @@ class HttpAgentGateway final : public AgentGateway {
 
   Caller sender_of(const HttpRequest& request) const {
     Caller sender = caller_of(request);
-    if (options_.tls && !options_.needs_certificate && sender.name.empty())
+    if ((options_.tls || is_enrolled_) && !options_.needs_certificate && sender.name.empty())
       sender.name = anonymous_peer;
     return sender;
   }
