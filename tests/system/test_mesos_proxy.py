@@ -54,7 +54,8 @@ class Proxy(three_masters.ThreeMasters):
         finally:
             os.seteuid(0)
         self.assertIn(b"another user", self.assert_status(self.send(connection, "/v2/apps", app("/foreign")), 403).read())
-        for headers in ({"Origin": "http://127.0.0.1:8000"}, {"Sec-Fetch-Site": "same-site"}, {"Host": "rebound.example"}):
+        for headers in ({"Origin": "http://127.0.0.1:8000"}, {"Sec-Fetch-Site": "same-site"}, {"Host": "rebound.example"},
+                        {"Host": "neighbour:80"}):
             self.assert_status(self.plain(address, "/v2/apps", app("/foreign"), headers=headers), 403)
         self.assert_status(self.plain(address, "/v2/apps/foreign"), 404)
         self.assert_status(self.plain(address, "/cluster/v1/tokens"), 404)
@@ -69,6 +70,16 @@ class Proxy(three_masters.ThreeMasters):
         self.assertIn(address, self.admin.refused("apis", "env", "mesos", "--port", address.split(":")[1]))
         user("context", "remove", next(user.home.glob(".config/cluster/contexts/*/pki")).parent.name)
         until(lambda: not is_listening(address), 10, "the proxy has ended with its context")
+
+    def test_a_revoked_user_is_told_and_gets_a_new_proxy_after_a_login(self):
+        user = self.invite("rita", "viewer")
+        address = self.proxy(user)
+        self.admin("identities", "revoke", "rita")
+        until(lambda: self.plain(address, "/state").status == 403, 10, "the revocation applies")
+        self.assertIn(b"log in again", self.assert_status(self.plain(address, "/v2/apps", app("/late")), 403).read())
+        user("login", self.admin("join-tokens", "create", "user", "rita").stdout.strip())
+        self.assert_status(self.plain(self.proxy(user), "/state"), 200)
+        until(lambda: not is_listening(address), 10, "the proxy with the revoked certificate has ended")
 
     def test_a_framework_subscribes_again_after_its_leader_hangs(self):
         leader, _ = self.roles()

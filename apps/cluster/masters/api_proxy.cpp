@@ -67,6 +67,13 @@ std::vector<ProxyRecord> proxy_records() {
   return records;
 }
 
+// A context keeps its key through renewals, and gets another one at a login after a revocation.
+std::string context_key_of(const FoundCluster& cluster) {
+  if (cluster.context.empty()) return {};
+  const auto key = read_bytes(cluster.certificates + "/key.pem");
+  return key ? *key : std::string();
+}
+
 // Containers may share the home directory, so the key has the network namespace.
 Result<std::string> proxy_key_of(const CliClient& client) {
   const auto caller = client.who_am_i().get();
@@ -75,7 +82,7 @@ Result<std::string> proxy_key_of(const CliClient& client) {
   std::error_code ignored;
   const std::string text = fmt::format(
       "{}\n{}\n{}\n{}\n{}\n{}",
-      cluster.context.empty() ? to_string(cluster.masters.front()) : cluster.certificates,
+      cluster.context.empty() ? to_string(cluster.masters.front()) : context_key_of(cluster),
       caller->principal, cluster.token, cluster.token_file, cluster.project,
       std::filesystem::read_symlink("/proc/self/ns/net", ignored).string());
   return fmt::format("{:016x}", std::hash<std::string>()(text));
@@ -115,9 +122,8 @@ Result<Endpoint> spawn_proxy(const std::vector<std::string>& arguments, const st
     }
   }
   const auto output = read_bytes(log);
-  std::string why(output ? without_spaces(*output) : std::string_view());
-  if (why.starts_with("cluster: ")) why.erase(0, why.find(' ') + 1);
-  return Error{Errc::failed, "the proxy did not start: " + why};
+  return Error{Errc::failed, fmt::format("the proxy did not start:\n{}",
+                                         output ? without_spaces(*output) : std::string_view())};
 }
 
 int stop_proxies(const ProxyCommand& options) {
@@ -156,11 +162,14 @@ int run_proxy(const ProxyCommand& options) {
   if (!noted) return fail(noted.error());
   fmt::print("serving Mesos, Marathon and Chronos at http://127.0.0.1:{}\n", port);
   std::fflush(stdout);
-  // It must not keep the credentials of a context or local cluster that has been removed.
+  // It must not keep the credentials of a context or local cluster that is removed or replaced.
   const std::string& folder = (*client)->found().certificates;
   const bool has_folder = path_exists(folder);
+  const std::string identity = context_key_of((*client)->found());
   while (signals.wait(std::chrono::seconds(1)) == 0) {
-    if (!path_exists(record) || (has_folder && !path_exists(folder))) break;
+    if (!path_exists(record) || (has_folder && !path_exists(folder)) ||
+        identity != context_key_of((*client)->found()))
+      break;
   }
   return 0;
 }

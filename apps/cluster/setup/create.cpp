@@ -319,7 +319,7 @@ void add_setup_options(CliCommand command, SetupCommand& options, const std::str
   add_machine_directory(command, options.directory);
   command
       .option("--host", options.enrollment.hosts,
-              "A further name of this master for its HTTPS certificate; may be repeated")
+              "A further name of this machine for its HTTPS certificate; may be repeated")
       .one_at_a_time();
   command.flag("--foreground", options.foreground,
                "Run the node in this process instead of a systemd service");

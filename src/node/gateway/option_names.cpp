@@ -23,6 +23,7 @@ constexpr std::string_view command_options =
     "check-tcp class class-max cluster-ca cluster-cert cluster-certs cluster-id cluster-key "
     "confined-path container context count cpus credentials-secret csi-plugin days deadline "
     "default-resources deliver-to description detach diff digest-interval dir directory disallow "
+    "direct "
     "disconnect discover dns domain download download-cache drain drain-timeout dry-run "
     "election-timeout empty env env-file expect expect-revision fail-on-gap features file follow "
     "follow-links for force force-new-cluster foreground format from grace grep group guarantee "
@@ -45,7 +46,7 @@ constexpr std::string_view command_options =
     "registry registry-auth remove remove-orphans resources respect-firewall restarts revision "
     "rights role run-aurora sandbox-age sandboxes-max schedule secret-file secrets-key seeds "
     "service service-addresses set severity shared show-values since snapshot snapshot-entries "
-    "socket sort stage state stderr stdout step stopped supervisor tail take-over target tcp "
+    "socket sort stage state stderr stdout step stop stopped supervisor tail take-over target tcp "
     "time-max time-zone timeout timestamps to token trusted-proxy ttl tty until upload user uses "
     "value var var-file verbose version volume volumes voters vxlan-port wait weight who "
     "wireguard-port witness workload wrap-docker yes zk ";

@@ -80,7 +80,7 @@ void ClientConnection::on_cipher(ByteView cipher) {
     has_connected_ = has_connected_ || tls_->is_ready();
     if (received.plain_size > 0)
       observer_.on_data(ByteView(context_.plain_buffer.data(), received.plain_size));
-    if (received.failure) return fail(received.failure->context);
+    if (received.failure) return fail(received.failure->context, received.failure->code);
   }
   flush();
 }
@@ -118,9 +118,9 @@ ByteView ClientConnection::next_to_send() {
   return {};
 }
 
-void ClientConnection::fail(const std::string& why) {
+void ClientConnection::fail(const std::string& why, Errc code) {
   if (is_over_) return;
-  const Error error{Errc::unreachable, why};
+  const Error error{code, why};
   close();
   observer_.on_closed(error);
 }

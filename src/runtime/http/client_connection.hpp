@@ -50,7 +50,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void on_cipher(ByteView);
   void flush();
   ByteView next_to_send();
-  void fail(const std::string& why);
+  void fail(const std::string& why, Errc code = Errc::unreachable);
 
   ClientContext& context_;
   std::unique_ptr<net::Dialing> dialing_;

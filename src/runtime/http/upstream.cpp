@@ -94,7 +94,8 @@ class Upstream::Impl {
       const std::weak_ptr<Link> weak = link;  // It exists while its connection is open.
       link->connection->start(
           {.on_data = [this, weak](ByteView bytes) { on_data(weak.lock(), bytes); },
-           .on_closed = [this, weak](const Error& why) { drop(weak.lock(), why.context); }});
+           .on_closed = [this,
+                         weak](const Error& why) { drop(weak.lock(), why.context, why.code); }});
     }
     return id;
   }
@@ -161,7 +162,8 @@ class Upstream::Impl {
     if (link->decoder.is_complete()) drop(link, {});
   }
 
-  void drop(const std::shared_ptr<Link>& link, const std::string& why) {
+  void drop(const std::shared_ptr<Link>& link, const std::string& why,
+            Errc code = Errc::unreachable) {
     link->connection->close();
     links_.erase(link->request);
     std::erase(idle_, link);
@@ -170,7 +172,7 @@ class Upstream::Impl {
       return link->decoder.is_complete() ? link->stream->close() : link->stream->abort();
     if (!observer.on_response) return;
     observer.on_response(
-        Error{Errc::unreachable, to_string(server_) + ": " + why,
+        Error{code, to_string(server_) + ": " + why,
               link->connection->has_connected() ? Outcome::maybe : Outcome::not_applied});
   }
 

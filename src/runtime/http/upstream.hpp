@@ -21,6 +21,7 @@ class Upstream {
  public:
   struct Observer {
     // Gets a whole response. After an error, the outcome says whether the request may have arrived.
+    // `permission` means that one end has refused the certificate of the other.
     std::function<void(Result<HttpResponse>)> on_response;
     // Is called instead with the head of a stream. The result gets the same chunks.
     std::function<std::shared_ptr<HttpStream>(HttpResponse)> on_stream;

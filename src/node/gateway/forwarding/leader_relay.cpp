@@ -115,6 +115,12 @@ void LeaderRelay::on_response(const Shared& request, Result<HttpResponse> respon
     if (is_read && response->status == 503) return retry(request, response->body);
     return request->respond(*std::move(response));
   }
+  if (!response && response.error().code == Errc::permission && !parts_.may_redirect) {
+    wake_in({});  // The master may have been removed.
+    return request->respond(
+        refusal(403, "TLS with " + response.error().context +
+                         "; log in again, and repeat `cluster apis env mesos`"));
+  }
   if (!response && !is_read && response.error().outcome == Outcome::maybe) {
     return request->respond(
         refusal(502, "The request may or may not have taken effect at the leading master " +

@@ -13,7 +13,6 @@
 #include "base/files/client_socket.hpp"
 #include "client/start.hpp"
 #include "cluster/text.hpp"
-#include "node/gateway/authentication.hpp"
 #include "node/gateway/forwarding/leader_relay.hpp"
 #include "node/gateway/forwarding/master_origins.hpp"
 #include "node/gateway/on_server.hpp"
@@ -36,8 +35,9 @@ std::optional<HttpResponse> own_response_of_proxy(const HttpRequest& request,
                                                   const Endpoint& proxy) {
   // The user's browser runs the pages of others, even of other users of this machine.
   const std::string_view site = request.header("sec-fetch-site");
-  if ((!site.empty() && site != "none") || request.has_header("origin") ||
-      !problem_of_origin(request, {.is_local = true}).empty())
+  const std::string_view host = request.header("host").substr(0, request.header("host").find(':'));
+  const bool is_own_host = host.empty() || host == proxy.host || host == "localhost";
+  if ((!site.empty() && site != "none") || request.has_header("origin") || !is_own_host)
     return refusal(403, "This proxy serves no web pages, and only the address " + to_string(proxy));
   const std::string& path = request.path;
   if (path == "/" || path.starts_with("/ui") || path.starts_with("/cluster/"))
@@ -102,6 +102,7 @@ class MesosProxy::Impl {
     const auto caller = call_.ask<wire::AccessAnswer>(wire::CheckAccess()).get();
     if (!caller) return caller.error();
     if (!caller->is_enforced) return {};
+    if (!is_loopback(leader.endpoint)) return plain_text_refusal(leader);
     return Error{Errc::permission, leader.url() +
                                        " has no TLS, so it cannot see your certificate; use a "
                                        "token from `cluster tokens make` (--token)"};
@@ -117,8 +118,13 @@ class MesosProxy::Impl {
     if (!token) return token;
     token->erase(token->find_last_not_of(" \t\r\n") + 1);
     if (token->empty() || leader.is_https || is_loopback(leader.endpoint)) return token;
-    return Error{Errc::permission, "the token would go to " + leader.url() +
-                                       " in plain text; let the masters serve HTTPS"};
+    return plain_text_refusal(leader);
+  }
+
+  static Error plain_text_refusal(const gateway::HttpOrigin& leader) {
+    return {Errc::permission, "the proxy sends no credentials to " + leader.url() +
+                                  " in plain text; let the masters serve HTTPS, or use --direct "
+                                  "and give the client a token"};
   }
 
   // The remaining functions run on the server's thread.
