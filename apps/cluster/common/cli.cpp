@@ -132,6 +132,9 @@ CliOption CliOption::not_empty() const {
                         : std::string();
   }));
 }
+CliOption CliOption::check(const std::function<std::string(const std::string&)>& problem_of) const {
+  return CliOption(node_, option_->check(problem_of));
+}
 CliOption CliOption::assignment() const {
   const auto problem_of = [](const std::string& text) {
     const std::size_t equals = text.find('=');

@@ -34,6 +34,8 @@ class CliOption {
   CliOption excludes(CliOption other) const;
   CliOption not_empty() const;   // Refuses "", which an unset variable in a script would give.
   CliOption assignment() const;  // Refuses all but NAME=VALUE.
+  // Refuses a value for which the function returns a text.
+  CliOption check(const std::function<std::string(const std::string&)>& problem_of) const;
   CliOption one_of(const std::vector<std::string>& values) const;
   // Says how many values follow the name. Options with a list take all words up to the next option.
   CliOption count(int least, int most) const;

@@ -22,7 +22,14 @@ CliOption SettingOptions::add_option(CliCommand command, const NodeSetting& sett
   if (setting.type == Type::number) option.shows_type("NUMBER");
   if (setting.type == Type::size) option.shows_type("SIZE");
   if (setting.type == Type::duration) option.shows_type("DURATION");
-  return option;
+  if (setting.type == Type::text) return option;
+  return option.check([kind = kind_, key = setting.name](const std::string& value) -> std::string {
+    NodeSettings one(kind);
+    one.add(key, value);
+    const auto valid = one.validate();
+    // The parser writes "--NAME: " itself.
+    return valid ? "" : valid.error().context.substr(("--" + key + ": ").size());
+  });
 }
 
 NodeSettings SettingOptions::settings() const {
