@@ -228,6 +228,7 @@ TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
                                   "token for masters",
                                   "token for a user",
                                   "read migrating secrets",
+                                  "maintenance",  // Only Mesos' API makes it.
                                   "plan migration",
                                   "change migration"};
   for (const TableRow& row : request_table()) {
