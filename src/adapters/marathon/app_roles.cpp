@@ -40,7 +40,7 @@ void settle_roles(const App* current, const Json& definition, ConvertedService& 
   TaskSettings& settings = service.job.stages.front().settings;
   const RoleFields fields = role_fields_of(definition);
   if (current == nullptr || !keeps_ignored_roles(*current, fields)) {
-    if (fields.accepted.empty() && role_of(service.job) != "*")
+    if (fields.accepted.empty() && role_of(service.job.stages.front()) != "*")
       settings.reserved = ReservedResources::prefer;
     return;
   }

@@ -482,6 +482,18 @@ TEST_CASE("published apps are accepted with warnings, without their unknown fiel
   CHECK(world.requests().empty());
 }
 
+TEST_CASE("an app without a role has no setting that an earlier leader lacks",
+          "[gateway][marathon]") {
+  World world;
+  world.run([&](const Reading& reading) {
+    return plan_new_app(reading, Json::parse(R"({"id": "a", "cmd": "x"})"), world.options());
+  });
+
+  CHECK(world.read([](const Reading& now) {
+    return now.find("/a")->job->spec.stages.front().settings.reserved == ReservedResources::never;
+  }));
+}
+
 TEST_CASE("an app whose role had no effect gets it only when its roles change",
           "[gateway][marathon]") {
   World world;
@@ -496,7 +508,8 @@ TEST_CASE("an app whose role had no effect gets it only when its roles change",
   const auto role_after = [&](const char* update) {
     world.settle();
     REQUIRE(world.update("/a", update).status == 200);
-    return world.read([](const Reading& now) { return role_of(now.find("/a")->job->spec); });
+    return world.read(
+        [](const Reading& now) { return role_of(now.find("/a")->job->spec.stages.front()); });
   };
   CHECK(role_after(R"({"cmd": "y", "acceptedResourceRoles": ["*"]})") == "*");
   CHECK(role_after(R"({"acceptedResourceRoles": ["*", "eng"]})") == "eng");
