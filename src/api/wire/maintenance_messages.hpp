@@ -33,7 +33,8 @@ inline RequestDescriptor descriptor_of(const ChangeMaintenance&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_cluster(Right::agents, "change the maintenance of machines"),
-          .leader_format = registry::format_of_drain_deadlines};  // It cancels drains.
+          .leader_format = registry::format_of_drain_deadlines,  // It cancels drains.
+          .no_route = "Mesos' operator API sends it"};
 }
 
 using MaintenanceRequests = NamedTypes<Named<"changeMaintenance", ChangeMaintenance>>;

@@ -65,8 +65,8 @@ TEST_CASE("every kind of object can be listed, shown and removed", "[app][gramma
 TEST_CASE("every query and change has --json and the options that find a cluster",
           "[app][grammar]") {
   // These pass on the output of other programs, or are daemons.
-  const std::set<std::string> raw{"attach",  "cp",   "dns",  "elect", "exec",
-                                  "ingress", "lock", "logs", "run"};
+  const std::set<std::string> raw{"apis proxy", "attach",  "cp",   "dns",  "elect",
+                                  "exec",       "ingress", "lock", "logs", "run"};
   for (const auto& [path, command] : all_commands()) {
     if (command->option("--socket") == nullptr) continue;
     INFO(path);

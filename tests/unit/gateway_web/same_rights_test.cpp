@@ -260,7 +260,8 @@ TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
 TEST_CASE("a compressed body is only read if its sender is admitted", "[gateway][web][access]") {
   ServedMaster master;
   const WebRequest damaged{"POST", "/api/v1", "{}", "Content-Encoding: gzip\r\n"};
-  CHECK(master.over_http("front", damaged).status == 403);
+  CHECK(master.over_http("nobody", damaged).status == 401);
+  CHECK(master.over_http("stranger", damaged).status == 403);
   CHECK(master.over_http("viewer", damaged).status == 400);
 }
 

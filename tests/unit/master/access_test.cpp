@@ -211,7 +211,7 @@ TEST_CASE("the tasks of a project's framework use only that project's volumes",
   for (const char* name : {"data", "default~data", "shop~data"}) {
     tasks.push_back(task_spec("t" + std::to_string(tasks.size())));
     tasks.back().settings.volumes = {
-        {.kind = VolumeKind::persistent, .source = name, .target = "data"}};
+        {.kind = VolumeKind::persistent, .source = name, .target = "/data"}};
   }
 
   world.accept(session, world.offers(session).at(0).id, tasks);
