@@ -67,8 +67,9 @@ int cmd_set_project(const Client& client, const ProjectCommandOptions& options) 
 
 // Reservations belong to the role, which other projects may share.
 void report_kept_reservations(const Client& client, const std::string& role) {
+  if (role == "*") return;
   const auto agents = client.agents().get();
-  if (!agents || role == "*") return;
+  if (!agents) return;
   for (const AgentInfo& agent : *agents) {
     for (const Reservation& one : agent.reservations) {
       if (one.holders.back().is_static || !rules::is_role_within(one.holders.back().role, role))

@@ -11,7 +11,7 @@ namespace cluster::app {
 
 struct SettingsChange {
   NodeSettings stored;
-  NodeSettings running;  // Those of the running node; if they are unknown, the stored ones.
+  NodeSettings running;  // The stored settings stand in if the node's are unknown.
   NodeSettings wanted;
   ConfiguredNode configured{};  // Made from `wanted`.
 };

@@ -89,7 +89,7 @@ std::string rules_of_alias(const HostAlias& alias, const std::string& own) {
 }
 
 // Linux prefers the parity of the range's first port for connect(), and the other one for bind().
-// Of that other parity only the task's ports stay free, so listeners get those, and connections
+// Only the task's ports stay free in that other parity, so listeners get those, and connections
 // still have thousands. The lower half is reserved, because bind() with SO_REUSEADDR exhausts it
 // first.
 bool steer_random_ports(const std::vector<std::uint32_t>& ports) {
