@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -34,6 +35,9 @@ namespace cluster {
 struct Entry {
   Position position;
   Bytes data;
+  // The leader's clock, the same at all members and never decreasing. Only proposals that reach
+  // `ReplicatedState::apply` have it: see `LogOptions::entry_times`.
+  WallTime time{};
 
   friend bool operator==(const Entry&, const Entry&) = default;
 };
@@ -125,6 +129,20 @@ struct LogOptions {
   // outlive the log.
   ReplicatedState* state = nullptr;
   std::shared_ptr<Executor> apply_on{};  // Calls `state`; if empty, the runtime's workers do.
+
+  // A replica whose state has work and finishes none for this long is not ready, and hands over.
+  Duration state_stall_timeout = std::chrono::seconds(5);
+  // Snapshots, copies, backups and kept entries leave this much of a disk free. If unset, it
+  // is 5 % of the disk, but at most 1 GiB.
+  std::optional<std::uint64_t> free_bytes_min{};
+
+  // The ready voter with the highest priority leads; 0: this member never leads.
+  std::uint32_t priority = 1;
+  std::string label{};  // Appears in `members()` everywhere, for example the program's version.
+  // The present addresses of members that have moved. They need no quorum.
+  std::vector<Peer> addresses{};
+
+  bool entry_times = false;  // Gives proposals an `Entry::time`. All members must enable it.
 };
 
 // Names the leader. A term has one leader, and terms only grow. `is_self` becomes true once this
@@ -159,6 +177,15 @@ class Log {
   // another member or cluster, or `address_in_use` when it cannot listen.
   static Result<Log> open(Runtime&, LogOptions);
 
+  // Creates a new log, together with the other `members`. Later starts call `open` without
+  // `members`, so that a lost disk is an error and never a second log.
+  static Result<Log> found(Runtime&, LogOptions);
+  // Creates a log from a backup, in an empty directory and with this replica as its only member.
+  static Result<Log> restore(Runtime&, const std::string& path, LogOptions);
+  // Opens a log that has lost its quorum for good, with this replica as its only member. Entries
+  // that this replica lacks are lost.
+  static Result<Log> recover(Runtime&, LogOptions);
+
   Log(Log&&) noexcept;
   ~Log();
 
@@ -187,6 +214,11 @@ class Log {
   // After an error with `Outcome::maybe` the command is applied once or never. Concurrent proposals
   // are not ordered. See docs/concepts/state-machines.md for the limits.
   Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
+  // Proposes under the caller's own key. A repetition with that key, from any process and also
+  // after a crash, is not applied again and yields the first result.
+  Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
+  // Yields what `ReplicatedState::answer_query` returns after a `read_barrier`.
+  Op<Bytes> query(Bytes request, const CallOptions& options = default_call);
 
   // Reads entries in [from, to), up to `bytes_max` but at least one entry if there is one. Other
   // members may have newer entries: call `catch_up` first if that matters. Fails with `truncated`
@@ -229,7 +261,10 @@ class Log {
   // Yields the position that the backup reaches. The file must not exist, and appears only when it
   // is complete. By default, only the wait for the leader has a timeout.
   Op<Position> backup(std::string path, const CallOptions& options = default_call);
+  // Like `backup`, but needs no quorum: it has what this replica knows to be chosen.
+  Op<Position> backup_local(std::string path, const CallOptions& options = default_call);
 
+  void set_priority(std::uint32_t);  // Replaces `LogOptions::priority` until the log is closed.
   Members members() const;
   // Changes the members with one entry, from any member, and yields the new members. Fails with
   // `invalid_argument` if the resulting members could not decide anything (they would lose the

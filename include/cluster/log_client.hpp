@@ -44,6 +44,9 @@ class LogClient {
 
   // Proposes like `Log::propose`, and also retries when the connected member is lost.
   Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
+  Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
+  // Asks the state of the connected member like `Log::query`, and another member if that fails.
+  Op<Bytes> query(Bytes request, const CallOptions& options = default_call);
 
   // Reads like `Log::read` from the connected member, at most 16 MiB at once. Other members may
   // have newer entries: call `catch_up` first if that matters.

@@ -40,6 +40,12 @@ struct LogHostOptions {
   // Spreads the leaders of the logs evenly over their hosts. A leader stays if it has a `Writer` or
   // was named by `transfer_leadership`. A log without `LogOptions::state` moves only while idle.
   bool balance_leaders = true;
+
+  // One budget for the copies of all logs' states, in each direction; 0: no limit.
+  std::size_t transfers_max = 2;
+  std::size_t transfer_bytes_per_second = 64 << 20;
+
+  std::vector<Peer> addresses{};  // As `LogOptions::addresses`, for all logs.
 };
 
 // Threads: every method may be called from any thread but the runtime's own.
@@ -60,6 +66,7 @@ class LogHost {
   // the host; if given, they must agree with it. Fails with `invalid_argument` for an id that is
   // already open.
   Result<Log> open_log(LogId, LogOptions);
+  Result<Log> found_log(LogId, LogOptions);  // Like `Log::found`.
 
   // Deletes this host's replica, which must be closed, and frees its space. The files of a
   // `DurableState` are the caller's to delete. Succeeds if there is no such replica.

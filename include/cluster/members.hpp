@@ -42,7 +42,11 @@ struct MemberInfo {
   bool is_heard = false;  // It responded within the last election timeout.
   Position chosen_end;    // It has all entries before this position; 0: unknown.
 
-  CLUSTER_FIELDS(id, endpoint, role, has_joined, is_heard, chosen_end)
+  // The member announces these: see `LogOptions`. The label is empty until it has been heard.
+  std::string label{};
+  std::uint32_t priority = 1;
+
+  CLUSTER_FIELDS(id, endpoint, role, has_joined, is_heard, chosen_end, label, priority)
   friend bool operator==(const MemberInfo&, const MemberInfo&) = default;
 };
 

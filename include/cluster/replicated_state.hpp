@@ -9,6 +9,10 @@
 // this replica: its barriers fail, `Log::health` says why, and another member takes the leadership.
 #pragma once
 
+#include <cstdint>
+#include <string>
+#include <vector>
+
 #include "cluster/result.hpp"
 #include "cluster/state_machine.hpp"
 #include "cluster/types.hpp"
@@ -30,6 +34,11 @@ class ReplicatedState {
 
   // Replaces the state with the snapshot's. The replica is not ready meanwhile.
   virtual Result<void> restore(SnapshotReader&) = 0;
+
+  // Answers `Log::query` without changing the state. An error goes to the caller and stops nothing.
+  virtual Result<Bytes> answer_query(ByteView /*request*/) {
+    return Error{Errc::unsupported, "this log's state does not implement answer_query"};
+  }
 };
 
 // How far a `DurableState` has come. The host stores both fields with its data.
@@ -38,6 +47,38 @@ struct StateCheckpoint {
   Bytes log_state{};       // Opaque: the log's identity, members and sessions at that position.
 
   friend bool operator==(const StateCheckpoint&, const StateCheckpoint&) = default;
+};
+
+// A state that consists of files which never change once they are written, such as a checkpoint of
+// RocksDB. Members then fetch only the files that they lack, and resume after a restart.
+class StateFiles {
+ public:
+  virtual ~StateFiles() = default;
+
+  // Names a directory on the state's file system that the log may create, fill and empty.
+  virtual std::string transfer_directory() = 0;
+  // Creates `directory` with the files of the state after the last `commit`, mostly as hard links.
+  virtual Result<void> link_files(const std::string& directory) = 0;
+  // Replaces the state with these files, atomically and durably. It may rename `directory`.
+  virtual Result<void> adopt_files(const std::string& directory) = 0;
+};
+
+struct SessionRecord {
+  Bytes key{};
+  Bytes value{};
+
+  friend bool operator==(const SessionRecord&, const SessionRecord&) = default;
+};
+
+// A table of the state in which the log keeps sessions, keys and their results, so that a commit
+// stores only those that changed. Snapshots include it.
+class SessionStore {
+ public:
+  virtual ~SessionStore() = default;
+
+  // Belongs to the transaction that the next `commit` ends. An empty value deletes the record.
+  virtual Result<void> put_session(ByteView key, ByteView value) = 0;
+  virtual Result<std::vector<SessionRecord>> load_sessions() = 0;  // Returns all, in any order.
 };
 
 // State on disk. Each start resumes at its checkpoint, and the log is truncated behind it. A
@@ -57,6 +98,19 @@ class DurableState : public ReplicatedState {
 
   // Makes all committed transactions durable. The log then drops the entries that they cover.
   virtual Result<void> sync() = 0;
+
+  // The rest is optional, and matters for a large state.
+
+  // Estimates the size of a copy; 0: unknown. It decides how many entries an absent member is
+  // worth.
+  virtual std::uint64_t estimate_state_bytes() { return 0; }
+  // Makes the state new and empty, atomically and durably. It is called only for an outdated state
+  // that leaves no room for its replacement.
+  virtual Result<void> discard_outdated_state() {
+    return Error{Errc::unsupported, "this log's state does not implement discard_outdated_state"};
+  }
+  virtual StateFiles* as_state_files() { return nullptr; }
+  virtual SessionStore* as_session_store() { return nullptr; }
 };
 
 }  // namespace cluster

@@ -23,6 +23,7 @@
 
 namespace cluster {
 
+class Connections;  // See cluster/connections.hpp.
 class RuntimeHost;  // Internal: the interface on which the library's parts are built.
 
 // An event loop that knows when it has stopped, so that a runtime can end without waiting for it.
@@ -50,6 +51,8 @@ struct RuntimeOptions {
   // Limits the threads that call `LogOptions::state`, and separately those for long work. They
   // start on demand and end when idle; 0 counts as 1.
   std::size_t workers_max = 16;
+  // If set, the host accepts and dials this runtime's connections, and the runtime opens no port.
+  std::shared_ptr<Connections> connections{};
 };
 
 class Runtime {

@@ -358,6 +358,8 @@ class DirectoryFiles final : public SnapshotFiles {
     return read_payload(file, path, *contents, offset, bytes_max);
   }
 
+  DiskSpace space() const override { return disk_space(directory_); }
+
   void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) override {
     // If several snapshots reach equally far, the one that was made last is the one that is
     // offered. So sort by time too.

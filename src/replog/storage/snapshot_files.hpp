@@ -15,6 +15,7 @@
 
 #include "cluster/state_machine.hpp"
 #include "replog/protocol/messages.hpp"
+#include "replog/storage/disk_space.hpp"
 
 namespace cluster::replog {
 
@@ -43,6 +44,7 @@ class SnapshotFiles {
                              std::size_t bytes_max) const = 0;
   // Removes all snapshots except the newest `count` and those whose ids are in `wanted`.
   virtual void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) = 0;
+  virtual DiskSpace space() const { return {}; }  // May be called on any thread, at any time.
 };
 
 // Stores snapshots as files in `directory`, which is created if it is missing. `reserved_bytes` are
