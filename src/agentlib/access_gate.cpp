@@ -100,13 +100,14 @@ void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnVerdict on_
   if (const auto known = known_.find(key); known != known_.end() && known->second.until > now) {
     return on_verdict(known->second.refusal);
   }
-  if (!master_.ask(question)) return on_verdict(decide_alone(must_verify));
+  if (!master_.ask(question) && !waits_for_next_leader(must_verify))
+    return on_verdict(decide_alone(must_verify));
   if (!must_verify && is_open_to_all()) {
     ++last_id_;
     remember(key, "");
     return on_verdict("");
   }
-  open_[++last_id_] = {.key = key,
+  open_[++last_id_] = {.question = std::move(question),
                        .until = now + answer_time_max,
                        .on_verdict = std::move(on_verdict),
                        .must_verify = must_verify};
@@ -147,12 +148,22 @@ void AccessGate::report(wire::AccessQuery query) {
 // A question without an id only asks whether there are permissions.
 void AccessGate::on_registration(bool is_registered) {
   is_told_ = false;
+  if (std::exchange(is_registered_, is_registered)) failover_until_ = host_.now() + answer_time_max;
   if (is_registered) {
+    failover_until_ = Time::min();
     master_.ask({});
+    for (const auto& [id, open] : open_) master_.ask(open.question);
     for (auto& [id, query] : std::exchange(unconfirmed_reports_, {})) report(std::move(query));
-  } else {
+  } else if (!std::ranges::all_of(open_, [this](const auto& open) {
+               return waits_for_next_leader(open.second.must_verify);
+             })) {
     give_up(time_never);
   }
+}
+
+bool AccessGate::waits_for_next_leader(bool must_verify) const {
+  return host_.now() < failover_until_ && open_.size() < known_max &&
+         !decide_alone(must_verify).empty();
 }
 
 void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
@@ -169,7 +180,7 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
       open.mapped().must_verify && !verdict.is_enforced && !verdict.is_verified;
   const std::string refusal =
       is_unverified ? "the leading master cannot verify this token; upgrade it" : verdict.refusal;
-  remember(open.mapped().key, refusal);
+  remember(key_of(open.mapped().question), refusal);
   set_alarm();
   open.mapped().on_verdict(refusal);
 }

@@ -59,7 +59,7 @@ class AccessGate {
 
  private:
   struct Open {
-    std::string key;
+    wire::AccessQuery question;
     Time until{};
     OnVerdict on_verdict;
     bool must_verify = false;  // The token counts even while there are no permissions.
@@ -72,6 +72,7 @@ class AccessGate {
   void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnVerdict);
   void ask(wire::AccessQuery, bool must_verify, OnVerdict);
   bool is_open_to_all() const { return is_told_ && is_enforced_ == false; }
+  bool waits_for_next_leader(bool must_verify) const;
   std::string decide_alone(bool must_verify) const;
   void remember(const std::string& key, const std::string& refusal);
   void give_up(Time asked_until);
@@ -82,6 +83,8 @@ class AccessGate {
   const std::string directory_;
   std::optional<bool> is_enforced_;  // As the master said last.
   bool is_told_ = false;  // `is_enforced_` is from the present master, which tells changes.
+  bool is_registered_ = false;
+  Time failover_until_ = Time::min();  // Until then, questions wait for the next leader.
   std::vector<NodeId> removed_members_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Open> open_;  // Questions without an answer.

@@ -158,6 +158,30 @@ TEST_CASE("without a master an agent serves only if there were no permissions",
   });
 }
 
+TEST_CASE("during a failover, questions wait for the next leader", "[agentlib][access]") {
+  GateWorld::run([](GateWorld& world) {
+    world.gate.on_registration(true);
+    world.answer(true);
+    const auto before = world.check(bob);
+    world.has_master = false;
+    world.gate.on_registration(false);
+    const auto meanwhile = world.check(bob, Right::exec);
+    CHECK(*before == not_decided);
+    CHECK(*meanwhile == not_decided);
+
+    world.has_master = true;
+    world.questions.clear();
+    world.gate.on_registration(true);
+    REQUIRE(world.questions.size() == 3);
+    world.answer(true, "bob may not");
+    world.questions.pop_back();
+    world.answer(true);
+
+    CHECK(before->empty());
+    CHECK(*meanwhile == "bob may not");
+  });
+}
+
 TEST_CASE("without grants, tasks and clients without a certificate still need the leader's verdict",
           "[agentlib][access]") {
   const Caller caller = GENERATE(Caller{.name = anonymous_peer},
