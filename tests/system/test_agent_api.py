@@ -250,6 +250,17 @@ class AgentApi(team_cluster.TeamTest):
         self.doCleanups()
         until(lambda: speak(a["token"], a) == 401, 30, "the token has ended with its executor")
 
+    def test_an_agent_warns_of_a_host_name_that_no_name_server_confirms(self):
+        log = self.base / "lonely.log"
+        with log.open("w") as output:
+            agent = subprocess.Popen(["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", PROGRAM, "agent",
+                                      "--insecure", "--no-cgroups", "--masters", "127.0.0.1:5000", "--dir", self.base / "lonely",
+                                      "--hostname", "lonely.example"], stdout=output, stderr=output, env={"PATH": self.admin.environment["PATH"]})
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.kill)
+        until(lambda: "--attribute hostname=" in log.read_text() or agent.poll() is not None, 30, "the agent has started")
+        self.assertIn("no name server has confirmed the host name lonely.example", log.read_text())
+
 
 if __name__ == "__main__":
     team_cluster.main()

@@ -20,7 +20,7 @@ std::string machine_name() {
   return ::uname(&system) == 0 && system.nodename[0] != '\0' ? system.nodename : "localhost";
 }
 
-bool is_unknown(const std::string& name) {
+std::optional<bool> look_up_host(const std::string& name) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -28,7 +28,9 @@ bool is_unknown(const std::string& name) {
   if (failure == 0) ::freeaddrinfo(found);
   // Without a name server, short names are mostly those that people have invented.
   const bool is_short = name.find('.') == std::string::npos;
-  return failure == EAI_NONAME || failure == EAI_NODATA || (failure == EAI_AGAIN && is_short);
+  if (failure == EAI_NONAME || failure == EAI_NODATA || (failure == EAI_AGAIN && is_short))
+    return false;
+  return failure == 0 ? std::optional(true) : std::nullopt;
 }
 
 std::string default_interface() {
@@ -68,18 +70,19 @@ std::string own_address() {
 }
 
 std::string own_host_name() {
-  static const std::string name = resolves(machine_name()) ? machine_name() : "localhost";
+  static const std::string name =
+      resolves(machine_name()).value_or(true) ? machine_name() : "localhost";
   return name;
 }
 
-bool resolves(const std::string& name) {
-  std::promise<bool> answer;
-  std::future<bool> known = answer.get_future();
+std::optional<bool> resolves(const std::string& name) {
+  std::promise<std::optional<bool>> answer;
+  auto known = answer.get_future();
   std::thread([answer = std::move(answer), asked = name.empty() ? machine_name() : name]() mutable {
-    answer.set_value(!is_unknown(asked));
+    answer.set_value(look_up_host(asked));
   }).detach();
   const bool is_answered = known.wait_for(std::chrono::seconds(1)) == std::future_status::ready;
-  return !is_answered || known.get();
+  return is_answered ? known.get() : std::nullopt;
 }
 
 }  // namespace cluster::app

@@ -1,6 +1,7 @@
 // The names by which others reach this machine.
 #pragma once
 
+#include <optional>
 #include <string>
 
 namespace cluster::app {
@@ -12,7 +13,7 @@ std::string own_host_name();
 std::string own_address();
 
 // False if the name is surely unknown. An empty one stands for the machine's. Takes a second at
-// most, because a name server may not answer; then the name counts as known.
-bool resolves(const std::string& name);
+// most, because a name server may not answer; then it returns nothing.
+std::optional<bool> resolves(const std::string& name);
 
 }  // namespace cluster::app

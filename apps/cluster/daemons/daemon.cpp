@@ -48,8 +48,14 @@ void complete_agent(AgentOptions& agent) {
   std::error_code ignored;
   agent.confinement.program = std::filesystem::read_symlink("/proc/self/exe", ignored);
   // Frameworks of Mesos connect to the host name that they are told.
-  const bool is_named = agent.attributes.contains("hostname") || resolves(agent.hostname);
-  if (!is_named) agent.attributes["hostname"] = own_host_name();
+  if (agent.attributes.contains("hostname")) return;
+  const std::optional<bool> is_known = resolves(agent.hostname);
+  if (is_known == false) agent.attributes["hostname"] = own_host_name();
+  if (is_known.has_value() || agent.hostname.empty()) return;
+  complain(fmt::format(
+      "no name server has confirmed the host name {}, to which frameworks will connect; if it does "
+      "not exist, give the right one with `--attribute hostname=NAME`",
+      agent.hostname));
 }
 
 Result<NodeOptions> daemon_node_options(const ConfiguredNode& configured,
