@@ -85,6 +85,8 @@ struct LogEnvelope {
   # Only for such logs: the position and the incarnations of the sender's configuration.
   membersSince @33 :UInt64;
   incarnations @34 :List(UInt64);
+  # The sender's protocol version; 0: release 1.0.
+  version @35 :UInt16;
 }
 
 struct PreVote {

@@ -27,6 +27,7 @@ class EnvelopeReader {
     if (!envelope.from || envelope.from.value() > member_id_max) {
       fail("a member's id is out of range");
     }
+    envelope.version = from.getVersion();
     envelope.members_since = Position(from.getMembersSince());
     envelope.incarnations.reserve(from.getIncarnations().size());
     for (std::uint64_t one : from.getIncarnations()) envelope.incarnations.push_back(one);
@@ -329,7 +330,8 @@ class EnvelopeReader {
 Sender sender_of(const Envelope& envelope, std::uint64_t receiver_incarnation) {
   Sender sender{.id = envelope.from,
                 .incarnation = envelope.incarnation,
-                .members_since = envelope.members_since};
+                .members_since = envelope.members_since,
+                .version = envelope.version};
   if (!envelope.incarnations.empty()) sender.recognition = Sender::Recognition::no;
   for (std::uint64_t incarnation : envelope.incarnations) {
     if (incarnation == receiver_incarnation) sender.recognition = Sender::Recognition::yes;

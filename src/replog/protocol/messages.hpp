@@ -282,6 +282,9 @@ using Message =
 
 std::string_view name_of(const Message&);
 
+// Every envelope states it. Release 1.0 has version 0.
+inline constexpr std::uint16_t log_protocol_version = 1;
+
 // The sender of a message. A member is identified by its id and incarnation.
 struct Sender {
   NodeId id;
@@ -290,6 +293,7 @@ struct Sender {
   enum class Recognition : std::uint8_t { unstated, no, yes };
   Recognition recognition = Recognition::unstated;
   Position members_since{};  // Position of that configuration.
+  std::uint16_t version = log_protocol_version;
   friend auto operator<=>(const Sender&, const Sender&) = default;
 };
 
@@ -304,6 +308,7 @@ struct Envelope {
   // Only with `log`: the position and the incarnations of the sender's configuration.
   Position members_since{};
   std::vector<std::uint64_t> incarnations{};
+  std::uint16_t version = log_protocol_version;
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
 

@@ -72,6 +72,7 @@ void Core::on(Time now, Sender from, const Message& message, Effects& effects) {
   } else if (std::holds_alternative<Introduce>(message)) {
     on_introduce(from, effects);
   } else if (is_heeded(from, message, effects)) {
+    senders_[from.id] = from;
     std::visit(
         [&](const auto& m) {
           if constexpr (requires { on(now, from.id, m, effects); }) on(now, from.id, m, effects);

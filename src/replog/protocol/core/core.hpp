@@ -159,6 +159,8 @@ class Core {
   const Acceptor& acceptor() const { return acceptor_; }
   const Configuration& configuration() const { return configuration_; }
   Members members(Time now) const;
+  // Returns the `log_protocol_version` that a member last stated; none if it is not known.
+  std::optional<std::uint32_t> version_of(NodeId) const;
   // True if this member was removed by the configuration of `configuration().since()`.
   bool is_removed() const;
   Error removal() const;
@@ -431,6 +433,7 @@ class Core {
   bool has_formed_ = false;     // This run has stored the founders' configuration.
 
   Quiescence quiescence_;
+  std::map<NodeId, Sender> senders_;
 
   bool is_state_behind_ = false;
   Time yield_at_ = time_never;  // Set if this member stood for election although it was behind.
