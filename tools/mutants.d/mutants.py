@@ -17,6 +17,7 @@ from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
+from port_mutants import MUTANTS as PORT_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from reclaim_mutants import MUTANTS as RECLAIM_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
@@ -463,6 +464,7 @@ MUTANTS += MIGRATION_MUTANTS
 MUTANTS += BACKUP_MUTANTS
 MUTANTS += RECLAIM_MUTANTS
 MUTANTS += LOGIN_MUTANTS
+MUTANTS += PORT_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS

@@ -1,6 +1,7 @@
 #include "runtime/net/socket.hpp"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -174,6 +175,27 @@ std::pair<Descriptor, int> accept_connection(int listener) {
   if (socket.get() < 0) return {Descriptor(), errno};
   set_session_options(socket.get());
   return {std::move(socket), 0};
+}
+
+Result<Descriptor> adopt_connection(int fd) {
+  const auto refusal = [fd](const char* problem) {
+    return Error{Errc::invalid_argument, "descriptor " + std::to_string(fd) + " " + problem +
+                                             "; hand over a connected stream socket"};
+  };
+  Descriptor socket([fd] { return ::fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 ? fd : -1; });
+  if (socket.get() < 0) return refusal("is not open");
+  int type = 0;
+  socklen_t size = sizeof type;
+  if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) != 0 || type != SOCK_STREAM)
+    return refusal("is no stream socket");
+  const linger never{};  // Otherwise closing could block the node thread.
+  setsockopt(fd, SOL_SOCKET, SO_LINGER, &never, sizeof never);
+  SocketAddress peer{.size = sizeof(sockaddr_storage)};
+  if (getpeername(fd, peer.data(), &peer.size) != 0)
+    return refusal("is not connected, or its peer has reset it");
+  set_option(fd, SOL_SOCKET, SO_RCVLOWAT);
+  set_session_options(fd);
+  return socket;
 }
 
 Endpoint local_endpoint(int fd) {

@@ -43,6 +43,10 @@ Result<void> connect_outcome(int fd);
 // errno (EAGAIN: nobody waits).
 std::pair<Descriptor, int> accept_connection(int listener);
 
+// Takes ownership of a descriptor that others have opened, and sets it up like our own. Closes it
+// and fails with `invalid_argument` unless it is a connected stream socket.
+Result<Descriptor> adopt_connection(int fd);
+
 Endpoint local_endpoint(int fd);
 Endpoint peer_endpoint(int fd);
 

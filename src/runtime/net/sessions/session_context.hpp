@@ -17,6 +17,7 @@
 #include "cluster/metrics.hpp"
 #include "cluster/tls.hpp"
 #include "runtime/framing/frame.hpp"
+#include "runtime/host.hpp"
 #include "runtime/net/asio.hpp"
 #include "runtime/net/name_lookups.hpp"
 #include "runtime/net/sessions/dialing.hpp"
@@ -26,6 +27,7 @@
 
 namespace cluster::net {
 
+class HostPort;
 class TcpSession;
 
 struct TcpOptions {
@@ -122,6 +124,8 @@ class SessionContext {
   const FindHandler find_handler;
   // Called when the session ends or is closed: its id is invalid from then on.
   const Forget forget;
+  HostPort* host_port = nullptr;  // Null: the transport opens its own sockets.
+  runtime::Lifeline lifeline;
   TcpCounters counters;
   NameLookups lookups;
   AddressBook addresses;

@@ -10,6 +10,7 @@
 
 #include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
+#include "runtime/net/sessions/host_port.hpp"
 #include "runtime/net/unix_socket.hpp"
 
 namespace cluster::net {
@@ -63,20 +64,29 @@ std::shared_ptr<TcpSession> TcpSession::dial(SessionContext& context, runtime::S
 std::shared_ptr<TcpSession> TcpSession::accept(SessionContext& context, runtime::SessionId id,
                                                runtime::ListenerId listener, Descriptor socket) {
   std::shared_ptr<TcpSession> session(new TcpSession(context, id, peer_endpoint(socket.get())));
-  session->listener_ = listener;
-  context.counters.accepted.add();
-  if (auto secured = session->begin_tls(); !secured) {
-    context.warn("session refused", session->peer_, secured.error().context);
-    return nullptr;
+  return session->begin_accepted(listener, std::move(socket)) ? session : nullptr;
+}
+
+bool TcpSession::begin_accepted(runtime::ListenerId listener, Descriptor socket) {
+  listener_ = listener;
+  context_.counters.accepted.add();
+  if (auto secured = begin_tls(); !secured) {
+    context_.warn("session refused", peer_, secured.error().context);
+    return false;
   }
-  if (!session->socket_.watch(std::move(socket))) return nullptr;
-  session->state_ = State::greeting;
-  session->is_connected_ = true;
-  context.counters.sessions.add();
-  context.counters.accepted_sessions.add();
-  session->set_timer(context.options.preamble_timeout);
-  session->wait_readable();
-  return session;
+  if (!socket_.watch(std::move(socket))) return false;
+  state_ = State::greeting;
+  is_connected_ = true;
+  context_.counters.sessions.add();
+  context_.counters.accepted_sessions.add();
+  set_timer(context_.options.preamble_timeout);
+  wait_readable();
+  return true;
+}
+
+std::string TcpSession::local_host() const {
+  const Endpoint own = local_endpoint(socket_.get());
+  return unix_path(own) ? "" : own.host;
 }
 
 bool TcpSession::is_local() const { return unix_path(peer_).has_value(); }
@@ -147,6 +157,7 @@ void TcpSession::connect() {
   if (state_ != State::connecting) return;
   if (is_local()) return connect_local();
   if (auto security = context_.security(); !security) return fail(std::move(security).error());
+  if (context_.host_port != nullptr) return connect_by_host();
   dialing_ = std::make_unique<Dialing>(context_.io, context_.lookups, context_.addresses, peer_,
                                        context_.options.attempt_delay);
   dialing_->start([this](Result<WatchedSocket> socket) { on_socket(std::move(socket)); });
@@ -178,7 +189,7 @@ void TcpSession::on_connected() {
   is_connected_ = true;
   context_.counters.sessions.add();
   if (auto secured = begin_tls(); !secured) return fail(std::move(secured).error());
-  if (!is_local()) peer_ = peer_endpoint(socket_.get());
+  if (!is_local()) peer_ = hosted_ ? hosted_->address : peer_endpoint(socket_.get());
   wait_readable();
   if (handler_ != nullptr) {
     state_ = State::greeting;
@@ -194,12 +205,14 @@ void TcpSession::note_address(bool has_worked) {
 }
 
 void TcpSession::wait_readable() {
-  socket_.wait_readable([self = shared_from_this()](const asio::error_code&) {
+  auto read = [self = shared_from_this()](const asio::error_code&) {
     if (self->state_ != State::greeting || !self->tls_) return self->on_readable();
     const auto step = [self] { self->on_readable(); };
     if (self->is_dialed() || self->is_opened_) return self->context_.continue_handshake_later(step);
     self->context_.shake_hands_later(step);
-  });
+  };
+  if (!has_received()) return socket_.wait_readable(std::move(read));
+  asio::post(context_.io, [read] { read({}); });
 }
 
 // Reads once, into the buffer that all sessions share. So no session can starve the others, and an
@@ -207,7 +220,8 @@ void TcpSession::wait_readable() {
 void TcpSession::on_readable() {
   if (state_ == State::failing || state_ == State::over) return;
   auto& buffer = context_.read_buffer;
-  ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
+  ssize_t size = has_received() ? take_received(buffer)
+                                : ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
   if (size > 0) {
     context_.counters.bytes_received.add(static_cast<std::uint64_t>(size));
     ByteView bytes(buffer.data(), static_cast<std::size_t>(size));
@@ -242,6 +256,7 @@ void TcpSession::on_preamble(const wire::Preamble& preamble) {
   if (preamble.side != expected_side) {
     return drop_garbage({Errc::protocol, "the peer's preamble is of the wrong side"});
   }
+  if (hosted_ && !admit_hosted(is_dialed() ? lane_ : runtime::Lane{preamble.lane})) return;
   timer_.cancel();
   ++timer_round_;
   if (is_dialed()) {
@@ -424,6 +439,7 @@ void TcpSession::finish() {
   ++timer_round_;
   timer_.cancel();
   socket_.close();
+  if (hosted_) hosted_->dial.reset();
   dialing_.reset();
   queue_.clear();
   if (!is_connected_) return;
@@ -445,6 +461,10 @@ void TcpSession::on_timer() {
   };
   switch (state_) {
     case State::connecting: {
+      if (hosted_ && hosted_->dial) {
+        return on_handed(Error{Errc::timed_out, "the host's dial function did not return" +
+                                                    within(context_.host_port->dial_timeout())});
+      }
       bool is_nameless = dialing_ && dialing_->is_looking_up();
       return fail(
           {Errc::unreachable, "cannot reach " + to_string(peer_) +

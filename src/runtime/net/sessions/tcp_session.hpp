@@ -15,12 +15,14 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "runtime/framing/frame.hpp"
 #include "runtime/net/asio.hpp"
 #include "runtime/net/sessions/ack_watch.hpp"
+#include "runtime/net/sessions/handed_socket.hpp"
 #include "runtime/net/sessions/send_queue.hpp"
 #include "runtime/net/sessions/session_context.hpp"
 #include "runtime/net/sessions/watched_socket.hpp"
@@ -37,11 +39,13 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   // Returns nullptr if the system can't watch another socket, or there are no certificates.
   static std::shared_ptr<TcpSession> accept(SessionContext&, runtime::SessionId,
                                             runtime::ListenerId, Descriptor);
+  static std::shared_ptr<TcpSession> accept(SessionContext&, runtime::SessionId,
+                                            runtime::ListenerId, HandedSocket);
 
   bool send(Bytes message);
   std::size_t queued_bytes() const { return queue_.bytes() + (tls_ ? tls_->unsent().size() : 0); }
   const runtime::PeerIdentity& peer() const;
-  std::string local_host() { return is_local() ? "" : local_endpoint(socket_.get()).host; }
+  std::string local_host() const;
   void close();
   void abandon();  // Ends the session immediately, without calling the handler.
 
@@ -63,7 +67,16 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
  private:
   enum class State { connecting, greeting, open, failing, flushing, lingering, over };
 
+  struct Hosted {
+    std::shared_ptr<void> dial{};  // Held while the host dials.
+    std::string received{};        // Read before the socket.
+    AuthenticatedPeer peer{};
+    Endpoint address{};                               // Dialed sessions only.
+    std::optional<runtime::PeerIdentity> identity{};  // Known after the peer's preamble.
+  };
+
   TcpSession(SessionContext&, runtime::SessionId, Endpoint peer);
+  bool begin_accepted(runtime::ListenerId, Descriptor);
 
   // Dialing.
   void connect();
@@ -87,6 +100,13 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   void on_tls_failed(const Error& why);
   void on_stranger();  // One end speaks TLS, the other plain text.
   bool flush_tls();    // Like `flush_plain`.
+
+  // Sockets of the host, in tcp_session_host.cpp.
+  void connect_by_host();
+  void on_handed(Result<HandedSocket>);
+  bool has_received() const { return hosted_ && !hosted_->received.empty(); }
+  ssize_t take_received(std::vector<char>& buffer);
+  bool admit_hosted(runtime::Lane);  // Ends the session and returns false if its peer is refused.
 
   // Writing.
   bool flush_plain();  // Returns false if the socket accepts no more.
@@ -120,6 +140,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   NodeId member_;  // The member that was dialed; may be none.
   Endpoint peer_;
   std::unique_ptr<TlsStream> tls_;  // None for plain text, or before the connection exists.
+  std::unique_ptr<Hosted> hosted_;  // None unless the socket comes from the host.
   State state_ = State::connecting;
   std::shared_ptr<void> counted_;  // See `SessionContext::count_anonymous`.
 

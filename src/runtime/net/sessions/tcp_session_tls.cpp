@@ -18,6 +18,7 @@ constexpr ByteView tls_alert("\x15\x03\x03\x00\x02\x02\x0a", 7);
 // Before the connection exists, the peer is unknown.
 const runtime::PeerIdentity& TcpSession::peer() const {
   static const runtime::PeerIdentity anyone{.is_authenticated = false, .names = {}, .members = {}};
+  if (hosted_ && hosted_->identity) return *hosted_->identity;
   return tls_ ? tls_->peer() : anyone;
 }
 

@@ -9,19 +9,21 @@
 
 #include "base/check.hpp"
 #include "cluster/text.hpp"
+#include "runtime/net/sessions/host_port.hpp"
 #include "runtime/net/tls/tls_peer.hpp"
 #include "runtime/net/unix_socket.hpp"
 
 namespace cluster::net {
 
 TcpTransport::TcpTransport(asio::io_context& io, const Logger& logger, const Security& security,
-                           TcpOptions options)
+                           TcpOptions options, HostPort* host_port)
     : context_(
           io, options, security, logger.with_part("net"),
           [this](runtime::ListenerId listener, runtime::Lane lane) {
             return find_handler(listener, lane);
           },
           [this](runtime::SessionId id) { sessions_.erase(id); }) {
+  context_.host_port = host_port;
   watch_revocations();
 }
 
@@ -31,6 +33,7 @@ TcpTransport::~TcpTransport() {
   for (auto& [id, listener] : listeners_) {
     listener->is_open = false;
     listener->socket.close();
+    if (is_hosted(listener->endpoint)) context_.host_port->stop_listening(listener->endpoint);
   }
 }
 
@@ -49,6 +52,7 @@ Result<Descriptor> TcpTransport::open_socket(const Endpoint& endpoint) {
 }
 
 Result<runtime::ListenerId> TcpTransport::listen(const Endpoint& endpoint) {
+  if (is_hosted(endpoint)) return listen_by_host(endpoint);
   auto socket = open_socket(endpoint);
   if (!socket) return std::move(socket).error();
   runtime::ListenerId id{++listener_last_};
@@ -61,6 +65,36 @@ Result<runtime::ListenerId> TcpTransport::listen(const Endpoint& endpoint) {
   listeners_.emplace(id, listener);
   wait_acceptable(listener);
   return id;
+}
+
+bool TcpTransport::is_hosted(const Endpoint& endpoint) const {
+  return context_.host_port != nullptr && !unix_path(endpoint);
+}
+
+Result<runtime::ListenerId> TcpTransport::listen_by_host(const Endpoint& endpoint) {
+  const auto refusal = [&](const Error& why) {
+    return Error{why.code, "cannot listen on " + to_string(endpoint) + ": " + why.context};
+  };
+  if (const auto security = context_.security(); !security) return refusal(security.error());
+  const runtime::ListenerId id{++listener_last_};
+  const auto listening = context_.host_port->listen(
+      endpoint, [this, id](HandedSocket handed) { accept_handed(id, std::move(handed)); });
+  if (!listening) return refusal(listening.error());
+  auto listener = std::make_shared<Listener>(id, context_.io);
+  listener->endpoint = endpoint;
+  listeners_.emplace(id, std::move(listener));
+  return id;
+}
+
+void TcpTransport::accept_handed(runtime::ListenerId listener, HandedSocket handed) {
+  if (context_.counters.accepted_sessions.get() >= context_.options.accepted_max) {
+    context_.counters.refused.add();
+    return context_.warn("session refused", handed.address,
+                         "there are as many sessions as are allowed");
+  }
+  const auto id = next_session();
+  auto session = TcpSession::accept(context_, id, listener, std::move(handed));
+  if (session) sessions_.emplace(id, std::move(session));
 }
 
 Endpoint TcpTransport::endpoint(runtime::ListenerId id) const {
@@ -87,6 +121,7 @@ void TcpTransport::stop_listening(runtime::ListenerId id) {
   if (auto path = unix_path(listener->endpoint)) ::unlink(path->c_str());
   listener->socket.close();
   listener->pause.cancel();
+  if (is_hosted(listener->endpoint)) context_.host_port->stop_listening(listener->endpoint);
   close_sessions([&](const TcpSession& session) { return session.is_of(id); });
 }
 

@@ -14,7 +14,9 @@ namespace cluster::net {
 
 class TcpTransport final : public runtime::Transport {
  public:
-  TcpTransport(asio::io_context&, const Logger&, const Security&, TcpOptions options = {});
+  // With a `host_port`, which must outlive it, the transport opens no TCP sockets itself.
+  TcpTransport(asio::io_context&, const Logger&, const Security&, TcpOptions options = {},
+               HostPort* host_port = nullptr);
   // Sends as much queued data as the sockets accept immediately, and drops every session without
   // calling its handler.
   ~TcpTransport() override;
@@ -52,6 +54,9 @@ class TcpTransport final : public runtime::Transport {
     bool is_open = true;
   };
 
+  bool is_hosted(const Endpoint&) const;
+  Result<runtime::ListenerId> listen_by_host(const Endpoint&);
+  void accept_handed(runtime::ListenerId, HandedSocket);
   Result<Descriptor> open_socket(const Endpoint&);
   runtime::SessionHandler* find_handler(runtime::ListenerId, runtime::Lane) const;
   void wait_acceptable(const std::shared_ptr<Listener>&);

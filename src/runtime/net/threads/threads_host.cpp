@@ -8,6 +8,7 @@
 
 #include "base/check.hpp"
 #include "base/random.hpp"
+#include "runtime/net/sessions/host_port.hpp"
 #include "runtime/net/threads/alarm.hpp"
 #include "runtime/net/threads/thread.hpp"
 #include "runtime/net/tls/openssl.hpp"
@@ -34,7 +35,11 @@ ThreadsHost::ThreadsHost(const RuntimeOptions& options, TcpOptions tcp)
       logger_(options.log_sink == nullptr ? Logger() : Logger(sink_, "runtime", options.log_level)),
       disk_("cluster-disk"),
       queues_(options),
-      transport_(std::make_unique<TcpTransport>(loop_.io(), logger_, options.security, tcp)) {
+      host_port_(options.connections
+                     ? std::make_unique<HostPort>(options.connections, loop_.executor())
+                     : nullptr),
+      transport_(std::make_unique<TcpTransport>(loop_.io(), logger_, options.security, tcp,
+                                                host_port_.get())) {
   const auto owner = std::make_shared<Owner>();
   // `running_` keeps the deleter, which therefore must let go of the owner.
   own_hold_ = {owner, std::shared_ptr<void>(this, [held = owner](void*) mutable {
@@ -106,6 +111,7 @@ void ThreadsHost::stop() {
   loop_.stop([this] { transport_.reset(); });
   if (own_delivery_) own_delivery_->stop();
   if (lent_delivery_) lent_delivery_->finish();
+  host_port_.reset();
 }
 
 void ThreadsHost::post_group(Callback group) {

@@ -81,6 +81,7 @@ class ThreadsHost final : public runtime::Host {
   std::shared_ptr<Worker> own_delivery_;          // None if continuations run elsewhere.
   std::shared_ptr<LentDelivery> lent_delivery_;   // Used instead if the user provides an executor.
   std::shared_ptr<Executor> delivery_;
+  std::unique_ptr<HostPort> host_port_;  // None: the runtime opens its own ports.
   std::unique_ptr<TcpTransport> transport_;
   GroupPlace place_;                  // Node thread only.
   std::uint64_t groups_to_disk_ = 0;  // Node thread only.
