@@ -88,6 +88,7 @@ nav:
           - Client API: library/client.md
           - Pure Python and Go clients: library/http-clients.md
           - State machines in Python, Go and C: library/state-machine-bindings.md
+          - Sharing the host's port: library/own-port.md
           - Simulation testing: library/simulation.md
           - Custom executors: library/executors.md
           - Example programs: library/examples.md

@@ -28,6 +28,7 @@ class Node;
 
 namespace cluster::c {
 
+class DialEvents;
 class Followers;
 class Machine;
 class StateFunctions;
@@ -161,6 +162,8 @@ struct cluster_runtime {
   cluster::testing::Node* node = nullptr;  // The simulated machine.
   bool is_managed = false;                 // Its certificates come from the cluster's own CA.
   std::optional<cluster::Credentials> credentials{};
+  std::shared_ptr<cluster::Connections> connections{};  // Null: it opens its own ports.
+  std::shared_ptr<cluster::c::DialEvents> dials{};
 };
 
 struct cluster_log {

@@ -1,5 +1,6 @@
 #include "cluster/open_runtime.hpp"
 
+#include "bindings/c/connections.hpp"
 #include "bindings/c/handles.hpp"
 #include "bindings/c/log_lines.hpp"
 #include "cluster/workload_identity.hpp"
@@ -118,6 +119,8 @@ int32_t cluster_runtime_open(const cluster_runtime_options* given, cluster_runti
     runtime.log_sink = handle->log_sink.get();
     runtime.log_level = static_cast<LogLevel>(options->log_level - CLUSTER_LEVEL_DEBUG);
   }
+  if (auto set = set_connections(*handle, *options); !set) return refuse(set.error());
+  runtime.connections = handle->connections;
   auto opened = open_runtime(std::move(runtime));
   if (!opened) return refuse(opened.error());
   handle->queue = options->queue->queue;
@@ -127,5 +130,7 @@ int32_t cluster_runtime_open(const cluster_runtime_options* given, cluster_runti
 }
 
 void cluster_runtime_close(cluster_runtime* runtime) {
-  if (is_usable(runtime)) delete runtime;
+  if (!is_usable(runtime)) return;
+  end_dials(*runtime);
+  delete runtime;
 }

@@ -180,6 +180,8 @@ enum {
       113,                      /* items: the task's id, text; a: its time to end in milliseconds */
   CLUSTER_EVENT_SHUTDOWN = 114, /* a: the executor is killed after this time in milliseconds */
 
+  CLUSTER_EVENT_DIAL = 120, /* items: one cluster_dial; a: the number for the response */
+
   CLUSTER_EVENT_STATE = 128, /* items: one cluster_state_changes; a: the log's position; flags:
                                CLUSTER_FLAG_FIRST, _MORE */
   CLUSTER_EVENT_JSON =
@@ -279,9 +281,13 @@ typedef struct cluster_runtime_options {
   uint64_t log_tag;
   int32_t log_level;    /* CLUSTER_LEVEL_*; 0: no lines. */
   uint32_t workers_max; /* Limits the threads that call a cluster_state; 0: the default. */
+  /* If not 0, the runtime opens no port. It asks you for connections by CLUSTER_EVENT_DIAL with
+   * this tag, and takes those of cluster_runtime_accept. */
+  uint64_t dial_tag;
+  int64_t dial_timeout_ms; /* 0: three seconds. */
 } cluster_runtime_options;
 #define CLUSTER_RUNTIME_OPTIONS_INIT \
-  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0, 0, 0, 0 }
+  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0 }
 
 CLUSTER_API int32_t cluster_runtime_open(const cluster_runtime_options*, cluster_runtime** out);
 CLUSTER_API void cluster_runtime_close(cluster_runtime*);
@@ -290,6 +296,42 @@ CLUSTER_API void cluster_runtime_close(cluster_runtime*);
  * after the first, `token` may be NULL. It blocks while it asks the masters, and fails like
  * Credentials::enroll (cluster/credentials.hpp). */
 CLUSTER_API int32_t cluster_login(const char* directory, const char* token);
+
+/* ---- The host's own port; see cluster/connections.hpp ---- */
+
+enum { CLUSTER_PEER_UNKNOWN = 0, CLUSTER_PEER_CLIENT = 1, CLUSTER_PEER_MEMBER = 2 };
+
+/* Describes a socket that you hand over; NULL selects the defaults. */
+typedef struct cluster_connection {
+  size_t size;
+  cluster_slice received; /* The bytes that you have read beyond your own handshake. */
+  int32_t peer;           /* Whom you have authenticated: CLUSTER_PEER_* */
+  int32_t reserved;
+  uint64_t member;     /* CLUSTER_PEER_MEMBER only: its id. */
+  const char* address; /* "host:port" of the peer, for log lines; may be NULL. */
+} cluster_connection;
+#define CLUSTER_CONNECTION_INIT \
+  { sizeof(cluster_connection), {NULL, 0}, 0, 0, 0, NULL }
+
+typedef struct cluster_dial {
+  const char* host;
+  uint32_t port;
+  uint32_t reserved;
+  uint64_t member;    /* The member that is expected there; 0: any. */
+  int64_t timeout_ms; /* A connection that comes later is closed. */
+} cluster_dial;
+
+/* Hands over an accepted stream socket, which the library owns whatever the call returns. `listen`
+ * is NULL, or selects one of several logs or log hosts by its "host:port". Fails with
+ * CLUSTER_E_NOT_FOUND while no such log is open. */
+CLUSTER_API int32_t cluster_runtime_accept(cluster_runtime*, int descriptor,
+                                           const cluster_connection*, const char* listen);
+/* Respond to each CLUSTER_EVENT_DIAL with one of these calls, also after its timeout: at most 32
+ * dials are open for one endpoint and member. The library owns the socket whatever the call
+ * returns. A wrong argument ends the dial too. Closing the runtime ends all dials at once. */
+CLUSTER_API int32_t cluster_dial_complete(cluster_runtime*, uint64_t dial, int descriptor,
+                                          const cluster_connection*);
+CLUSTER_API int32_t cluster_dial_fail(cluster_runtime*, uint64_t dial, const char* why);
 
 /* ---- Calls ---- */
 

@@ -25,6 +25,7 @@ from pylibcluster._errors import (AlreadyExists, Cancelled, Closed, ClusterError
                                   WrongCluster)
 from pylibcluster._events import EventBatch, EventStream, RowChange
 from pylibcluster._executor import ExecutorEvent, Kill, Launch, Shutdown, TaskExecutor
+from pylibcluster._host_port import DialRequest, HostConnection
 from pylibcluster._http.client import HttpClient, SyncHttpClient
 from pylibcluster._link import RemoteTraceback
 from pylibcluster._log import Log, LogOptions, SnapshotPolicy, Writer
@@ -64,7 +65,7 @@ __all__ = [
     "Refused", "Registry", "RemoteTraceback", "Rescinded", "RowChange", "Runtime", "Scheduler", "SchedulerEvent",
     "SchedulerOptions", "Shutdown", "StateMachine", "Status", "StorageFailed", "Subscribed", "Task",
     "TaskExecutor", "TaskOptions", "TaskUpdate", "TimedOut", "TooLarge", "TransactionResult", "Truncated", "Turn", "Unsupported",
-    "HttpClient", "ResultLost", "SyncClient", "SyncHttpClient", "SyncStream",
+    "DialRequest", "HostConnection", "HttpClient", "ResultLost", "SyncClient", "SyncHttpClient", "SyncStream",
     "Watch", "Work", "WorkKind", "WorkMember", "WorkOptions", "WorkSpec", "WorkStatus",
     "WorkerFailed", "WrongCluster", "__version__", "api", "login", "piece_of", "ticks", "until_answered"]
 

@@ -17,6 +17,7 @@ from types import TracebackType
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Iterator, ParamSpec, Self, TypeVar
 
 from pylibcluster._errors import ClusterError, error_of, with_reason
+from pylibcluster._host_port import Dial, Dials, HostConnection, accept
 from pylibcluster._library import Arguments, FilePath, check, ffi, lib, refused, text
 from pylibcluster._logging import lowest_level, write_line
 
@@ -190,14 +191,19 @@ class Runtime:
 
     `logger` receives the library's log lines in the event loop, from the level on that it has now.
     `workers_max` limits the threads that call a `ReplicatedState`; 0 selects the default.
+
+    With `dial`, the runtime opens no port: it takes the connections of `accept`, and calls `dial`
+    with a `DialRequest` for a `HostConnection`. A coroutine is cancelled after `dial_timeout`
+    (default: 3 seconds), and by `close`. A plain function runs on a thread that nobody waits for.
     """
 
     _runtime: Any = None
+    _dials: Dials | None = None
 
     def __init__(self, *, certificate: FilePath | None = None, key: FilePath | None = None,
                  authorities: FilePath | None = None, insecure: bool = False, managed: bool = False,
                  credentials: FilePath | None = None, logger: logging.Logger | None = None,
-                 workers_max: int = 0) -> None:
+                 workers_max: int = 0, dial: Dial | None = None, dial_timeout: float | None = None) -> None:
         self._loop = asyncio.get_running_loop()
         self._process = os.getpid()
         self._tags = itertools.count(1)
@@ -214,6 +220,11 @@ class Runtime:
         if logger is not None:
             options.log_level = lowest_level(logger)
             options.log_tag = self._stream(functools.partial(write_line, logger))
+        if dial is not None:
+            self._dials = Dials(self, dial)
+            options.dial_tag = self._stream(self._dials.start)
+        if dial_timeout is not None:
+            options.dial_timeout_ms = max(1, round(dial_timeout * 1000)) if dial_timeout > 0 else -1
         runtime = ffi.new("cluster_runtime**")
         # In a simulation (pylibcluster.testing), the loop has the machine's runtime.
         self._copy = getattr(self._loop, "simulated_copy", None)
@@ -245,6 +256,12 @@ class Runtime:
         else:
             self._close_handles()
         warnings.warn("a Runtime was not closed; use `async with`, or call `close`", ResourceWarning)
+
+    def accept(self, connection: HostConnection, listen: str | None = None) -> None:
+        """Hands over an accepted connection. `listen` selects one of several logs or log hosts by
+        its "host:port". Raises `NotFound` while no such log is open, and `Closed` after `close`.
+        The socket is closed on every error, and the peer dials again."""
+        accept(self._runtime, connection, listen)
 
     def _drain(self) -> None:
         # Limits the events per call, so that other tasks get a turn. The descriptor stays
@@ -339,6 +356,8 @@ class Runtime:
         for part in reversed(self._parts.copy()):
             await part.close()
         runtime, self._runtime = self._runtime, None
+        if self._dials is not None:
+            self._dials.cancel()
         await self._in_thread(lib.cluster_runtime_close, runtime)
         self._drain()
         self._loop.remove_reader(self._descriptor)

@@ -1,0 +1,137 @@
+//go:build cgo && !cluster_pure
+
+package cluster
+
+// #include "shim.h"
+//
+// static inline told shim_runtime_accept(cluster_runtime* runtime, int descriptor,
+//                                        const cluster_connection* given, const char* listen) {
+//   return tell(cluster_runtime_accept(runtime, descriptor, given, listen));
+// }
+import "C"
+
+import (
+	"context"
+	"net"
+	"strconv"
+	"syscall"
+	"time"
+)
+
+// AuthenticatedPeer is whom the host has authenticated. With the zero value, the peer's certificate
+// decides, or with Insecure its own claims.
+type AuthenticatedPeer struct {
+	kind   int32
+	member uint64
+}
+
+// AuthenticatedMember may send messages only in its own name, and may also be a LogClient.
+func AuthenticatedMember(id uint64) AuthenticatedPeer {
+	return AuthenticatedPeer{C.CLUSTER_PEER_MEMBER, id}
+}
+
+// AuthenticatedClient may only be a LogClient.
+func AuthenticatedClient() AuthenticatedPeer { return AuthenticatedPeer{kind: C.CLUSTER_PEER_CLIENT} }
+
+// HostConnection is a connection after the host's handshake.
+type HostConnection struct {
+	// The library owns Conn from the handover on, and closes it on every error. It uses the socket of
+	// a *net.TCPConn or *net.UnixConn directly. Goroutines copy the bytes of any other type.
+	Conn     net.Conn
+	Received []byte // The bytes that the host has read beyond its own handshake.
+	Peer     AuthenticatedPeer
+}
+
+// DialRequest asks RuntimeOptions.Dial for a connection.
+type DialRequest struct {
+	Address string // "host:port"
+	Member  uint64 // The member that is expected there; 0: any.
+}
+
+// Accept hands an accepted connection to a runtime that has RuntimeOptions.Dial. It fails with
+// ErrNotFound while no log is open, and with ErrClosed after Close. The peer then dials again.
+func (r *Runtime) Accept(connection HostConnection) error { return r.AcceptAt(connection, "") }
+
+// AcceptAt is like Accept, and selects one of several logs or log hosts by its "host:port".
+func (r *Runtime) AcceptAt(connection HostConnection, listen string) error {
+	return r.handOver(connection, func(memory *arena, socket C.int, given *C.cluster_connection) error {
+		return refusal(C.shim_runtime_accept(r.runtime, socket, given, memory.chars(listen)))
+	})
+}
+
+func (r *Runtime) setDial(options RuntimeOptions, given *C.cluster_runtime_options) {
+	if options.Dial == nil {
+		return
+	}
+	given.dial_timeout_ms = C.int64_t(options.DialTimeout.Milliseconds())
+	if options.DialTimeout%time.Millisecond > 0 {
+		given.dial_timeout_ms++
+	}
+	given.dial_tag = C.uint64_t(r.calls.addStream(func(e *event) {
+		row, number := (*C.cluster_dial)(item(e, 0)), e.a
+		address := net.JoinHostPort(C.GoString(row.host), strconv.Itoa(int(row.port)))
+		request := DialRequest{Address: address, Member: uint64(row.member)}
+		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(row.timeout_ms)*time.Millisecond)
+		go func() {
+			select {
+			case <-r.closed:
+				cancel()
+			case <-ctx.Done():
+			}
+		}()
+		go func() {
+			defer cancel()
+			connection, err := options.Dial(ctx, request)
+			r.endDial(number, connection, err)
+		}()
+	}))
+}
+
+func (r *Runtime) endDial(number C.uint64_t, connection HostConnection, err error) {
+	if err == nil {
+		err = r.handOver(connection, func(_ *arena, socket C.int, given *C.cluster_connection) error {
+			C.cluster_dial_complete(r.runtime, number, socket, given) // The library logs a refusal.
+			return nil
+		})
+	}
+	if err != nil {
+		var memory arena
+		defer memory.free()
+		why := memory.chars(err.Error())
+		r.ifOpen(func() { C.cluster_dial_fail(r.runtime, number, why) })
+	}
+}
+
+// handOver calls `give`, which takes the socket, or else closes the connection.
+func (r *Runtime) handOver(connection HostConnection,
+	give func(*arena, C.int, *C.cluster_connection) error) error {
+	if connection.Conn == nil {
+		return &Error{Code: ErrInvalidArgument, Message: "HostConnection.Conn is nil; give a connection"}
+	}
+	var memory arena
+	defer memory.free()
+	given := C.cluster_connection{size: C.sizeof_cluster_connection, received: memory.bytes(connection.Received),
+		peer: C.int32_t(connection.Peer.kind), member: C.uint64_t(connection.Peer.member)}
+	if from, _ := connection.Conn.RemoteAddr().(*net.TCPAddr); from != nil && from.IP != nil && from.Port != 0 {
+		given.address = memory.chars(net.JoinHostPort(from.IP.String(), strconv.Itoa(from.Port)))
+	}
+	socket, err := socketOf(connection.Conn)
+	if err != nil {
+		return &Error{Code: ErrFailed, Message: "cannot take over the connection: " + err.Error()}
+	}
+	if !r.ifOpen(func() { err = give(&memory, C.int(socket), &given) }) {
+		syscall.Close(socket)
+		return errClosed
+	}
+	return err
+}
+
+// ifOpen runs `call`, which must not block, unless Close has begun.
+func (r *Runtime) ifOpen(call func()) bool {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if !r.isClosed {
+		call()
+	}
+	return !r.isClosed
+}
