@@ -87,6 +87,8 @@ struct LogEnvelope {
   incarnations @34 :List(UInt64);
   # The sender's protocol version; 0: release 1.0.
   version @35 :UInt16;
+  # The sender's wall clock, if it gives times to proposals.
+  wallMs @36 :UInt64;
 }
 
 struct PreVote {

@@ -18,6 +18,9 @@ struct LogClientMessage {
     failed @9 :Failed;
     propose @12 :List(Data);  # Session entries. The member answers with their outcomes.
     outcomes @13 :List(Outcome);
+    query @14 :Data;
+    answer @15 :Data;
+    queryRejected @16 :Failed;  # Is final, whereas after `failed` the client asks another member.
   }
   timeoutMs @10 :UInt32;  # For a call: how long the caller still waits. 0: unknown.
   log @11 :UInt64;  # For Hello and Welcome: the log of a host with several logs.
@@ -29,6 +32,8 @@ struct LogClientMessage {
     leaderPort @1 :UInt16;
     leads @2 :Bool;
     commandBytesMax @3 :UInt64;  # 0: the member takes no proposals.
+    version @4 :UInt32;  # 1: the member knows keys and queries.
+    oldMember @5 :UInt64;  # If not 0, this member runs release 1.0, so the log takes no keys.
   }
   struct Outcome {
     status @0 :UInt8;

@@ -16,6 +16,8 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "cluster/field_lists.hpp"
@@ -35,9 +37,28 @@ namespace cluster {
 struct Entry {
   Position position;
   Bytes data;
-  // The leader's clock, the same at all members and never decreasing. Only proposals that reach
-  // `ReplicatedState::apply` have it: see `LogOptions::entry_times`.
+  // The leader's wall clock, the same at all members and never decreasing. It is set only in
+  // `ReplicatedState::apply`, and is 0 until `LogOptions::entry_times` takes effect. An append has
+  // the time of the proposal before it.
   WallTime time{};
+
+  // A structured binding has two names: `auto& [position, data] = entry`.
+  template <std::size_t I>
+  auto& get() & {
+    return std::get<I>(std::tie(position, data));
+  }
+  template <std::size_t I>
+  const auto& get() const& {
+    return std::get<I>(std::tie(position, data));
+  }
+  template <std::size_t I>
+  auto&& get() && {
+    return std::move(get<I>());
+  }
+  template <std::size_t I>
+  const auto&& get() const&& {
+    return std::move(get<I>());
+  }
 
   friend bool operator==(const Entry&, const Entry&) = default;
 };
@@ -215,9 +236,13 @@ class Log {
   // are not ordered. See docs/concepts/state-machines.md for the limits.
   Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
   // Proposes under the caller's own key. A repetition with that key, from any process and also
-  // after a crash, is not applied again and yields the first result.
+  // after a crash, is not applied again and yields the first result, or `result_lost`. A key stays
+  // for 10 minutes or 100,000 keys, whichever is longer, but for at most 4 million keys. Fails with
+  // `already_exists` if the key had another command, and with `unsupported` while a member runs
+  // release 1.0. A `DurableState` needs a `SessionStore`, or each commit stores all keys.
   Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
-  // Yields what `ReplicatedState::answer_query` returns after a `read_barrier`.
+  // Yields what `ReplicatedState::answer_query` returns after a `read_barrier`. Fails with
+  // `too_large` beyond `entry_size_max` for the request, or 16 MiB for the answer.
   Op<Bytes> query(Bytes request, const CallOptions& options = default_call);
 
   // Reads entries in [from, to), up to `bytes_max` but at least one entry if there is one. Other
@@ -345,3 +370,9 @@ class Log::Writer {
 };
 
 }  // namespace cluster
+
+template <>
+struct std::tuple_size<cluster::Entry> : std::integral_constant<std::size_t, 2> {};
+template <std::size_t I>
+struct std::tuple_element<I, cluster::Entry>
+    : std::tuple_element<I, std::tuple<cluster::Position, cluster::Bytes>> {};

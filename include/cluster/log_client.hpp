@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "cluster/log.hpp"
@@ -45,7 +46,8 @@ class LogClient {
   // Proposes like `Log::propose`, and also retries when the connected member is lost.
   Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
   Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
-  // Asks the state of the connected member like `Log::query`, and another member if that fails.
+  // Asks the state of the connected member like `Log::query`, and another member if that one is
+  // lost, silent or not ready. An error of `answer_query` is final.
   Op<Bytes> query(Bytes request, const CallOptions& options = default_call);
 
   // Reads like `Log::read` from the connected member, at most 16 MiB at once. Other members may

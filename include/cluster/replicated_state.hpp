@@ -36,6 +36,7 @@ class ReplicatedState {
   virtual Result<void> restore(SnapshotReader&) = 0;
 
   // Answers `Log::query` without changing the state. An error goes to the caller and stops nothing.
+  // It runs between batches, so `apply` waits for it, and a `DurableState` has committed.
   virtual Result<Bytes> answer_query(ByteView /*request*/) {
     return Error{Errc::unsupported, "this log's state does not implement answer_query"};
   }
@@ -71,14 +72,17 @@ struct SessionRecord {
 };
 
 // A table of the state in which the log keeps sessions, keys and their results, so that a commit
-// stores only those that changed. Snapshots include it.
+// stores only those that changed. It is part of the state: snapshots include it, and `restore`
+// replaces it. Keys and values are binary. Once one member has a store, all need one.
 class SessionStore {
  public:
   virtual ~SessionStore() = default;
 
   // Belongs to the transaction that the next `commit` ends. An empty value deletes the record.
   virtual Result<void> put_session(ByteView key, ByteView value) = 0;
-  virtual Result<std::vector<SessionRecord>> load_sessions() = 0;  // Returns all, in any order.
+  // Returns all committed records, in any order. Called after `checkpoint`, and before the first
+  // `put_session`, when `apply` may have begun a transaction.
+  virtual Result<std::vector<SessionRecord>> load_sessions() = 0;
 };
 
 // State on disk. Each start resumes at its checkpoint, and the log is truncated behind it. A

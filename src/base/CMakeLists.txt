@@ -5,5 +5,6 @@ cluster_layer(base_core LINK Threads::Threads SOURCES
   resources.cpp result.cpp simulated.cpp task/task.cpp text/size_text.cpp
   text/base64.cpp text/shell_word.cpp text/text_encoding.cpp text/url_encoding.cpp types.cpp)
 cluster_layer(base_compression LINK cluster_base_core NEEDS zstd SOURCES bytes/compression.cpp)
+cluster_layer(base_sha256 NEEDS crypto SOURCES bytes/sha256.cpp)
 add_subdirectory(files)
-cluster_layer(base LINK cluster_base_core cluster_base_compression NEEDS crypto fmt json re2)
+cluster_layer(base LINK cluster_base_core cluster_base_compression cluster_base_sha256 NEEDS crypto fmt json re2)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replog/driver/proposal_admission.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -33,10 +35,9 @@ Applier::Applier(CoreRunner& runner, LogReader& reader, const Store& store,
       waiting_(runner.calls(),
                [](Position, Errc why) { return state_call_given_up(why, Outcome::not_applied); }) {}
 
-void Applier::resume(const Checkpoint& checkpoint) {
+void Applier::resume(const Checkpoint& checkpoint, SessionTable sessions) {
   runner_.log().info("resumes the state", "end", checkpoint.place.end);
-  auto loaded = threads_.calls().load_sessions(checkpoint.sessions.view());
-  if (!loaded) return runner_.fail(loaded.error());
+  threads_.calls().use_sessions(std::move(sessions));
   at_ = checkpoint.place;
   finished_end_ = resumed_end_ = at_.end;
   is_term_unchecked_ = true;
@@ -98,6 +99,13 @@ void Applier::wait(Position end, Promise<Position> promise, const runtime::CallT
   complete_waiting();
 }
 
+void Applier::query(Bytes request, Promise<QueryAnswer> promise, const runtime::CallTerms& terms) {
+  if (stopped_) return promise.complete(*stopped_);
+  // Queries whose barriers end together share a turn.
+  if (queries_.empty()) runner_.host().post(lifeline_.guard([this] { run(); }));
+  queries_.add(std::move(request), std::move(promise), terms);
+}
+
 void Applier::observe_proposals(std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
                                 std::function<void()> on_restored) {
   on_outcomes_ = std::move(on_outcomes);
@@ -109,16 +117,35 @@ void Applier::stop(const Error& why) {
   threads_.stop();
   compactor_.stop(why);
   waiting_.fail(why);
+  queries_.fail(why);
 }
 
 void Applier::run() {
   if (!is_idle()) return;
+  if (transient() != nullptr) threads_.calls().allow_store(!find_old_member(runner_.core()));
   if (restore_) return begin_restore();
   if (runner_.core().is_state_lost()) return;
   if (is_term_unchecked_ && readable_end_ >= at_.end) check_resumed_term();
+  if (!std::exchange(had_query_turn_, false)) answer_queries();
   if (is_idle()) compactor_.begin_due(at_);
   while (at_.end < readable_end_ && is_idle() && apply_next()) {
   }
+  answer_queries();
+}
+
+void Applier::answer_queries() {
+  if (!is_idle() || queries_.empty()) return;
+  had_query_turn_ = true;
+  queries_.take_turn();
+}
+
+void Applier::warn_of_large_checkpoints() {
+  const std::size_t bytes = threads_.calls().inline_session_bytes();
+  if (bytes < checkpoint_warning_bytes_) return;
+  checkpoint_warning_bytes_ = 2 * bytes;
+  runner_.log().warning(
+      "each commit stores all sessions, keys and results; give the state a SessionStore", "bytes",
+      bytes);
 }
 
 bool Applier::apply_next() {
@@ -141,6 +168,7 @@ bool Applier::apply_next() {
                 [this](const Result<std::vector<ProposalOutcome>>& outcomes) {
                   if (!outcomes) return runner_.fail(outcomes.error());
                   finished_end_ = at_.end;
+                  warn_of_large_checkpoints();
                   if (on_outcomes_ && !outcomes->empty()) on_outcomes_(*outcomes);
                 });
   return true;

@@ -12,6 +12,7 @@
 #include "cluster/log.hpp"
 #include "replog/driver/log_reader.hpp"
 #include "replog/state/compactor.hpp"
+#include "replog/state/state_queries.hpp"
 
 namespace cluster::replog {
 
@@ -24,7 +25,7 @@ class Applier {
   Applier& operator=(const Applier&) = delete;
 
   // Continues at the checkpoint of a `DurableState`. Must precede all other work.
-  void resume(const Checkpoint&);
+  void resume(const Checkpoint&, SessionTable);
   // Stops the replica if the state resumed after `end`, which is all that any member has chosen.
   void check_resumed_within(Position end);
   // Tells the applier that entries before `end` can be read.
@@ -37,6 +38,8 @@ class Applier {
   void compact(Compaction);
   // Completes once every entry before `end` is applied.
   void wait(Position end, Promise<Position>, const runtime::CallTerms&);
+  // Asks the state between two of its other calls. Must follow a `wait`.
+  void query(Bytes request, Promise<QueryAnswer>, const runtime::CallTerms&);
   // Reports the outcomes of all proposals in the log's order, and each restore, which skips some.
   void observe_proposals(std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
                          std::function<void()> on_restored);
@@ -64,6 +67,8 @@ class Applier {
   bool is_idle() const { return !threads_.is_busy() && !restoring_end_ && !stopped_; }
   void run();
   bool apply_next();  // Returns false when there is nothing to apply now.
+  void answer_queries();
+  void warn_of_large_checkpoints();
   void pass(const LogEntry&);
   void check_resumed_term();
   void fail_as_foreign(const std::string& why);
@@ -76,6 +81,9 @@ class Applier {
   LogReader& reader_;
   StateThreads threads_;
   Compactor compactor_;
+  StateQueries queries_{runner_.host(), runner_.calls(), threads_};
+  bool had_query_turn_ = false;  // The state's last call answered queries.
+  std::size_t checkpoint_warning_bytes_ = 128u << 10;
 
   StatePlace at_;
   Position finished_end_{1};  // The state has returned from all entries before it.
@@ -90,6 +98,7 @@ class Applier {
   runtime::CallList<Position, Position> waiting_;  // Callers that wait until a position is applied.
   std::function<void(std::span<const ProposalOutcome>)> on_outcomes_;
   std::function<void()> on_restored_;
+  runtime::Lifeline lifeline_;
 };
 
 }  // namespace cluster::replog

@@ -51,6 +51,8 @@ void ClientService::on_message(SessionId session, ClientMessage message) {
     welcome(session);
   } else if (auto* proposed = std::get_if<ClientPropose>(&message.body)) {
     propose(session, tag, std::move(proposed->entries));
+  } else if (auto* query = std::get_if<ClientQuery>(&message.body)) {
+    driver_.answer_query(std::move(query->request), respond<QueryAnswer>(session, tag), options);
   } else if (auto* call = std::get_if<ClientAppend>(&message.body)) {
     append({.data = std::move(call->data),
             .promise = respond<Position>(session, tag),
@@ -88,10 +90,13 @@ void ClientService::propose(SessionId session, std::uint64_t round, std::vector<
   for (const Bytes& data : entries) {
     // An entry that cannot be decoded or decompressed would stop every replica.
     const auto entry = decode_session_entry(data.view());
-    if (!entry || entry->verb == SessionVerb::packed_command ||
+    if (!entry || entry->verb == SessionVerb::packed_command || entry->time_ms != 0 ||
         entry->command.size() > proposals.command_bytes_max()) {
       return router_.refuse(session, {Errc::protocol, "a proposal is malformed or too large"});
     }
+    // The client has been sent a Welcome that says so, and ends the call in its next round.
+    if (entry->key && proposals.key_refusal())
+      return send(session, round, *proposals.key_refusal());
     subscribe(session, entry->session);
   }
   proposals.append(std::move(entries), lifeline_.guard([this, session, round](const Error& why) {
@@ -132,6 +137,10 @@ void ClientService::on_gap(const Error& why) {
   while (!subscribers_.empty()) router_.disconnect(subscribers_.begin()->second, why);
 }
 
+void ClientService::on_old_member_changed() {
+  for (const auto& [session, proposer] : sessions_) welcome(session);
+}
+
 template <class T>
 Promise<T> ClientService::respond(SessionId session, std::uint64_t tag) {
   Promise<T> promise;
@@ -152,6 +161,8 @@ void ClientService::welcome(SessionId session) {
   const Leadership& leadership = driver_.status().leadership;
   ClientWelcome welcome{
       .leader = {}, .leads = leadership.is_self && !driver_.core().is_removed(), .log = log_};
+  welcome.version = log_client_version;
+  welcome.old_member = find_old_member(driver_.core());
   // A leader takes proposals even while it lags, or an overloaded log would take none at all.
   if (!driver_.proposals().refusal() && (welcome.leads || driver_.status().health->is_ready)) {
     welcome.command_bytes_max = driver_.proposals().command_bytes_max();

@@ -224,6 +224,7 @@ void Driver::on_envelope(runtime::SessionId session, Envelope envelope) {
   if (has_failed()) return;
   const Sender from = sender_of(envelope, identity().incarnation);
   ports_->answer_on(session, from.id);
+  proposals_.on_envelope(envelope);
   disk_.check();
   if (!disk_.admits(envelope.message)) return;
   runner_.step([&](Core& core, Effects& effects) {
@@ -263,6 +264,7 @@ void Driver::on_wake() {
 
 void Driver::on_step_end() {
   if (has_failed()) return alarm_->set(time_never);
+  proposals_.on_step_end();
   alarm_->set(std::min(
       {core().deadline(), disk_.deadline(), appends_.deadline(), runner_.calls().deadline()}));
   update_health();
@@ -448,6 +450,7 @@ Metrics Driver::metrics() const {
       counter("cluster_log_restores_total", "Times the state was restored.", applier->restores()));
   const StateCalls& state = applier->threads().calls();
   metrics.push_back(gauge("cluster_log_sessions", "Sessions of proposers.", state.sessions()));
+  metrics.push_back(gauge("cluster_log_proposal_keys", "Keys of propose_once.", state.keys()));
   metrics.push_back(gauge("cluster_log_session_bytes", "Results that are kept for retries.",
                           state.result_bytes()));
   return metrics;

@@ -23,6 +23,7 @@
 #include "replog/driver/snapshots.hpp"
 #include "replog/driver/writer_queue.hpp"
 #include "replog/scrubber.hpp"
+#include "replog/sessions/query_answer.hpp"
 
 namespace cluster::replog {
 
@@ -72,6 +73,8 @@ class Driver final : private HostedReplica, private ActionHandler {
                          Promise<std::vector<Entry>>, const CallOptions& = {});
   void catch_up(Promise<LogRange>, const CallOptions& = {});
   void read_barrier(Promise<Position>, const CallOptions& = {});
+  void query(Bytes request, Promise<Bytes>, const CallOptions& = {});
+  void answer_query(Bytes request, Promise<QueryAnswer>, const CallOptions& = {});  // For clients.
   void follow(Position from, std::function<void(const std::vector<Entry>&)> observer,
               OnTruncation = OnTruncation::end);
   void next_entries(const EntryCursor&, Promise<std::vector<Entry>>, const CallOptions&);
@@ -175,6 +178,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   std::unique_ptr<runtime::Alarm> alarm_;
   OpenAppends appends_;
   Proposals proposals_{runner_, appends_};
+  std::size_t query_bytes_ = 0;  // The open queries take this much memory.
   // Tags of catch-ups and commands begin at random, so that an old response never completes a new
   // request.
   std::uint64_t next_catch_up_;

@@ -140,6 +140,8 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
     return op;
   }
 
+  Op<Bytes> propose(Bytes command, const std::optional<replog::CommandKey>&, const CallOptions&);
+
   void push(replog::AppendCall call) {
     bool is_first = false;
     {

@@ -233,6 +233,7 @@ replog::DriverSnapshots LogCluster::open_state(LogMember& member, LogOptions& lo
                                                const replog::Recovered& recovered) {
   if (!options_.has_state_machine) return {};
   log.snapshots = options_.snapshots;
+  log.entry_times = options_.has_entry_times;
   log.catch_up_bytes_per_second = options_.catch_up_bytes_per_second;
   log.state = options_.tenant ? options_.tenant->make_state(member) : nullptr;
   if (log.state == nullptr) {

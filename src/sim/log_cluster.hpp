@@ -48,6 +48,7 @@ struct LogClusterOptions {
   std::uint32_t drift_permille_max = 62;
   // Uses a state machine, and snapshots instead of truncations.
   bool has_state_machine = false;
+  bool has_entry_times = false;
   LogTenant* tenant = nullptr;  // Only with a state machine.
   // The members' processes host several logs: idle logs become quiescent, and share transport and
   // disk with a second log, which only the founders keep.

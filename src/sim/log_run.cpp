@@ -139,10 +139,15 @@ void plan_proposals(Plan& plan) {
   plan.network.break_permille = one_of(random, {0, 10, 50});
   plan.has_witnesses = plan.member_mean != Duration::zero() && random.chance(1, 3);
   plan.cluster.limits.snapshot_chunk_bytes = 500;
+  Random features(plan.cluster.seed ^ 0x6e75);
+  plan.proposals.has_keys = features.chance(2, 3);
+  plan.proposals.has_session_store = features.chance(2, 3);
+  plan.proposals.has_times = plan.cluster.has_entry_times = features.chance(1, 2);
   if (!plan.proposals.has_small_table) return;
   plan.cluster.limits.sessions = {.sessions_max = one_of(random, {5, 100}),
                                   .result_bytes_max = one_of(random, {300, 3000}),
                                   .idle_ms_max = one_of(random, {500, 2000})};
+  plan.cluster.limits.sessions.keys = {.keys_min = 5, .result_bytes_max = 1000};
 }
 
 // Adds the faults that only later seeds have.

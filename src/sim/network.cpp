@@ -176,6 +176,7 @@ bool SimTransport::send(SessionId id, Bytes message) {
     return false;
   }
   bool is_doubled = is_datagram && !is_cut && random.chance(faults.double_permille, 1000);
+  if (is_datagram && network_.rewrite_log_message) network_.rewrite_log_message(process_, message);
   if (is_datagram && network_.on_log_message) {
     network_.on_log_message(process_, message, is_doubled);
   }

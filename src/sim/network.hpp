@@ -41,6 +41,8 @@ class Network {
   NetworkFaults faults;
   // Called for every message of the log's lane when it is sent; used by checkers.
   std::function<void(ProcessId from, const Bytes&, bool is_doubled)> on_log_message;
+  // May change such a message, so that its sender appears to run another release.
+  std::function<void(ProcessId from, Bytes&)> rewrite_log_message;
 
   void cut(ProcessId from, ProcessId to) { cuts_.emplace(from, to); }
   void mend(ProcessId from, ProcessId to) { cuts_.erase({from, to}); }

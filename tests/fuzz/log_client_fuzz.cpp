@@ -38,5 +38,8 @@ std::vector<std::string> fuzz_corpus() {
   add(std::vector<Entry>{{Position(3), Bytes(ByteView("x"))}, {Position(5), Bytes(ByteView("y"))}});
   add(LogRange{Position(1), Position(9)});
   add(Error{Errc::overloaded, "full", Outcome::not_applied});
+  add(ClientQuery{Bytes("request")});
+  add(QueryAnswer{.data = Bytes("answer")});
+  add(QueryAnswer{.error = Error{Errc::failed, "no"}});
   return corpus;
 }

@@ -26,7 +26,8 @@ struct Echo final : ReplicatedState {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   ByteReader in(ByteView(reinterpret_cast<const char*>(data), size));
   auto table = SessionTable::decode(
-      in.text(), {.sessions_max = 3, .result_bytes_max = 200, .idle_ms_max = 20});
+      in.text(),
+      {.sessions_max = 3, .result_bytes_max = 200, .idle_ms_max = 20, .keys = {1, 5, 3, 50, 150}});
   if (!table) return 0;
   Echo state;
   for (Position at(1); !in.at_end(); at = at.next()) {
@@ -38,12 +39,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   return 0;
 }
 
-std::vector<std::string> fuzz_corpus() {
+static void add_to_corpus(std::vector<std::string>& corpus, bool has_keys) {
   Echo state;
   SessionTable table;
   ByteWriter entries;
   for (std::uint64_t i = 0; i < 8; ++i) {
-    const SessionEntry command{SessionVerb::command, 1, i / 4, i - 1, 1, i, "text"};
+    SessionEntry command{SessionVerb::command, 1, i / 4, i - 1, 1, i, "text"};
+    if (has_keys) {
+      if (i % 2 == 0) command.command = "a result that is not short";
+      command.key = CommandKey{{i % 5, 0}, 0};
+      command.time_ms = i;
+    }
     ByteWriter out;
     write_session_entry(i == 0 ? SessionEntry{} : command, out);
     entries.text(out.view());
@@ -53,5 +59,11 @@ std::vector<std::string> fuzz_corpus() {
   ByteWriter stored;
   stored.text(table.encode().view());
   const std::string rest = entries.take();
-  return {'\0' + rest, stored.take() + rest};
+  corpus.insert(corpus.end(), {'\0' + rest, stored.take() + rest});
+}
+
+std::vector<std::string> fuzz_corpus() {
+  std::vector<std::string> corpus;
+  for (const bool has_keys : {false, true}) add_to_corpus(corpus, has_keys);
+  return corpus;
 }

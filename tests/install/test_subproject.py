@@ -60,7 +60,7 @@ class Subproject(unittest.TestCase):
         self.configure(ADD, "append", "replog", NOT_FOR_THE_LOG)
         run("cmake", "--build", self.build)
         self.assertEqual("one two three \n", run(self.build + "/mine", scratch("log")))
-        self.assertEqual({"replog", "net", "runtime", "wire_core", "schema", "base_core", "base_compression"},
+        self.assertEqual({"replog", "net", "runtime", "wire_core", "schema", "base_core", "base_compression", "base_sha256"},
                          self.libraries())
         self.assertNotRegex(self.own_command(), rf" -[WDf]|{re.escape(SOURCE)}/src|generated")
         self.assertNotRegex(run("ninja", "-C", self.build, "-t", "deps"), "/(nlohmann|curl|cctz|fmt|re2)/")

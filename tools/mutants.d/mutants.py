@@ -18,6 +18,7 @@ from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
+from once_mutants import MUTANTS as ONCE_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from reclaim_mutants import MUTANTS as RECLAIM_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
@@ -469,3 +470,4 @@ MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS
 MUTANTS += TROUBLE_MUTANTS
+MUTANTS += ONCE_MUTANTS

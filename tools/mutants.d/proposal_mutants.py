@@ -32,7 +32,7 @@ MUTANTS = [
     ("proposals are not sent again after a restore", "src/replog/driver/proposals.cpp",
      "  if (proposer_) proposer_->on_gap();\n", "", (), SIMULATED),
     ("proposals are not sent again to the next member", "src/replog/client/client_proposals.cpp",
-     "avoid_member_for;\n  proposer_.on_gap();", "avoid_member_for;", (), SIMULATED),
-    ("proposals stay with a silent member", "src/replog/client/client_proposals.cpp",
+     "proposer_.on_gap();", "", (), SIMULATED),
+    ("proposals stay with a silent member", "src/replog/client/state_link.cpp",
      "if (!link_.is_resting())", "if (false)", (), PROPOSE_TEST),
 ]

@@ -1,4 +1,7 @@
 // Encodes and decodes the messages between a log's clients and its members as Cap'n Proto.
+#include <algorithm>
+#include <limits>
+
 #include "replog/client/client_messages.hpp"
 #include "runtime/framing/capnp_io.hpp"
 #include "schema/log_client.capnp.h"
@@ -19,6 +22,8 @@ void put(Wire::Builder to, const ClientWelcome& body) {
   welcome.setLeaderPort(body.leader.port);
   welcome.setLeads(body.leads);
   welcome.setCommandBytesMax(body.command_bytes_max);
+  welcome.setVersion(body.version);
+  welcome.setOldMember(body.old_member.value());
   to.setLog(body.log.value());
 }
 void put(Wire::Builder to, const ClientAppend& body) {
@@ -43,11 +48,18 @@ void put(Wire::Builder to, const LogRange& range) {
   to.initRange().setFirst(range.first.value());
   to.getRange().setEnd(range.end.value());
 }
-void put(Wire::Builder to, const Error& error) {
-  auto failed = to.initFailed();
+void put_failure(Wire::Failed::Builder failed, const Error& error) {
   failed.setErrc(static_cast<std::uint16_t>(error.code));
   failed.setMaybe(error.outcome == Outcome::maybe);
   failed.setContext(wire::to_text(error.context));
+}
+void put(Wire::Builder to, const Error& error) { put_failure(to.initFailed(), error); }
+void put(Wire::Builder to, const ClientQuery& body) {
+  to.setQuery(wire::to_data(body.request.view()));
+}
+void put(Wire::Builder to, const QueryAnswer& body) {
+  if (body.error) return put_failure(to.initQueryRejected(), *body.error);
+  to.setAnswer(wire::to_data(body.data.view()));
 }
 void put(Wire::Builder to, const ClientPropose& body) {
   auto list = to.initPropose(wire::list_size(body.entries));
@@ -74,7 +86,7 @@ std::vector<ProposalOutcome> read_outcomes(Decoding& decoding,
   std::vector<ProposalOutcome> outcomes;
   for (auto from : list) {
     outcomes.push_back(
-        {wire::read_enum(decoding, from.getStatus(), ProposalStatus::expired, "status"),
+        {wire::read_enum(decoding, from.getStatus(), ProposalStatus::key_forgotten, "status"),
          from.getSession(), from.getNumber(), wire::from_data(from.getResult())});
   }
   return outcomes;
@@ -92,6 +104,13 @@ std::vector<Entry> read_entries(Decoding& decoding, capnp::List<Wire::Entry>::Re
   return entries;
 }
 
+Error read_failure(Decoding& decoding, Wire::Failed::Reader failed) {
+  Errc code = wire::read_enum(decoding, failed.getErrc(), errc_last, "error");
+  if (code == Errc::ok) decoding.fail("an error without a code");
+  return Error{code, wire::from_text(failed.getContext()),
+               failed.getMaybe() ? Outcome::maybe : Outcome::not_applied};
+}
+
 ClientBody read_body(Decoding& decoding, Wire::Reader from) {
   switch (from.which()) {
     case Wire::HELLO: return ClientHello{ClusterUid(from.getHello()), LogId(from.getLog())};
@@ -100,7 +119,9 @@ ClientBody read_body(Decoding& decoding, Wire::Reader from) {
       return ClientWelcome{{wire::from_text(welcome.getLeaderHost()), welcome.getLeaderPort()},
                            welcome.getLeads(),
                            LogId(from.getLog()),
-                           welcome.getCommandBytesMax()};
+                           welcome.getCommandBytesMax(),
+                           welcome.getVersion(),
+                           NodeId(welcome.getOldMember())};
     }
     case Wire::APPEND: return ClientAppend{wire::from_data(from.getAppend())};
     case Wire::READ: {
@@ -119,13 +140,11 @@ ClientBody read_body(Decoding& decoding, Wire::Reader from) {
     }
     case Wire::PROPOSE: return read_proposals(from.getPropose());
     case Wire::OUTCOMES: return read_outcomes(decoding, from.getOutcomes());
-    case Wire::FAILED: {
-      auto failed = from.getFailed();
-      Errc code = wire::read_enum(decoding, failed.getErrc(), errc_last, "error");
-      if (code == Errc::ok) decoding.fail("an error without a code");
-      return Error{code, wire::from_text(failed.getContext()),
-                   failed.getMaybe() ? Outcome::maybe : Outcome::not_applied};
-    }
+    case Wire::FAILED: return read_failure(decoding, from.getFailed());
+    case Wire::QUERY: return ClientQuery{wire::from_data(from.getQuery())};
+    case Wire::ANSWER: return QueryAnswer{.data = wire::from_data(from.getAnswer())};
+    case Wire::QUERY_REJECTED:
+      return QueryAnswer{.error = read_failure(decoding, from.getQueryRejected())};
   }
   decoding.fail("it is of a kind that this version does not know");
   return ClientHello{};
@@ -140,6 +159,14 @@ ClientMessage read_message(Wire::Reader from, Decoding& decoding) {
 }
 
 }  // namespace
+
+// Rounds up, so that the client's own deadline comes first. A timeout that does not fit is sent
+// as 0, which means no limit.
+std::uint32_t timeout_ms_until(Time deadline, Time now) {
+  if (deadline == time_never) return 0;
+  auto left = std::max<std::int64_t>((deadline - now).count(), 0) / 1000 + 1;
+  return left > std::numeric_limits<std::uint32_t>::max() ? 0 : static_cast<std::uint32_t>(left);
+}
 
 Bytes encode(const ClientMessage& message) {
   return wire::encode_as<Wire>([&](Wire::Builder to) {

@@ -10,9 +10,13 @@
 #include "cluster/log.hpp"
 #include "cluster/log_host.hpp"
 #include "cluster/result.hpp"
+#include "replog/sessions/query_answer.hpp"
 #include "replog/sessions/session_entry.hpp"
 
 namespace cluster::replog {
+
+// Members of version 1 take keys and queries. Release 1.0 has version 0.
+inline constexpr std::uint32_t log_client_version = 1;
 
 struct ClientHello {
   ClusterUid cluster;
@@ -24,6 +28,8 @@ struct ClientWelcome {
   bool leads = false;  // This member is the leader.
   LogId log{};
   std::uint64_t command_bytes_max = 0;  // 0: this member takes no proposals.
+  std::uint32_t version = 0;
+  NodeId old_member{};  // It runs release 1.0, so the log takes no keys.
   friend bool operator==(const ClientWelcome&, const ClientWelcome&) = default;
 };
 struct ClientAppend {  // The response is a Position.
@@ -45,11 +51,16 @@ struct ClientPropose {
   std::vector<Bytes> entries;
   friend bool operator==(const ClientPropose&, const ClientPropose&) = default;
 };
+// The response is a QueryAnswer. An error means that another member should be asked.
+struct ClientQuery {
+  Bytes request;
+  friend bool operator==(const ClientQuery&, const ClientQuery&) = default;
+};
 
 // An `Error` answers any call; with tag 0 it refuses the client.
-using ClientBody =
-    std::variant<ClientHello, ClientWelcome, ClientAppend, ClientRead, ClientCatchUp, Position,
-                 std::vector<Entry>, LogRange, Error, ClientPropose, std::vector<ProposalOutcome>>;
+using ClientBody = std::variant<ClientHello, ClientWelcome, ClientAppend, ClientRead, ClientCatchUp,
+                                Position, std::vector<Entry>, LogRange, Error, ClientPropose,
+                                std::vector<ProposalOutcome>, ClientQuery, QueryAnswer>;
 
 struct ClientMessage {
   std::uint64_t tag = 0;
@@ -59,6 +70,8 @@ struct ClientMessage {
   std::uint32_t timeout_ms = 0;
   friend bool operator==(const ClientMessage&, const ClientMessage&) = default;
 };
+
+std::uint32_t timeout_ms_until(Time deadline, Time now);
 
 Bytes encode(const ClientMessage&);
 Result<ClientMessage> decode_client_message(const Bytes&);

@@ -4,14 +4,15 @@
 // ones are answered. Then the client moves to the leader.
 #include "cluster/log_client.hpp"
 
-#include <algorithm>
 #include <deque>
-#include <limits>
 #include <map>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
 #include "replog/client/client_proposals.hpp"
+#include "replog/client/client_queries.hpp"
 #include "runtime/inbox.hpp"
 #include "runtime/open_calls.hpp"
 
@@ -51,15 +52,23 @@ class Connection final : private replog::MemberLinkUser {
     proposals_->propose(std::move(calls));
   }
 
+  void call(std::vector<replog::StateQueryCall> calls) {
+    if (!queries_) queries_ = std::make_unique<replog::ClientQueries>(host_, options_);
+    queries_->query(std::move(calls));
+  }
+
   Metrics metrics() const {
     return {
         counter("cluster_log_client_appends_total", "Appends asked of this client.", appends_),
         counter("cluster_log_client_dials_total", "Members dialed.",
-                link_.dials() + (proposals_ ? proposals_->link().dials() : 0)),
+                link_.dials() + (proposals_ ? proposals_->link().dials() : 0) +
+                    (queries_ ? queries_->link().dials() : 0)),
         counter("cluster_log_client_moves_total", "Moves after the leader.",
-                link_.moves() + (proposals_ ? proposals_->link().moves() : 0)),
+                link_.moves() + (proposals_ ? proposals_->link().moves() : 0) +
+                    (queries_ ? queries_->link().moves() : 0)),
         gauge("cluster_log_client_open_calls", "Calls without an answer.",
-              open_.size() + (proposals_ ? proposals_->open_calls() : 0)),
+              open_.size() + (proposals_ ? proposals_->open_calls() : 0) +
+                  (queries_ ? queries_->open_calls() : 0)),
     };
   }
 
@@ -129,16 +138,8 @@ class Connection final : private replog::MemberLinkUser {
       link_.send(
           {at->first,
            open.is_append() ? std::exchange(open.call.request, ClientAppend{}) : open.call.request,
-           timeout_of(open)});
+           replog::timeout_ms_until(open.deadline, host_.now())});
     }
-  }
-
-  // Rounds up, so that the client's own deadline comes first. A timeout that does not fit is sent
-  // as 0, which means no limit.
-  std::uint32_t timeout_of(const Open& open) const {
-    if (open.deadline == time_never) return 0;
-    auto left = std::max<std::int64_t>((open.deadline - host_.now()).count(), 0) / 1000 + 1;
-    return left > std::numeric_limits<std::uint32_t>::max() ? 0 : static_cast<std::uint32_t>(left);
   }
 
   // Reads are sent again to the next member. Nobody can tell whether an append was carried out, so
@@ -203,6 +204,7 @@ class Connection final : private replog::MemberLinkUser {
   std::unique_ptr<runtime::Alarm> alarm_;
   replog::MemberLink link_;
   std::unique_ptr<replog::ClientProposals> proposals_;  // Null until the first proposal.
+  std::unique_ptr<replog::ClientQueries> queries_;      // Null until the first query.
 };
 
 }  // namespace
@@ -215,6 +217,17 @@ struct LogClient::Impl : std::enable_shared_from_this<LogClient::Impl> {
   std::unique_ptr<Connection> connection;  // Node thread.
   runtime::Inbox<ClientCall> inbox;
   runtime::Inbox<replog::ProposeCall> proposals;
+  runtime::Inbox<replog::StateQueryCall> queries;
+
+  Op<Bytes> propose(Bytes command, const std::optional<replog::CommandKey>& key,
+                    const CallOptions& options) {
+    if (host.is_forked()) return Op<Bytes>::ready(runtime::forked_error());
+    Promise<Bytes> promise(host.delivery());
+    Op<Bytes> op = promise.op();
+    push(&Impl::proposals,
+         {std::move(command), replog::SessionVerb::command, std::move(promise), options, key});
+    return op;
+  }
 
   // `T` is the response's type in `ClientBody`.
   template <class T>
@@ -253,6 +266,7 @@ LogClient::~LogClient() {
   runtime::run_on_node(impl_->host, [impl = impl_.get()] { impl->connection.reset(); });
   impl_->inbox.take();
   impl_->proposals.take();
+  impl_->queries.take();
 }
 
 Result<LogClient> LogClient::open(Runtime& runtime, LogClientOptions options) {
@@ -278,11 +292,20 @@ Op<Position> LogClient::append(Bytes data, const CallOptions& options) {
 }
 
 Op<Bytes> LogClient::propose(Bytes command, const CallOptions& options) {
+  return impl_->propose(std::move(command), std::nullopt, options);
+}
+
+Op<Bytes> LogClient::propose_once(std::string key, Bytes command, const CallOptions& options) {
+  const auto digests = replog::make_command_key(key, command.view());
+  if (!digests) return Op<Bytes>::ready(digests.error());
+  return impl_->propose(std::move(command), *digests, options);
+}
+
+Op<Bytes> LogClient::query(Bytes request, const CallOptions& options) {
   if (impl_->host.is_forked()) return Op<Bytes>::ready(runtime::forked_error());
   Promise<Bytes> promise(impl_->host.delivery());
   Op<Bytes> op = promise.op();
-  impl_->push(&Impl::proposals,
-              {std::move(command), replog::SessionVerb::command, std::move(promise), options});
+  impl_->push(&Impl::queries, {std::move(request), std::move(promise), options});
   return op;
 }
 

@@ -66,6 +66,9 @@ Bytes CoreRunner::encoded(Message&& message) {
       envelope.incarnations.reserve(members.all().size());
       for (const Member& one : members.all()) envelope.incarnations.push_back(one.incarnation);
     }
+    if (options_.entry_times) {
+      envelope.wall_ms = static_cast<std::uint64_t>(host_.wall_now().time_since_epoch().count());
+    }
     return encode(envelope);
   };
   const auto* accept = std::get_if<Accept>(&message);

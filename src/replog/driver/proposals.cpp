@@ -1,5 +1,6 @@
 #include "replog/driver/proposals.hpp"
 
+#include <string>
 #include <utility>
 
 namespace cluster::replog {
@@ -25,13 +26,20 @@ void Proposals::close() {
   proposer_->close_session();
 }
 
-std::optional<Error> Proposals::refusal() const {
+std::optional<Error> Proposals::refusal(std::string_view call) const {
   if (auto refused = runner_.refusal()) return refused;
   if (runner_.core().acceptor().is_witness()) {
-    return Error{Errc::unsupported, "a witness has no state; propose at another member"};
+    return Error{Errc::unsupported,
+                 "a witness has no state; " + std::string(call) + " at another member"};
   }
   if (runner_.options().state != nullptr) return std::nullopt;
-  return Error{Errc::unsupported, "propose needs a ReplicatedState in LogOptions::state"};
+  return Error{Errc::unsupported,
+               std::string(call) + " needs a ReplicatedState in LogOptions::state"};
+}
+
+std::optional<Error> Proposals::key_refusal() const {
+  const NodeId old = find_old_member(runner_.core());
+  return old ? std::optional(keys_need_upgrade(to_field(old))) : std::nullopt;
 }
 
 void Proposals::append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed) {
@@ -57,7 +65,14 @@ void Proposals::on_restored() {
   if (proposer_) proposer_->on_gap();
 }
 
+void Proposals::on_step_end() {
+  if (observer_ == nullptr || runner_.options().state == nullptr) return;
+  const NodeId old = find_old_member(runner_.core());
+  if (std::exchange(old_member_, old) != old) observer_->on_old_member_changed();
+}
+
 void Proposals::on_role_change() {
+  admission_.on_role_change();
   if (auto refused = refusal()) return fail(*refused);
   if (proposer_) proposer_->on_usable();
 }

@@ -6,9 +6,11 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "replog/driver/open_appends.hpp"
+#include "replog/driver/proposal_admission.hpp"
 #include "replog/sessions/proposer.hpp"
 
 namespace cluster::replog {
@@ -20,6 +22,7 @@ class OutcomeObserver {
 
   virtual void on_outcomes(std::span<const ProposalOutcome>) = 0;
   virtual void on_gap(const Error& why) = 0;  // Some outcomes will never be reported.
+  virtual void on_old_member_changed() = 0;
 };
 
 class Proposals final : private ProposalRoute {
@@ -31,13 +34,16 @@ class Proposals final : private ProposalRoute {
   void close();
 
   // For clients. `refusal` says why this replica reports no outcomes.
-  std::optional<Error> refusal() const;
+  std::optional<Error> refusal(std::string_view call = "propose") const;
+  std::optional<Error> key_refusal() const override;
   std::size_t command_bytes_max() const override { return runner_.options().entry_size_max; }
   void append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed);
   void observe(OutcomeObserver* observer) { observer_ = observer; }
 
   void on_outcomes(std::span<const ProposalOutcome>);
   void on_restored();
+  void on_envelope(const Envelope& envelope) { admission_.on_envelope(envelope); }
+  void on_step_end();
   void on_role_change();  // The leader or the members have changed.
   void fail(const Error&);
 
@@ -48,6 +54,8 @@ class Proposals final : private ProposalRoute {
 
   CoreRunner& runner_;
   OpenAppends& appends_;
+  ProposalAdmission admission_{runner_};
+  NodeId old_member_;                   // The observer was last told of this one.
   std::unique_ptr<Proposer> proposer_;  // Null until the first call.
   OutcomeObserver* observer_ = nullptr;
   runtime::Lifeline lifeline_;

@@ -14,7 +14,7 @@ void Snapshots::start(DriverSnapshots snapshots, const Store& store, SessionLimi
   transfer_ =
       std::make_unique<SnapshotTransfer>(runner_.host(), shelf, applier_->threads().background());
   Core& core = runner_.core();
-  if (snapshots.checkpoint) applier_->resume(*snapshots.checkpoint);
+  if (snapshots.checkpoint) applier_->resume(*snapshots.checkpoint, std::move(snapshots.sessions));
   on_members(core.configuration());
   if (transient() != nullptr && !reader_.refusal()) {
     const Position applied_end = applier_->applied_end();

@@ -31,6 +31,7 @@ class EnvelopeReader {
     envelope.members_since = Position(from.getMembersSince());
     envelope.incarnations.reserve(from.getIncarnations().size());
     for (std::uint64_t one : from.getIncarnations()) envelope.incarnations.push_back(one);
+    envelope.wall_ms = from.getWallMs();
     return envelope;
   }
 

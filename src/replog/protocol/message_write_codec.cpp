@@ -326,6 +326,7 @@ Bytes encode(const Envelope& envelope) {
   root.setFrom(envelope.from.value());
   root.setIncarnation(envelope.incarnation);
   root.setLog(envelope.log.value());
+  root.setWallMs(envelope.wall_ms);
   root.setVersion(envelope.version);
   root.setMembersSince(envelope.members_since.value());
   if (const auto& all = envelope.incarnations; !all.empty()) {

@@ -309,6 +309,7 @@ struct Envelope {
   Position members_since{};
   std::vector<std::uint64_t> incarnations{};
   std::uint16_t version = log_protocol_version;
+  std::uint64_t wall_ms = 0;  // The sender's wall clock, with `LogOptions::entry_times`.
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
 

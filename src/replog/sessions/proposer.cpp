@@ -44,8 +44,13 @@ void Proposer::admit(ProposeCall&& given, Time default_deadline) {
         Error{Errc::overloaded, "too many proposals are under way; try again"});
   }
   bytes_ += bytes;
-  Call call{std::move(given.command), given.verb, std::move(given.promise), bytes,
-            default_deadline,         {}};
+  Call call{std::move(given.command),
+            given.verb,
+            std::move(given.promise),
+            bytes,
+            default_deadline,
+            {},
+            given.key};
   if (given.options.timeout > Duration::zero() || given.options.cancel.stop_possible()) {
     call.deadline = time_never;
     const auto terms = runtime::terms_of(given.options, host_.now(), options_.request_timeout);
@@ -99,6 +104,13 @@ void Proposer::on_outcome(const ProposalOutcome& outcome) {
                           Outcome::maybe});
     case ProposalStatus::early: return on_failed(outcome.number);
     case ProposalStatus::expired: return on_expired();
+    case ProposalStatus::key_reused:
+      return finish(outcome.number, Error{Errc::already_exists,
+                                          "the key was used for another command; repeat exactly "
+                                          "that command, or choose a new key"});
+    case ProposalStatus::key_forgotten:
+      return give_up(outcome.number,
+                     {Errc::timed_out, "the key expired before the command's outcome was known"});
   }
 }
 
@@ -160,7 +172,11 @@ void Proposer::send_commands() {
       give_up(round_end_, command_too_large(size, limit));
     }
     const Call& call = calls_[round_end_ - first_];
+    if (call.key) {
+      if (auto refused = route_.key_refusal()) give_up(round_end_, *std::move(refused));
+    }
     entry.verb = call.verb;
+    entry.key = call.key;
     entry.sequence = round_end_;
     entry.command = call.command.view();
     write_session_entry(entry, out);
@@ -225,6 +241,7 @@ void Proposer::finish(std::uint64_t sequence, Result<Bytes> result) {
   if (!call.promise.is_open()) return;
   call.verb = SessionVerb::skip;
   call.command = {};
+  call.key.reset();
   call.deadline = time_never;
   call.registration = {};
   call.promise.complete(std::move(result));

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct ProposeCall {
   SessionVerb verb = SessionVerb::command;
   Promise<Bytes> promise;
   CallOptions options;
+  std::optional<CommandKey> key{};
 };
 
 // The way to the log. Its owner reports all outcomes in log order, or else calls `on_gap`.
@@ -26,7 +28,8 @@ class ProposalRoute {
   virtual ~ProposalRoute() = default;
 
   virtual bool is_usable() const = 0;
-  virtual std::size_t command_bytes_max() const = 0;  // Only while it is usable.
+  virtual std::size_t command_bytes_max() const = 0;     // Only while it is usable.
+  virtual std::optional<Error> key_refusal() const = 0;  // Only while it is usable.
   // Appends the entries. If one of them may be lost, `on_failed(round)` or `on_gap` follows.
   virtual void submit(std::vector<Bytes> entries, std::uint64_t round) = 0;
   virtual Error timeout_error() const = 0;
@@ -63,6 +66,7 @@ class Proposer {
     std::size_t bytes = 0;
     Time deadline = time_never;      // Set while it is open with the default timeout.
     runtime::OpenCall registration;  // For a timeout or cancellation of its own.
+    std::optional<CommandKey> key{};
   };
 
   void admit(ProposeCall&&, Time default_deadline);

@@ -1,8 +1,11 @@
 // The data of entries of `Kind::proposal`, and what applying one tells its proposer.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 
 #include "base/bytes/byte_codec.hpp"
 #include "cluster/result.hpp"
@@ -23,6 +26,19 @@ enum class SessionVerb : std::uint8_t {
   close = 5,
 };
 
+// The digests of the arguments of `propose_once`.
+struct CommandKey {
+  std::array<std::uint64_t, 2> key{};
+  std::uint64_t command = 0;
+
+  friend bool operator==(const CommandKey&, const CommandKey&) = default;
+};
+
+Result<CommandKey> make_command_key(ByteView key, ByteView command);
+void write_command_key(const CommandKey&, ByteWriter&);
+CommandKey read_command_key(ByteReader&);
+Error keys_need_upgrade(const std::string& member);
+
 struct SessionEntry {
   SessionVerb verb = SessionVerb::open;
   std::uint64_t session = 0;   // For `open`: a random number that identifies the request.
@@ -31,6 +47,9 @@ struct SessionEntry {
   std::uint64_t round = 0;     // Grows whenever the proposer sends its open commands again.
   std::uint64_t age_ms = 0;    // Age of the session on the proposer's monotonic clock.
   ByteView command{};
+  // Release 1.0 cannot read an entry with one of these.
+  std::optional<CommandKey> key{};
+  std::uint64_t time_ms = 0;  // The leader's wall clock; 0: none.
 
   friend bool operator==(const SessionEntry&, const SessionEntry&) = default;
 };
@@ -38,16 +57,20 @@ struct SessionEntry {
 void write_session_entry(const SessionEntry&, ByteWriter&);
 // The command refers to the end of `data`. Fails with `corrupt`.
 Result<SessionEntry> decode_session_entry(ByteView data);
+bool has_command_key(ByteView data);
+void set_entry_time(Bytes& data, std::uint64_t time_ms);  // Replaces an earlier time; 0 removes it.
 Error command_too_large(std::size_t size, std::size_t limit);
 
 // These values are sent: never renumber them.
 enum class ProposalStatus : std::uint8_t {
   none = 0,  // There is nothing to report.
   opened = 1,
-  applied = 2,      // By this entry, or by an earlier copy.
-  result_lost = 3,  // An earlier copy was applied, and its result was evicted.
-  early = 4,        // Not applied, because a lower sequence number is missing.
-  expired = 5,      // The session is gone: neither this entry nor a later one is applied.
+  applied = 2,        // By this entry, or by an earlier copy.
+  result_lost = 3,    // An earlier copy was applied, and its result was evicted.
+  early = 4,          // Not applied, because a lower sequence number is missing.
+  expired = 5,        // The session is gone: neither this entry nor a later one is applied.
+  key_reused = 6,     // Not applied, because its key belongs to another command.
+  key_forgotten = 7,  // An earlier copy was handled, and its key has been forgotten since.
 };
 
 struct ProposalOutcome {

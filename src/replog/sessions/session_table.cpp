@@ -11,19 +11,18 @@
 namespace cluster::replog {
 namespace {
 
-constexpr std::uint8_t session_table_format = 1;
 constexpr std::size_t kept_result_overhead = 40;
 
-Result<Bytes> apply_session_command(const Entry& entry, const SessionEntry& proposal,
+Result<Bytes> apply_session_command(const Entry& entry, const SessionEntry& proposal, WallTime time,
                                     ReplicatedState& state) {
   if (proposal.verb == SessionVerb::skip) return Bytes();
   if (proposal.verb == SessionVerb::command) {
     const std::size_t size = proposal.command.size();
-    return state.apply({entry.position, entry.data.slice(entry.data.size() - size, size)});
+    return state.apply({entry.position, entry.data.slice(entry.data.size() - size, size), time});
   }
   auto command = decompress(proposal.command, entry_size_limit);
   if (!command) return command;
-  return state.apply({entry.position, *std::move(command)});
+  return state.apply({entry.position, *std::move(command), time});
 }
 
 }  // namespace
@@ -32,11 +31,13 @@ Result<ProposalOutcome> SessionTable::apply(const Entry& entry, ReplicatedState&
   const auto decoded = decode_session_entry(entry.data.view());
   if (!decoded) return decoded.error();
   const SessionEntry& proposal = *decoded;
+  time_ms_ = std::max(time_ms_, proposal.time_ms);
   if (proposal.verb == SessionVerb::open) return open(proposal.session, entry.position);
   const auto found = sessions_.find(proposal.session);
   if (found == sessions_.end()) return ProposalOutcome{ProposalStatus::expired, proposal.session};
 
   Session& session = found->second;
+  note_change(proposal.session);
   session.used_at = entry.position;
   advance_clock(session, proposal.age_ms);
   while (!session.results.empty() && session.first_kept() < proposal.awaited) {
@@ -53,15 +54,33 @@ Result<ProposalOutcome> SessionTable::apply(const Entry& entry, ReplicatedState&
     return ProposalOutcome{ProposalStatus::early, proposal.session, proposal.round};
   }
 
-  auto result = apply_session_command(entry, proposal, state);
+  if (proposal.key) return apply_keyed(session, entry, proposal, state);
+  auto result = apply_session_command(entry, proposal, time(), state);
   if (!result) return std::move(result).error();
-  session.next += 1;
   // The result is copied, because it may share a much larger allocation.
   const bool fits = result->size() <= limits_.result_bytes_max / 4;
-  keep(session, fits ? KeptResult(result->view()) : std::nullopt);
-  if (result_bytes_ > limits_.result_bytes_max) evict_results();
+  end_command(session, fits ? KeptResult(result->view()) : std::nullopt);
   return ProposalOutcome{ProposalStatus::applied, proposal.session, proposal.sequence,
                          *std::move(result)};
+}
+
+// The result is kept with the key, also for the session's own retries.
+Result<ProposalOutcome> SessionTable::apply_keyed(Session& session, const Entry& entry,
+                                                  const SessionEntry& proposal,
+                                                  ReplicatedState& state) {
+  end_command(session, std::nullopt);
+  if (auto known = keys_.find(proposal)) return *std::move(known);
+  auto result = apply_session_command(entry, proposal, time(), state);
+  if (!result) return std::move(result).error();
+  keys_.add(*proposal.key, result->view(), clock_ms_, limits_.keys);
+  return ProposalOutcome{ProposalStatus::applied, proposal.session, proposal.sequence,
+                         *std::move(result)};
+}
+
+void SessionTable::end_command(Session& session, KeptResult result) {
+  session.next += 1;
+  keep(session, std::move(result));
+  if (result_bytes_ > limits_.result_bytes_max) evict_results();
 }
 
 // The id depends on the position, so a delayed copy of the request never revives a session. Its
@@ -73,6 +92,7 @@ ProposalOutcome SessionTable::open(std::uint64_t request, Position position) {
   }
   const std::uint64_t id = request + position.value();
   Session& session = sessions_[id];
+  note_change(id);
   session.used_at = position;
   session.used_ms = clock_ms_;
   return {ProposalStatus::opened, request, id};
@@ -94,7 +114,11 @@ void SessionTable::advance_clock(Session& session, std::uint64_t age_ms) {
   }
 }
 
-ProposalOutcome SessionTable::repeat(const Session& session, const SessionEntry& proposal) {
+ProposalOutcome SessionTable::repeat(const Session& session, const SessionEntry& proposal) const {
+  if (proposal.key) {
+    return keys_.find(proposal).value_or(
+        ProposalOutcome{ProposalStatus::key_forgotten, proposal.session, proposal.sequence});
+  }
   ProposalOutcome outcome{ProposalStatus::result_lost, proposal.session, proposal.sequence};
   if (proposal.sequence < session.first_kept()) return outcome;
   if (const KeptResult& kept = session.results[proposal.sequence - session.first_kept()]) {
@@ -121,67 +145,32 @@ void SessionTable::drop_oldest_result(Session& session) {
 
 // The sessions that keep the most lose their results first. Freeing a quarter makes sorting rare.
 void SessionTable::evict_results() {
-  std::vector<Session*> by_size;
+  std::vector<Sessions::value_type*> by_size;
   by_size.reserve(sessions_.size());
-  for (auto& [id, session] : sessions_) by_size.push_back(&session);
-  std::ranges::stable_sort(by_size, std::ranges::greater(), &Session::bytes);
+  for (auto& one : sessions_) by_size.push_back(&one);
+  std::ranges::stable_sort(by_size, std::ranges::greater(),
+                           [](const auto* one) { return one->second.bytes; });
   const std::size_t target = limits_.result_bytes_max / 4 * 3;
-  for (Session* session : by_size) {
-    while (result_bytes_ > target && !session->results.empty()) drop_oldest_result(*session);
+  for (auto* one : by_size) {
+    if (result_bytes_ <= target) break;
+    auto& [id, session] = *one;
+    note_change(id);  // It loses results.
+    while (result_bytes_ > target && !session.results.empty()) drop_oldest_result(session);
   }
 }
 
 SessionTable::Sessions::iterator SessionTable::remove(Sessions::iterator at) {
   result_bytes_ -= at->second.bytes;
+  if (stored_) {
+    stored_->changed.erase(at->first);
+    stored_->records.remove({RecordQueue::Content::session, at->first});
+    stored_->records.remove({RecordQueue::Content::session_results, at->first});
+  }
   return sessions_.erase(at);
 }
 
-Bytes SessionTable::encode() const {
-  if (sessions_.empty() && clock_ms_ == 0) return {};
-  ByteWriter out;
-  out.reserve(32 * (sessions_.size() + 1) + result_bytes_);
-  out.byte(session_table_format);
-  out.number(clock_ms_);
-  out.number(sessions_.size());
-  for (const auto& [id, session] : sessions_) {
-    out.fixed(id);
-    out.number(session.next);
-    out.number(session.used_at.value());
-    out.number(clock_ms_ - session.used_ms);
-    out.number(session.age_ms);
-    out.number(session.results.size());
-    for (const KeptResult& result : session.results) {
-      out.byte(result ? 1 : 0);
-      if (result) out.text(*result);
-    }
-  }
-  return Bytes(out.take());
-}
-
-Result<SessionTable> SessionTable::decode(ByteView bytes, SessionLimits limits) {
-  SessionTable table(limits);
-  if (bytes.empty()) return table;
-  ByteReader in(bytes);
-  if (in.byte() != session_table_format) in.fail();
-  table.clock_ms_ = in.number();
-  if (table.clock_ms_ > session_number_max) in.fail();
-  for (std::size_t left = in.count(); left > 0 && in.is_sound(); --left) {
-    const auto [at, is_new] = table.sessions_.try_emplace(in.fixed());
-    Session& session = at->second;
-    session.next = in.number();
-    session.used_at = Position(in.number());
-    session.used_ms = table.clock_ms_ - in.number();
-    session.age_ms = in.number();
-    const std::size_t results = in.count();
-    if (!is_new || results > session.next || session.used_ms > table.clock_ms_) in.fail();
-    for (std::size_t i = 0; i < results && in.is_sound(); ++i) {
-      table.keep(session, in.flag() ? KeptResult(in.text()) : std::nullopt);
-    }
-  }
-  if (!in.is_sound() || !in.at_end()) {
-    return Error{Errc::corrupt, "the session table is damaged, or was written by a newer version"};
-  }
-  return table;
+void SessionTable::note_change(std::uint64_t session) {
+  if (stored_) stored_->changed.insert(session);
 }
 
 }  // namespace cluster::replog

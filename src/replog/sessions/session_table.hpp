@@ -9,10 +9,14 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "cluster/log.hpp"
+#include "replog/sessions/key_table.hpp"
 #include "replog/sessions/session_entry.hpp"
+#include "replog/sessions/session_records.hpp"
 
 namespace cluster::replog {
 
@@ -21,6 +25,7 @@ struct SessionLimits {
   std::size_t sessions_max = 4096;
   std::size_t result_bytes_max = 4u << 20;  // Of all sessions together.
   std::uint64_t idle_ms_max = 120'000;
+  KeyLimits keys{};
 };
 
 class SessionTable {
@@ -33,10 +38,20 @@ class SessionTable {
 
   // A table that was never used is encoded as no bytes.
   Bytes encode() const;
-  static Result<SessionTable> decode(ByteView, SessionLimits limits = {});
+  // Puts what has changed into the store, and returns the few bytes that belong into the same
+  // transaction. Without a store it returns `encode()`. After an error the replica must stop.
+  Result<Bytes> save(SessionStore*);
+  static Result<SessionTable> decode(ByteView, SessionLimits limits = {}, SessionStore* = nullptr);
+  // Fails if `decode` needs a store and there is none.
+  static Result<void> check_readable(ByteView, const SessionStore*);
+  void set_limits(SessionLimits limits) { limits_ = limits; }
 
   std::size_t sessions() const { return sessions_.size(); }
-  std::size_t result_bytes() const { return result_bytes_; }
+  std::size_t result_bytes() const { return result_bytes_ + keys_.result_bytes(); }
+  std::size_t keys() const { return keys_.size(); }
+  bool is_plain() const { return keys() == 0 && time_ms_ == 0; }  // Release 1.0 can decode it.
+  bool is_in_store() const { return stored_.has_value(); }
+  WallTime time() const { return WallTime(WallTime::duration(time_ms_)); }
 
  private:
   using KeptResult = std::optional<std::string>;  // None if it was too large to keep.
@@ -51,19 +66,39 @@ class SessionTable {
     std::uint64_t first_kept() const { return next - results.size(); }
   };
   using Sessions = std::map<std::uint64_t, Session>;
+  struct Stored {
+    SessionRecords records;
+    std::set<std::uint64_t> changed;  // These sessions differ from their records.
+  };
 
   ProposalOutcome open(std::uint64_t request, Position);
   void advance_clock(Session&, std::uint64_t age_ms);
-  static ProposalOutcome repeat(const Session&, const SessionEntry&);
+  Result<ProposalOutcome> apply_keyed(Session&, const Entry&, const SessionEntry&,
+                                      ReplicatedState&);
+  void end_command(Session&, KeptResult);
+  ProposalOutcome repeat(const Session&, const SessionEntry&) const;
   void keep(Session&, KeptResult);
   void drop_oldest_result(Session&);
   void evict_results();
   Sessions::iterator remove(Sessions::iterator);
+  void note_change(std::uint64_t session);
+
+  // Formats (session_formats.cpp).
+  bool is_unused() const { return sessions_.empty() && clock_ms_ == 0 && is_plain(); }
+  static void write_session(std::uint64_t id, const Session&, SessionRecords&);
+  bool read_session(std::uint64_t id, SessionRecords&);
+  void write_head(ByteWriter&, SessionRecords&) const;
+  Result<SessionRecords> read_records(ByteView head, std::vector<SessionRecord>);
+  Bytes encode_plain() const;
+  void read_plain(ByteReader&);
 
   SessionLimits limits_;
   Sessions sessions_;
   std::uint64_t clock_ms_ = 0;  // Advances with the ages that the proposers report.
   std::size_t result_bytes_ = 0;
+  KeyTable keys_;
+  std::uint64_t time_ms_ = 0;     // The latest time that a leader has given to an entry.
+  std::optional<Stored> stored_;  // Set while a `SessionStore` has the table.
 };
 
 }  // namespace cluster::replog

@@ -1,5 +1,6 @@
 #include "replog/state/state_calls.hpp"
 
+#include <string>
 #include <utility>
 
 #include "replog/protocol/only_data.hpp"
@@ -14,6 +15,26 @@ Error needs_replicated_state(const std::string& what) {
   return {Errc::unsupported,
           what + " is for a ReplicatedState: set LogOptions::state instead of state_machine"};
 }
+
+// A state that has closed the log in one call gets no other.
+class SessionStoreWhileOpen final : public SessionStore {
+ public:
+  SessionStoreWhileOpen(SessionStore& store, const StateCalls& calls)
+      : store_(store), calls_(calls) {}
+
+  Result<void> put_session(ByteView key, ByteView value) override {
+    if (calls_.is_closed()) return was_closed();
+    return store_.put_session(key, value);
+  }
+  Result<std::vector<SessionRecord>> load_sessions() override {
+    if (calls_.is_closed()) return was_closed();
+    return store_.load_sessions();
+  }
+
+ private:
+  SessionStore& store_;
+  const StateCalls& calls_;
+};
 
 }  // namespace
 
@@ -68,13 +89,17 @@ Result<void> StateCalls::apply_to_state(LogEntry entry, std::vector<ProposalOutc
   }
   auto data = appended_data(std::move(entry.value));
   if (!data) return std::move(data).error();
-  auto result = state_->apply(Entry{entry.position, *std::move(data)});
+  auto result = state_->apply(Entry{entry.position, *std::move(data), sessions_.time()});
   return result ? Result<void>{} : std::move(result).error();
 }
 
 Result<void> StateCalls::commit(const StatePlace& place) {
-  if (durable_ == nullptr || committed_.applied_end == place.end) return {};
-  committed_ = encode_checkpoint({owner_, place, sessions_.encode()});
+  const bool leaves_store = sessions_.is_in_store() && !may_use_store();
+  if (durable_ == nullptr || (committed_.applied_end == place.end && !leaves_store)) return {};
+  auto saved = guarded_call([&] { return save_sessions(); });
+  if (!saved) return state_error("store its sessions", saved.error());
+  if (is_closed()) return was_closed();
+  committed_ = encode_checkpoint({owner_, place, *std::move(saved)});
   auto done = guarded_call([&] { return durable_->commit(committed_); });
   if (!done) return state_error("commit at position " + to_field(place.end), done.error());
   return {};
@@ -143,12 +168,13 @@ Result<void> StateCalls::restore_state(Position end, const SnapshotHead& head,
     if (!checkpoint) return std::move(checkpoint).error();
     sessions = checkpoint->sessions;
   }
-  if (auto loaded = load_sessions(sessions.view()); !loaded) return loaded;
+  if (auto can = SessionTable::check_readable(sessions.view(), session_store()); !can) return can;
   if (auto restored = state_->restore(reader); !restored) return restored;
-  if (durable_ == nullptr || is_closed()) return {};
+  if (is_closed()) return {};
+  if (durable_ == nullptr) return load_sessions(sessions.view());
   auto found = durable_->checkpoint();
   if (!found) return std::move(found).error();
-  if (!has_checkpoint || *found == expected) return {};
+  if (!has_checkpoint || *found == expected) return load_sessions(sessions.view());
   return Error{Errc::corrupt, "afterwards it has another checkpoint, of position " +
                                   to_field(found->applied_end) +
                                   "; a snapshot must hold the data and the checkpoint as they were "
@@ -169,14 +195,48 @@ Result<Callback> StateCalls::read_snapshot(std::uint64_t id,
 }
 
 Result<void> StateCalls::load_sessions(ByteView bytes) {
-  auto table = SessionTable::decode(bytes, limits_);
+  if (is_closed()) return was_closed();
+  auto table = guarded_call([&] { return SessionTable::decode(bytes, limits_, session_store()); });
   if (!table) return std::move(table).error();
-  sessions_ = *std::move(table);
-  count_sessions();
+  use_sessions(*std::move(table));
   return {};
 }
 
+void StateCalls::use_sessions(SessionTable table) {
+  sessions_ = std::move(table);
+  sessions_.set_limits(limits_);
+  count_sessions();
+}
+
+Result<Bytes> StateCalls::save_sessions() {
+  if (SessionStore* store = session_store()) {
+    SessionStoreWhileOpen guarded(*store, *this);
+    return sessions_.save(may_use_store() ? &guarded : nullptr);
+  }
+  Bytes whole = sessions_.encode();
+  inline_session_bytes_.store(whole.size(), std::memory_order_relaxed);
+  return whole;
+}
+
+SessionStore* StateCalls::session_store() const {
+  return durable_ != nullptr ? durable_->as_session_store() : nullptr;
+}
+
+QueryAnswer StateCalls::answer(ByteView request) {
+  auto data = guarded_call([&] { return state_->answer_query(request); });
+  if (!data) {
+    Error why = std::move(data).error();
+    if (why.code == Errc::ok || why.code > errc_last) why.code = Errc::failed;
+    return {.error = std::move(why)};
+  }
+  if (data->size() <= entry_size_limit) return {.data = *std::move(data)};
+  return {.error =
+              Error{Errc::too_large, "an answer of " + std::to_string(data->size()) +
+                                         " bytes is over the limit of 16 MiB; query it in parts"}};
+}
+
 void StateCalls::count_sessions() {
+  key_count_.store(sessions_.keys(), std::memory_order_relaxed);
   session_count_.store(sessions_.sessions(), std::memory_order_relaxed);
   result_bytes_.store(sessions_.result_bytes(), std::memory_order_relaxed);
 }

@@ -10,6 +10,7 @@
 
 #include "cluster/log.hpp"
 #include "replog/protocol/types.hpp"
+#include "replog/sessions/query_answer.hpp"
 #include "replog/sessions/session_table.hpp"
 #include "replog/state/snapshot_streams.hpp"
 #include "runtime/background_restore.hpp"
@@ -40,7 +41,9 @@ class StateCalls {
   // Takes the view that `write_snapshot` writes. Must follow `sync`.
   Result<void> begin_snapshot();
   Result<void> restore(const SnapshotOffered&);
-  Result<void> load_sessions(ByteView);
+  Result<void> load_sessions(ByteView);  // The state must already have their checkpoint.
+  void use_sessions(SessionTable);
+  QueryAnswer answer(ByteView request);
 
   // Background thread, outside `enter`.
   Result<SnapshotOffered> write_snapshot(const SnapshotOffered& about, Time now);
@@ -49,6 +52,11 @@ class StateCalls {
   // The rest may be called at any time.
   std::size_t sessions() const { return session_count_; }
   std::size_t result_bytes() const { return result_bytes_; }
+  std::size_t keys() const { return key_count_; }
+  // Returns the size of the session table in the last commit of a state without a `SessionStore`.
+  std::size_t inline_session_bytes() const { return inline_session_bytes_; }
+  // A member of release 1.0 can restore only a checkpoint that contains its sessions.
+  void allow_store(bool is_allowed) { is_store_allowed_ = is_allowed; }
   void cancel_streams() { is_cancelled_ = true; }
   void abandon() { is_abandoned_ = true; }  // Starts no more calls.
   void close() { gate_.close(); }           // Waits for a call that runs on another thread.
@@ -61,6 +69,9 @@ class StateCalls {
   Result<void> commit(const StatePlace&);
   Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);
   void count_sessions();
+  Result<Bytes> save_sessions();
+  bool may_use_store() const { return is_store_allowed_ || !sessions_.is_plain(); }
+  SessionStore* session_store() const;
 
   StateMachine* const machine_;  // Either this or `state_` is null.
   ReplicatedState* const state_;
@@ -81,6 +92,9 @@ class StateCalls {
   std::atomic<bool> is_abandoned_ = false;
   std::atomic<std::size_t> session_count_ = 0;
   std::atomic<std::size_t> result_bytes_ = 0;
+  std::atomic<std::size_t> key_count_ = 0;
+  std::atomic<std::size_t> inline_session_bytes_ = 0;
+  std::atomic<bool> is_store_allowed_ = true;
 };
 
 }  // namespace cluster::replog

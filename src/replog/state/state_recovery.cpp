@@ -42,6 +42,11 @@ struct StateRecovery {
       auto checkpoint = decode_checkpoint(*stored);
       if (!checkpoint) return std::move(checkpoint).error();
       if (auto owned = check_owner(*checkpoint); !owned && !is_just_restored(*stored)) return owned;
+      auto sessions = guarded_call([&] {
+        return SessionTable::decode(checkpoint->sessions.view(), {}, state.as_session_store());
+      });
+      if (!sessions) return state_error("return its sessions", sessions.error());
+      found.sessions = *std::move(sessions);
       found.checkpoint = *std::move(checkpoint);
     }
     const Position applied_end = std::max(stored->applied_end, Position(1));

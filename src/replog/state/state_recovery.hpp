@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/log.hpp"
+#include "replog/sessions/session_table.hpp"
 #include "replog/state/checkpoint.hpp"
 #include "replog/storage/snapshot_files.hpp"
 #include "replog/storage/store.hpp"
@@ -14,8 +15,9 @@ namespace cluster::replog {
 
 struct DriverSnapshots {
   std::shared_ptr<SnapshotFiles> files;
-  std::vector<SnapshotOffered> sound;    // Newest first.
-  std::optional<Checkpoint> checkpoint;  // Set for a `DurableState` that is not new.
+  std::vector<SnapshotOffered> sound;      // Newest first.
+  std::optional<Checkpoint> checkpoint;    // Set for a `DurableState` that is not new.
+  SessionTable sessions = SessionTable();  // They belong to the checkpoint.
 };
 
 // Fails with `wrong_cluster` if the state belongs to another log, and with `corrupt` if it is

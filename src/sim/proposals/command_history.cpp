@@ -9,10 +9,17 @@ Bytes CommandHistory::apply(std::size_t count, const Entry& entry) {
     if (applied_[count] != entry) violated("replicas differ at " + to_field(entry.position));
     return result;
   }
+  if (!applied_.empty() && entry.time < applied_.back().time) {
+    violated("the time decreases at " + to_field(entry.position));
+  }
   applied_.push_back(entry);
   if (!results_.emplace(command, result).second) violated(command + " was applied twice");
   if (refused_.contains(command)) violated(command + " was applied after it failed as not applied");
   return result;
+}
+
+std::size_t CommandHistory::count_after(const std::string& command) const {
+  return std::stoul(std::string(results_.at(command).view())) + 1;
 }
 
 void CommandHistory::on_checkpoint(std::size_t count, const StateCheckpoint& checkpoint) {

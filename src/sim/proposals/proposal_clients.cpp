@@ -1,5 +1,6 @@
 #include "sim/proposals/proposal_clients.hpp"
 
+#include <algorithm>
 #include <stop_token>
 
 namespace cluster::sim {
@@ -18,6 +19,7 @@ ProposalClients::ProposalClients(LogCluster& cluster, ProposalHosts& hosts,
     Caller& caller = callers_.emplace_back();
     caller.process = &cluster_.add_process({.id = id});
     caller.client = std::make_unique<replog::ClientProposals>(*caller.process, options);
+    caller.queries = std::make_unique<replog::ClientQueries>(*caller.process, options);
   }
   for (Caller& caller : callers_) act(caller);
 }
@@ -26,6 +28,10 @@ void ProposalClients::act(Caller& caller) {
   if (is_stopped_) return;
   Random& random = cluster_.random();
   if (is_up(caller) && caller.open < 8) propose(caller, 1 + random.below(3), random.chance(3, 4));
+  if (is_up(caller) && caller.open < 8) {
+    if (plan_.has_keys && random.chance(1, 4)) propose_once(caller);
+    if (random.chance(1, 4)) query(caller);
+  }
   // A long pause makes the proposer close its session.
   const Duration pause_max = random.chance(1, 100) ? milliseconds(8000) : plan_.think_max;
   cluster_.world().after(between(random, milliseconds(1), pause_max),
@@ -60,7 +66,86 @@ void ProposalClients::propose(Caller& caller, std::size_t count, bool is_patient
     calls.push_back(
         {.command = Bytes(ByteView(command)), .promise = std::move(promise), .options = options});
   }
-  caller.open += count;
+  submit(caller, std::move(calls));
+}
+
+// Any caller repeats any key, whatever has become of the first call.
+void ProposalClients::propose_once(Caller& caller) {
+  Random& random = cluster_.random();
+  if (keyed_.empty() || random.chance(1, 2)) {
+    keyed_.push_back({"command " + std::to_string(++commands_), caller.process});
+  }
+  const KeyedCommand keyed =
+      random.chance(2, 3) ? keyed_.back() : keyed_[random.below(keyed_.size())];
+  const bool is_reuse = hosts_.history().has(keyed.command) && random.chance(1, 5);
+  const Bytes command(keyed.command + (is_reuse ? " changed" : ""));
+  Promise<Bytes> promise(caller.process->delivery());
+  promise.op().then(
+      [this, &caller, process = caller.process, keyed, is_reuse](const Result<Bytes>& result) {
+        if (!process->is_alive()) return;
+        caller.open -= 1;
+        on_keyed_result(keyed, is_reuse, result);
+      });
+  std::vector<replog::ProposeCall> calls;
+  calls.push_back({.command = command,
+                   .promise = std::move(promise),
+                   .options = {.timeout = between(random, Duration(1), milliseconds(3000))},
+                   .key = replog::make_command_key(keyed.command, command.view()).value()});
+  submit(caller, std::move(calls));
+}
+
+void ProposalClients::on_keyed_result(const KeyedCommand& keyed, bool is_reuse,
+                                      const Result<Bytes>& result) {
+  const Errc code = result ? Errc::ok : result.error().code;
+  if (code != Errc::ok && code != Errc::result_lost && code != Errc::already_exists) return;
+  if (is_reuse != (code == Errc::already_exists) ||
+      (code == Errc::result_lost && !plan_.has_small_table)) {
+    return hosts_.history().violated("the key of " + keyed.command +
+                                     " yielded: " + std::string(to_string(code)));
+  }
+  if (is_reuse) return cluster_.coverage().count("a key was reused");
+  observe(keyed.command, result);
+  if (!keyed.first_proposer->is_alive())
+    cluster_.coverage().count("a key was repeated after a crash");
+}
+
+// The state is a counter, so an answer is linearizable unless it is below an earlier observation.
+void ProposalClients::query(Caller& caller) {
+  const Bytes request(" for query " + std::to_string(++commands_));
+  Promise<Bytes> promise(caller.process->delivery());
+  promise.op().then([this, &caller, process = caller.process, request,
+                     least = observed_](const Result<Bytes>& answer) {
+    if (!process->is_alive()) return;
+    caller.open -= 1;
+    if (!answer) {
+      if (caller.client) hosts_.history().violated("a query failed: " + answer.error().message());
+      return;
+    }
+    const std::size_t count = std::stoul(std::string(answer->view()));
+    if (count < least || !answer->view().ends_with(request.view())) {
+      hosts_.history().violated("a stale or wrong answer came" + std::string(request.view()));
+    }
+    observed_ = std::max(observed_, count);
+    cluster_.coverage().count("a query was answered");
+  });
+  caller.open += 1;
+  caller.process->post([&caller, request, promise = std::move(promise)]() mutable {
+    const CallOptions patient{.timeout = Duration::max()};
+    if (!caller.client) return caller.member->driver->query(request, std::move(promise), patient);
+    std::vector<replog::StateQueryCall> calls;
+    calls.push_back({request, std::move(promise), patient});
+    caller.queries->query(std::move(calls));
+  });
+}
+
+void ProposalClients::observe(const std::string& command, const Result<Bytes>& result) {
+  CommandHistory& history = hosts_.history();
+  history.on_result(command, result);
+  if (result && history.has(command)) observed_ = std::max(observed_, history.count_after(command));
+}
+
+void ProposalClients::submit(Caller& caller, std::vector<replog::ProposeCall> calls) {
+  caller.open += calls.size();
   caller.process->post([&caller, calls = std::move(calls)]() mutable {
     if (caller.client) return caller.client->propose(std::move(calls));
     caller.member->driver->proposals().propose(std::move(calls));
@@ -70,7 +155,7 @@ void ProposalClients::propose(Caller& caller, std::size_t count, bool is_patient
 void ProposalClients::on_result(Caller& caller, const std::string& command, bool is_patient,
                                 const Result<Bytes>& result) {
   caller.open -= 1;
-  hosts_.history().on_result(command, result);
+  observe(command, result);
   if (result) {
     caller.has_result = is_stopped_;
     return cluster_.coverage().count(caller.client ? "a client got a result"
@@ -144,7 +229,8 @@ std::string ProposalClients::check() {
     const replog::SessionEntry entry = replog::decode_session_entry(value.data.view()).value();
     if (entry.verb == replog::SessionVerb::skip) cluster_.coverage().count("a command was skipped");
     if (entry.verb == replog::SessionVerb::close) cluster_.coverage().count("a session was closed");
-    if (entry.verb == replog::SessionVerb::command && !seen.insert(entry.command).second) {
+    if (entry.verb == replog::SessionVerb::command && !entry.key &&
+        !seen.insert(entry.command).second) {
       cluster_.coverage().count("a command is in the log twice");
     }
   }

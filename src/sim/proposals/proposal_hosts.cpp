@@ -12,7 +12,18 @@ class ProposalHosts::State : public Base {
 
   Result<Bytes> apply(const Entry& entry) override {
     if (hosts_.injects_failure(member_)) return Error{Errc::failed, "the simulated state failed"};
+    if (entry.data.view().starts_with("command ") &&
+        (entry.time != WallTime{}) != hosts_.plan_.has_times) {
+      hosts_.history_.violated("the time at " + to_field(entry.position) + " ignores entry_times");
+    }
     return hosts_.history_.apply(replica_.count++, entry);
+  }
+
+  Result<Bytes> answer_query(ByteView request) override {
+    if (hosts_.plan_.is_durable && replica_.count != replica_.disk.back().count) {
+      hosts_.history_.violated("a query saw an open transaction");
+    }
+    return Bytes(std::to_string(replica_.count) + std::string(request));
   }
 
   Result<SnapshotJob> begin_snapshot() override {
@@ -21,6 +32,11 @@ class ProposalHosts::State : public Base {
     out.number(replica_.count);
     out.number(stored.applied_end.value());
     out.text(stored.log_state.view());
+    out.number(replica_.disk.back().sessions.size());
+    for (const auto& [key, value] : replica_.disk.back().sessions) {
+      out.text(key);
+      out.text(value.view());
+    }
     return SnapshotJob(
         [bytes = out.take()](SnapshotWriter& writer) { return writer.write(bytes); });
   }
@@ -34,7 +50,11 @@ class ProposalHosts::State : public Base {
       bytes += part->view();
     }
     ByteReader in(bytes);
-    const Transaction restored{in.number(), {Position(in.number()), Bytes(in.text())}};
+    Transaction restored{in.number(), {Position(in.number()), Bytes(in.text())}};
+    for (std::size_t left = in.count(); left > 0; --left) {
+      const ByteView key = in.text();
+      restored.sessions.emplace(key, Bytes(in.text()));
+    }
     CLUSTER_CHECK(in.is_sound() && in.at_end(), "a state gets the snapshot that a state wrote");
     replica_.count = restored.count;
     const bool is_durable = hosts_.plan_.is_durable;
@@ -50,7 +70,7 @@ class ProposalHosts::State : public Base {
   Replica& replica_;
 };
 
-class ProposalHosts::DiskState final : public State<DurableState> {
+class ProposalHosts::DiskState final : public State<DurableState>, private SessionStore {
  public:
   using State::State;
 
@@ -58,13 +78,36 @@ class ProposalHosts::DiskState final : public State<DurableState> {
   Result<void> commit(const StateCheckpoint& reached) override {
     if (hosts_.injects_failure(member_)) return Error{Errc::failed, "the simulated state failed"};
     hosts_.history_.on_checkpoint(replica_.count, reached);
-    replica_.disk.push_back({replica_.count, reached});
+    replica_.disk.push_back({replica_.count, reached, replica_.disk.back().sessions});
+    auto& sessions = replica_.disk.back().sessions;
+    for (const SessionRecord& record : std::exchange(uncommitted_, {})) {
+      sessions.erase(std::string(record.key.view()));
+      if (!record.value.empty()) sessions.emplace(record.key.view(), record.value);
+    }
     return {};
   }
   Result<void> sync() override {
     replica_.disk = {replica_.disk.back()};
     return {};
   }
+  SessionStore* as_session_store() override {
+    return hosts_.plan_.has_session_store ? this : nullptr;
+  }
+
+ private:
+  Result<void> put_session(ByteView key, ByteView value) override {
+    uncommitted_.push_back({Bytes(key), Bytes(value)});
+    return {};
+  }
+  Result<std::vector<SessionRecord>> load_sessions() override {
+    std::vector<SessionRecord> all;
+    for (const auto& [key, value] : replica_.disk.back().sessions)
+      all.push_back({Bytes(ByteView(key)), value});
+    if (!all.empty()) hosts_.cluster_->coverage().count("sessions were loaded from a store");
+    return std::vector(all.rbegin(), all.rend());
+  }
+
+  std::vector<SessionRecord> uncommitted_;
 };
 
 ReplicatedState* ProposalHosts::make_state(LogMember& member) {

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "replog/client_service.hpp"
@@ -17,6 +18,9 @@ struct ProposalPlan {
   bool has_small_table = false;  // Sessions expire, and results are evicted.
   bool has_failing_states = false;
   Duration think_max{};
+  bool has_keys = false;
+  bool has_times = false;
+  bool has_session_store = false;
 };
 
 class ProposalHosts final : public LogTenant {
@@ -29,6 +33,9 @@ class ProposalHosts final : public LogTenant {
   void leave(LogMember&) override;
 
   CommandHistory& history() { return history_; }
+  const StateCheckpoint& checkpoint_of(const LogMember& member) const {
+    return replicas_.at(member.directory).disk.back().checkpoint;
+  }
   std::size_t applied_by(const LogMember& member) const {
     return replicas_.at(member.directory).count;
   }
@@ -40,6 +47,7 @@ class ProposalHosts final : public LogTenant {
   struct Transaction {
     std::size_t count = 0;
     StateCheckpoint checkpoint;
+    std::map<std::string, Bytes> sessions{};
   };
   struct Replica {
     std::size_t count = 0;                         // Of applied commands; this is the whole state.

@@ -70,6 +70,7 @@ class CheckedState final : public Checked<ReplicatedState> {
  public:
   using Checked::Checked;
   Result<Bytes> apply(const Entry&) override;
+  Result<Bytes> answer_query(ByteView request) override { return machine_.answer_query(request); }
 };
 
 }  // namespace cluster::testing

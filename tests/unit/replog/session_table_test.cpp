@@ -1,12 +1,29 @@
 // Tests the rules and the bounds of the session table.
 #include "replog/sessions/session_table.hpp"
 
+#include <map>
+
 #include "tests/catch.hpp"
 
 using namespace cluster;
 using namespace cluster::replog;
 
 namespace {
+
+struct MapOfSessions final : SessionStore {
+  Result<void> put_session(ByteView key, ByteView value) override {
+    records.erase(std::string(key));
+    if (!value.empty()) records.emplace(key, Bytes(value));
+    return {};
+  }
+  Result<std::vector<SessionRecord>> load_sessions() override {
+    std::vector<SessionRecord> all;
+    for (const auto& [key, value] : records) all.push_back({Bytes(ByteView(key)), value});
+    return all;
+  }
+
+  std::map<std::string, Bytes> records{{"left over", Bytes("x")}};
+};
 
 // Stores and reloads the table after every entry. A command's result is the command.
 struct ReloadedTable final : ReplicatedState {
@@ -24,7 +41,10 @@ struct ReloadedTable final : ReplicatedState {
     write_session_entry(entry, out);
     last = last.next();
     ProposalOutcome outcome = table.apply({last, Bytes(out.take())}, *this).value();
-    table = SessionTable::decode(table.encode().view(), limits).value();
+    const Bytes whole = table.encode();
+    REQUIRE(SessionTable::decode(whole.view(), limits).value().encode() == whole);
+    table = SessionTable::decode(table.save(&store).value().view(), limits, &store).value();
+    REQUIRE(table.encode() == whole);
     return outcome;
   }
   std::uint64_t open() { return put({.session = 1000}).number; }
@@ -35,6 +55,7 @@ struct ReloadedTable final : ReplicatedState {
 
   SessionLimits limits;
   SessionTable table;
+  MapOfSessions store;
   Position last;
   std::string applied;
 };
@@ -128,4 +149,45 @@ TEST_CASE("all sessions survive a long outage of the log", "[replog][sessions]")
   }
 
   CHECK(log.applied.size() == sessions.size());
+}
+
+TEST_CASE("a key outlasts its result, and ends only by its age or the limit",
+          "[replog][sessions]") {
+  ReloadedTable log(
+      {.keys = {.keys_min = 2, .keep_ms = 1000, .keys_max = 4, .result_bytes_max = 150}});
+  const auto session = log.open();
+  std::uint64_t sequence = 0;
+  std::uint64_t age_ms = 0;
+  const auto once = [&](ByteView key, ByteView text) {
+    return log.put({.verb = SessionVerb::command,
+                    .session = session,
+                    .sequence = sequence++,
+                    .age_ms = age_ms,
+                    .command = text,
+                    .key = make_command_key(key, text).value()});
+  };
+  const std::string large(100, 'x');
+  once("a", "a");
+  for (const char* key : {"b", "c", "d"}) once(key, large);
+
+  CHECK(once("a", "a").result == Bytes("a"));
+  CHECK(once("b", large).status == ProposalStatus::result_lost);
+  CHECK(once("d", large).result == Bytes(large));
+  CHECK(log.applied.size() == 301);
+
+  once("e", "e");
+  CHECK(log.table.keys() == 4);
+  age_ms = 1001;
+  once("f", "f");
+  CHECK(log.table.keys() == 2);
+  sequence = 0;
+  CHECK(once("a", "a").status == ProposalStatus::key_forgotten);
+}
+
+TEST_CASE("a table without keys and times has the bytes of release 1.0", "[replog][sessions]") {
+  using namespace std::string_view_literals;
+  ReloadedTable log;
+  log.run(log.open(), 0, "a");
+
+  CHECK(log.table.encode().view() == "\1\0\1\351\3\0\0\0\0\0\0\1\2\0\0\1\1\1a"sv);
 }

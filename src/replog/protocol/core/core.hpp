@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -85,6 +86,9 @@ class Core {
   // This single founder has heard that its log exists, and so does not found it.
   bool is_too_late() const { return formation_ && formation_->is_too_late(); }
   void on_append(std::vector<Proposal>, Effects&);
+  // A leader passes each new entry of `Kind::proposal` to `admit`, which may change it. If that
+  // returns false, the append fails as `overloaded`.
+  void admit_proposals_with(std::function<bool(Bytes&)> admit) { admit_ = std::move(admit); }
   // Emits CaughtUp once this member has everything that was chosen at `now`.
   void on_catch_up(Time now, std::uint64_t tag, Effects&);
   // Emits CommandEnded with the same tag. A tag must never be used again.
@@ -200,6 +204,7 @@ class Core {
   void on_refusal(Time, Ballot promised, Effects&);
   void send_heartbeats(Time, Effects&);
   void enqueue(Proposal, Effects&);
+  bool enqueue(Value, Origin);
   void propose(Effects&);
   void send_accepts(std::vector<Accept>, Effects&);
   void settle(Time, Effects&);
@@ -373,6 +378,7 @@ class Core {
   Time prepare_again_at_ = time_never;
 
   std::optional<Pipeline> pipeline_;
+  std::function<bool(Bytes&)> admit_;
   // A change of the members is under way until the new voters have promised.
   bool is_changing_ = false;
   struct ChosenChange {

@@ -23,10 +23,14 @@ void tell_appended(std::uint64_t tag, Position at, Effects& effects) {
 
 void Core::enqueue(Proposal proposal, Effects& effects) {
   Origin origin{.member = options_.self, .tag = proposal.tag, .is_writers = proposal.term != 0};
-  if (pipeline_->enqueue(Value{proposal.kind, std::move(proposal.data), term_of(ballot_)}, origin))
-    return;
+  if (enqueue(Value{proposal.kind, std::move(proposal.data), term_of(ballot_)}, origin)) return;
   effects.now.push_back(
       AppendFailed{origin.tag, Error{Errc::overloaded, "the leader's queue is full"}});
+}
+
+bool Core::enqueue(Value value, Origin origin) {
+  if (value.kind == Kind::proposal && admit_ && !admit_(value.data)) return false;
+  return pipeline_->enqueue(std::move(value), origin);
 }
 
 // The other members do not wait for a disk that is slower than theirs. Only this check keeps a
@@ -223,8 +227,7 @@ void Core::on(Time, NodeId from, const Forward& request, Effects& effects) {
       case RequestTable::RequestState::unseen:
         if (!is_ours) {
           say(item.tag, Errc::no_leader, Outcome::not_applied);
-        } else if (pipeline_->enqueue(Value{item.kind, item.data, term_of(ballot_)},
-                                      Origin{from, item.tag})) {
+        } else if (enqueue(Value{item.kind, item.data, term_of(ballot_)}, Origin{from, item.tag})) {
           taken.add(item.tag);
         } else {
           taken.refuse(item.tag);
