@@ -359,6 +359,8 @@ struct MemberRow {
   hasJoined @3 :Bool;
   isHeard @4 :Bool;
   chosenEnd @5 :UInt64;
+  label @6 :Text;
+  priority @7 :UInt32 = 1;
 }
 
 struct Members {

@@ -32,6 +32,9 @@ struct LogMember {
   joinSecret @3 :UInt64;
   host @4 :Text;
   port @5 :UInt16;
+  # The crc32c of each "HOST:PORT" that it has left, the oldest first.
+  formerEndpoints @6 :List(UInt32);
+  movedItself @7 :Bool;
 }
 
 # The members of a log. This is also the data of an entry that changes them.
@@ -126,6 +129,16 @@ struct Accepted {
   first @3 :UInt64;
   end @4 :UInt64;
 }
+struct LogProfile {
+  id @0 :UInt64;
+  incarnation @1 :UInt64;
+  version @2 :UInt16;
+  priority @3 :UInt32;
+  label @4 :Text;
+  host @5 :Text;
+  port @6 :UInt16;
+  listensThere @7 :Bool;
+}
 struct Heartbeat {
   ballot @0 :Ballot;
   chosenEnd @1 :UInt64;
@@ -133,6 +146,8 @@ struct Heartbeat {
   sequence @3 :UInt64;
   wantsLease @4 :Bool;
   mayRest @5 :Bool;
+  profilesDigest @6 :UInt32;
+  profiles @7 :List(LogProfile);
 }
 struct HeartbeatResponse {
   ballot @0 :Ballot;
@@ -142,6 +157,9 @@ struct HeartbeatResponse {
   chosenEnd @4 :UInt64;
   grantsLease @5 :Bool;
   rests @6 :Bool;
+  profilesDigest @7 :UInt32;
+  profiles @8 :List(LogProfile);
+  canLead @9 :Bool;
 }
 struct Learn {
   from @0 :UInt64;

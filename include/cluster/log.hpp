@@ -157,10 +157,13 @@ struct LogOptions {
   // is 5 % of the disk, but at most 1 GiB.
   std::optional<std::uint64_t> free_bytes_min{};
 
-  // The ready voter with the highest priority leads; 0: this member never leads.
+  // The ready voter with the highest priority leads, unless `transfer_leadership` or `start_writer`
+  // has named another; 0: this member never leads. See docs/concepts/members.md.
   std::uint32_t priority = 1;
-  std::string label{};  // Appears in `members()` everywhere, for example the program's version.
-  // The present addresses of members that have moved. They need no quorum.
+  // Appears in `members()` everywhere, for example the program's version: up to 256 bytes of UTF-8.
+  std::string label{};
+  // The present addresses of members that have moved; they need no quorum. This member's own entry
+  // is the default of `listen`, and the log records it unless the member has left that address.
   std::vector<Peer> addresses{};
 
   bool entry_times = false;  // Gives proposals an `Entry::time`. All members must enable it.

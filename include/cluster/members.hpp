@@ -42,9 +42,8 @@ struct MemberInfo {
   bool is_heard = false;  // It responded within the last election timeout.
   Position chosen_end;    // It has all entries before this position; 0: unknown.
 
-  // The member announces these: see `LogOptions`. The label is empty until it has been heard.
-  std::string label{};
-  std::uint32_t priority = 1;
+  std::string label{};         // The label that it last announced; empty if that is not known.
+  std::uint32_t priority = 1;  // Its priority for the leadership; 1 if that is not known.
 
   CLUSTER_FIELDS(id, endpoint, role, has_joined, is_heard, chosen_end, label, priority)
   friend bool operator==(const MemberInfo&, const MemberInfo&) = default;

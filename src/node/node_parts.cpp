@@ -248,7 +248,8 @@ void Node::Impl::hand_over() {
     Log& log = master->log();
     std::optional<MemberInfo> furthest;
     for (const MemberInfo& member : log.members().members) {
-      if (member.id == log.self() || member.role != MemberRole::voter) continue;
+      if (member.id == log.self() || member.role != MemberRole::voter || member.priority == 0)
+        continue;
       // A member that was heard from a moment ago may have failed since.
       if (!replog::is_connected(log, member.id)) continue;
       if (!furthest || member.chosen_end > furthest->chosen_end) furthest = member;

@@ -5,6 +5,7 @@
 
 #include "base/metrics/metrics.hpp"
 #include "replog/founding.hpp"
+#include "replog/hosting/member_options.hpp"
 #include "replog/own_ports.hpp"
 #include "replog/shared_logs.hpp"
 
@@ -22,6 +23,7 @@ CoreOptions core_options(const LogOptions& options, const Identity& identity,
   CoreOptions core;
   core.self = identity.member;
   core.incarnation = identity.incarnation;
+  core.profile = profile_from(options);
   core.founding = founding_of(options);
   if (is_hosted && !identity.is_successor) core.founding.connect_delay = shared->connect_delay();
   core.election_timeout = options.election_timeout;
@@ -90,8 +92,9 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
     ports_ = place.logs->open(place.log, std::move(members), user);
   } else {
     ports_ = std::make_unique<OwnPorts>(
-        host, store_, OwnPortsOptions{listener, std::move(members), limits_.group_bytes_max}, user,
-        runner_.log());
+        host, store_,
+        OwnPortsOptions{listener, std::move(members), limits_.group_bytes_max, options_.addresses},
+        user, runner_.log());
   }
   runner_.connect(*ports_);
   scrubber_ = std::make_unique<Scrubber>(
@@ -218,6 +221,12 @@ void Driver::transfer_leadership(NodeId to, Promise<Leadership> promise,
   commands_.transfer_leadership(to, std::move(promise), options);
 }
 
+void Driver::set_priority(std::uint32_t priority) {
+  runner_.step([&](Core& core, Effects& effects) {
+    core.on_priority(runner_.host().now(), priority, effects);
+  });
+}
+
 // --- Inputs from the network, the disk and the clock.
 
 void Driver::on_envelope(runtime::SessionId session, Envelope envelope) {
@@ -274,6 +283,7 @@ void Driver::update_health() {
   runner_.core().set_state_behind(health_.is_state_behind(applier()));
   if (!health_.update(applier())) return;
   const Health& health = health_.health();
+  runner_.core().set_ready(health.is_ready);
   runner_.update_status(
       [&](LogStatus& status) { status.health = std::make_shared<const Health>(health); });
   health_observers_.on_change(health);

@@ -88,6 +88,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void change_members(std::vector<MemberEdit>, Promise<Members>, const CallOptions& = {});
   void add_member(AddMember, Promise<JoinToken>, const CallOptions& = {});
   void replace_member(NodeId from, NodeId to, Promise<Members>, const CallOptions& = {});
+  void set_priority(std::uint32_t);
   void pin_term(std::uint64_t term) { runner_.core().pin_term(term); }
   void transfer_leadership(NodeId to, Promise<Leadership>, const CallOptions& = {});
 

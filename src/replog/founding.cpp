@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/text.hpp"
+#include "replog/hosting/member_options.hpp"
 #include "replog/storage/directory.hpp"
 #include "runtime/peer_links.hpp"
 
@@ -13,6 +14,16 @@ Error wrong(std::string what) { return Error{Errc::invalid_argument, std::move(w
 
 NodeId id_before_forming(std::size_t index) {
   return NodeId(runtime::unknown_peers.value() + index);
+}
+
+// Returns the endpoints that a newcomer asks. Members may have moved since its token was made.
+std::vector<Endpoint> contacts_of(const JoinToken& token, const LogOptions& options) {
+  std::vector<Endpoint> contacts = token.members;
+  for (const Peer& peer : options.addresses) {
+    const bool is_new = peer.id != token.id && std::ranges::count(contacts, peer.endpoint) == 0;
+    if (is_new) contacts.push_back(peer.endpoint);
+  }
+  return contacts;
 }
 
 Result<void> check_founders(const LogOptions& options) {
@@ -61,7 +72,8 @@ Founding founding_of(const LogOptions& options) {
   auto token = parse_join_token(options.join);
   if (!token) return founding;
   founding.join_secret = token->secret;
-  for (std::size_t i = 0; i < token->members.size(); ++i) {
+  const std::vector<Endpoint> contacts = contacts_of(*token, options);
+  for (std::size_t i = 0; i < contacts.size(); ++i) {
     founding.ask.push_back(id_before_forming(i));
   }
   if (!is_wildcard_host(options.listen.host)) founding.endpoint = options.listen;
@@ -73,8 +85,9 @@ std::vector<Peer> peers_before_forming(const LogOptions& options) {
   std::vector<Peer> peers;
   auto token = parse_join_token(options.join);
   if (!token) return peers;
-  for (std::size_t i = 0; i < token->members.size(); ++i) {
-    peers.push_back({id_before_forming(i), token->members[i]});
+  const std::vector<Endpoint> contacts = contacts_of(*token, options);
+  for (std::size_t i = 0; i < contacts.size(); ++i) {
+    peers.push_back({id_before_forming(i), contacts[i]});
   }
   return peers;
 }
@@ -88,6 +101,7 @@ std::vector<Peer> peers_of(const Configuration& configuration) {
 Result<Endpoint> listening_endpoint(const LogOptions& options, const Identity& identity,
                                     const Configuration& configuration) {
   if (!options.listen.host.empty()) return options.listen;
+  if (auto address = address_in(options.addresses, identity.member)) return *address;
   if (const Member* self = configuration.find(identity.member)) return self->endpoint;
   for (const Peer& member : options.members) {
     if (member.id == identity.member) return member.endpoint;

@@ -140,7 +140,6 @@ Op<Log::Writer> Log::start_writer(const CallOptions& options) {
   term.op().then([promise = std::move(promise),
                   log = std::weak_ptr(impl_)](Result<std::uint64_t> result) mutable {
     if (!result) return promise.complete(std::move(result).error());
-    if (auto home = log.lock(); home && home->driver) home->driver->pin_term(*result);
     auto writer = std::make_unique<Writer::Impl>();
     writer->log = log;
     writer->term = *result;
@@ -188,6 +187,11 @@ Op<std::vector<Position>> Log::Writer::append(std::vector<Bytes> entries,
 Op<std::vector<Position>> Log::Writer::append(std::span<const Bytes> entries,
                                               const CallOptions& options) {
   return append(std::vector<Bytes>(entries.begin(), entries.end()), options);
+}
+
+void Log::set_priority(std::uint32_t priority) {
+  if (impl_->host.is_forked()) return;
+  impl_->on_driver([priority](replog::Driver& driver) { driver.set_priority(priority); });
 }
 
 Members Log::members() const {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "replog/client_router.hpp"
+#include "replog/hosting/member_options.hpp"
 #include "replog/hosting/stored_replica.hpp"
 #include "replog/journal/journal_store.hpp"
 #include "replog/journal/shared_store.hpp"
@@ -48,7 +49,7 @@ Result<void> check_options(const LogHostOptions& options) {
       options.beat_interval * 3 > options.silence_max) {
     return wrong_option("LogHostOptions::silence_max must be at least three beat_intervals");
   }
-  return {};
+  return replog::check_addresses("LogHostOptions::addresses", options.addresses);
 }
 
 }  // namespace
@@ -75,6 +76,7 @@ struct LogHost::Impl : std::enable_shared_from_this<Impl> {
       listener = *listening;
       options.listen = host.transport().endpoint(listener);
       replog::SharedLogsOptions shared{.identity = store->identity(),
+                                       .addresses = options.addresses,
                                        .silence_max = options.silence_max,
                                        .beat_interval = options.beat_interval,
                                        .balance_leaders = options.balance_leaders,
@@ -97,10 +99,14 @@ struct LogHost::Impl : std::enable_shared_from_this<Impl> {
     if (!given.directory.empty() || !given.listen.host.empty()) {
       return wrong_option("LogOptions::directory and listen are the host's: leave them empty");
     }
+    if (!given.addresses.empty()) {
+      return wrong_option("LogOptions::addresses is the host's: set LogHostOptions::addresses");
+    }
+    given.addresses = options.addresses;
     given.cluster = identity.cluster;
     given.self = identity.member;
     given.directory = replica.directory();
-    if (!given.join.empty()) given.listen = options.listen;
+    if (!given.join.empty() || !given.addresses.empty()) given.listen = options.listen;
     return {};
   }
 
@@ -168,6 +174,11 @@ Result<LogHost> LogHost::open(Runtime& runtime, LogHostOptions options) {
     if (cleaned) continue;
     runtime.host().logger().warning("cannot delete a removed log", "why",
                                     cleaned.error().message());
+  }
+  // Logs that were founded after a move cannot tell that an address is older than they are.
+  for (LogId log : options.addresses.empty() ? std::vector<LogId>{} : (*store)->logs()) {
+    replog::drop_stale_address(options.addresses, (*store)->identity().member, options.listen,
+                               (*store)->configuration_of(log), runtime.host().logger());
   }
   auto impl = std::make_shared<Impl>(runtime.host(), std::move(options), *std::move(store));
   if (auto started = impl->start(); !started) return std::move(started).error();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "replog/founding.hpp"
+#include "replog/hosting/member_options.hpp"
 #include "replog/journal/stores.hpp"
 #include "replog/storage/disks.hpp"
 
@@ -15,6 +16,7 @@ constexpr std::uint64_t reserve_to_snapshot_ratio = 16;
 
 Result<void> complete_options(LogOptions& options) {
   if (auto checked = complete_founding(options); !checked) return checked;
+  if (auto checked = check_member_options(options); !checked) return checked;
   auto wrong = [](std::string what) { return Error{Errc::invalid_argument, std::move(what)}; };
   if (options.state != nullptr && options.state_machine != nullptr) {
     return wrong(
@@ -72,12 +74,14 @@ Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptio
                     std::move(prepare_on), options.reserved_bytes);
 }
 
-Result<OpenedLog> recover(runtime::Host& host, std::shared_ptr<Store> store,
-                          const LogOptions& options, std::size_t window_bytes, LogId log) {
+Result<OpenedLog> recover(runtime::Host& host, std::shared_ptr<Store> store, LogOptions& options,
+                          std::size_t window_bytes, LogId log) {
   auto recovered = store->recover(window_bytes);
   if (!recovered) return std::move(recovered).error();
   auto checked = check_membership(options, store->identity(), recovered->configuration);
   if (!checked) return std::move(checked).error();
+  drop_stale_address(options.addresses, store->identity().member, options.listen,
+                     recovered->configuration, host.logger());
   auto snapshots = recover_snapshots(host, options, store->identity(), log, *recovered);
   if (!snapshots) return std::move(snapshots).error();
   return OpenedLog{std::move(store), *std::move(recovered), *std::move(snapshots)};

@@ -5,11 +5,12 @@
 namespace cluster::replog {
 namespace {
 
-runtime::PeerLinksOptions links_of(const Identity& identity, std::vector<Peer> members,
+runtime::PeerLinksOptions links_of(const Identity& identity, const OwnPortsOptions& options,
                                    PortUser& user) {
   runtime::PeerLinksOptions links;
   links.self = identity.member;
-  links.members = std::move(members);
+  links.members = options.members;
+  links.addresses = options.addresses;
   links.on_lost = [&user](NodeId member) { user.on_lost(member); };
   return links;
 }
@@ -40,8 +41,8 @@ std::optional<Envelope> Authenticator::admit(const runtime::PeerIdentity& sender
   return *std::move(envelope);
 }
 
-OwnPorts::OwnPorts(runtime::Host& host, std::shared_ptr<Store> store, OwnPortsOptions options,
-                   PortUser& user, const Logger& log)
+OwnPorts::OwnPorts(runtime::Host& host, std::shared_ptr<Store> store,
+                   const OwnPortsOptions& options, PortUser& user, const Logger& log)
     : user_(user),
       authenticator_(store->identity(), log),
       committer_(
@@ -49,8 +50,7 @@ OwnPorts::OwnPorts(runtime::Host& host, std::shared_ptr<Store> store, OwnPortsOp
           [this](Action action) { user_.perform(std::move(action)); },
           [this](const Error& why) { user_.on_disk_failed(why); },
           {bytes_of, options.group_bytes_max, count_of}),
-      links_(host, options.listener, runtime::Lane::log,
-             links_of(store->identity(), std::move(options.members), user),
+      links_(host, options.listener, runtime::Lane::log, links_of(store->identity(), options, user),
              [this](runtime::SessionId session, const runtime::PeerIdentity& sender, Bytes bytes) {
                return on_message(session, sender, bytes);
              }) {}

@@ -11,12 +11,14 @@ struct OwnPortsOptions {
   runtime::ListenerId listener;
   std::vector<Peer> members;
   std::size_t group_bytes_max = 0;
+  std::vector<Peer> addresses{};
 };
 
 class OwnPorts final : public Ports {
  public:
   // The user must outlive this object.
-  OwnPorts(runtime::Host&, std::shared_ptr<Store>, OwnPortsOptions, PortUser&, const Logger&);
+  OwnPorts(runtime::Host&, std::shared_ptr<Store>, const OwnPortsOptions&, PortUser&,
+           const Logger&);
 
   void set_members(const std::vector<Peer>& members) override { links_.set_members(members); }
   void answer_on(runtime::SessionId session, NodeId peer) override {

@@ -96,6 +96,7 @@ SharedLogs::SharedLogs(runtime::Host& host, runtime::ListenerId listener, Shared
       alarm_(host.make_alarm([this] { on_wake(); })) {
   runtime::PeerLinksOptions links;
   links.self = options_.identity.member;
+  links.addresses = options_.addresses;
   connected_at_ = host.now() + links.redial_max;
   links.on_lost = [this](NodeId peer) { lose(peer, "its session ended"); };
   links_ = std::make_unique<runtime::PeerLinks>(

@@ -22,6 +22,7 @@ namespace cluster::replog {
 
 struct SharedLogsOptions {
   Identity identity;
+  std::vector<Peer> addresses{};
   Duration silence_max = std::chrono::milliseconds(600);
   Duration beat_interval = std::chrono::milliseconds(60);
   std::size_t group_bytes_max = 8u << 20;

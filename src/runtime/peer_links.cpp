@@ -1,6 +1,7 @@
 #include "runtime/peer_links.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
@@ -13,13 +14,14 @@ class PeerLinks::Incoming final : public SessionHandler {
 
   void on_open(SessionId, const Endpoint&) override {}
   void on_close(SessionId session, const Error&) override {
-    std::erase_if(links_.answered_on_, [&](const auto& one) { return one.second == session; });
+    links_.on_session_end(session, NodeId{});
   }
   void on_message(SessionId session, Bytes message) override {
     Transport& transport = links_.host_.transport();
     if (links_.on_message_(session, transport.peer(session), std::move(message))) return;
     links_.refused_ += 1;
     transport.close(session);
+    links_.on_session_end(session, NodeId{});
   }
 
  private:
@@ -40,12 +42,6 @@ class PeerLinks::Outgoing final : public SessionHandler {
   Outgoing(const Outgoing&) = delete;
   Outgoing& operator=(const Outgoing&) = delete;
 
-  bool send(Bytes message) {
-    if (!is_open_) return false;
-    Transport& transport = links_.host_.transport();
-    if (transport.queued_bytes(session_) > links_.options_.queue_bytes_max) return false;
-    return transport.send(session_, std::move(message));
-  }
   bool is_open() const { return is_open_; }
   SessionId session() const { return session_; }
   const Endpoint& endpoint() const { return peer_.endpoint; }
@@ -60,7 +56,7 @@ class PeerLinks::Outgoing final : public SessionHandler {
     backoff_ = links_.options_.redial_min;
     links_.log_.info("connected to member", "member", peer_.id, "endpoint", peer_.endpoint);
   }
-  // A message from a peer that does not dial us.
+  // A message from a peer that answers on our session.
   void on_message(SessionId session, Bytes message) override {
     Transport& transport = links_.host_.transport();
     if (links_.on_message_(session, transport.peer(session), std::move(message))) return;
@@ -84,11 +80,11 @@ class PeerLinks::Outgoing final : public SessionHandler {
     } else {
       links_.log_.debug("cannot reach member", "member", peer_.id, "why", why.message());
     }
-    session_ = SessionId{};
+    const SessionId ended = std::exchange(session_, SessionId{});
     auto wait = static_cast<std::uint64_t>(backoff_.count());
     alarm_->set(links_.host_.now() + Duration(wait / 2 + random_.below(wait / 2 + 1)));
     backoff_ = std::min(backoff_ * 2, links_.options_.redial_max);
-    if (was_open && links_.options_.on_lost) links_.options_.on_lost(peer_.id);
+    if (was_open) links_.on_session_end(ended, peer_.id);
   }
 
   PeerLinks& links_;
@@ -114,52 +110,102 @@ PeerLinks::PeerLinks(Host& host, ListenerId listener, Lane lane, PeerLinksOption
 }
 
 void PeerLinks::set_members(const std::vector<Peer>& members) {
-  std::map<NodeId, std::unique_ptr<Outgoing>> kept;
+  auto before = std::exchange(outgoing_, {});
+  const auto keep_or_dial = [&](const Peer& peer) {
+    for (auto& link : before[peer.id]) {
+      if (link && link->endpoint() == peer.endpoint) return std::move(link);
+    }
+    return std::make_unique<Outgoing>(*this, peer);
+  };
   for (const Peer& peer : members) {
-    if (peer.id == options_.self) continue;
-    auto at = outgoing_.find(peer.id);
-    bool is_same = at != outgoing_.end() && at->second->endpoint() == peer.endpoint;
-    kept[peer.id] = is_same ? std::move(at->second) : std::make_unique<Outgoing>(*this, peer);
-    if (is_same) outgoing_.erase(at);
+    if (peer.id == options_.self || outgoing_.contains(peer.id)) continue;
+    auto& links = outgoing_[peer.id];
+    links.push_back(keep_or_dial(peer));
+    for (const Peer& other : options_.addresses) {
+      if (other.id == peer.id && other != peer) links.push_back(keep_or_dial(other));
+    }
   }
-  for (auto& [id, one] : outgoing_) {
-    one->stop();
-    retired_.push_back(std::move(one));
+  for (auto& [id, links] : before) {
+    for (auto& link : links) {
+      if (!link) continue;
+      std::erase_if(answered_on_,
+                    [&](const auto& one) { return one.second.session == link->session(); });
+      link->stop();
+      retired_.push_back(std::move(link));
+    }
   }
-  outgoing_ = std::move(kept);
   if (!retired_.empty()) host_.post(lifeline_.guard([this] { retired_.clear(); }));
 }
 
 void PeerLinks::answer_on(SessionId session, NodeId peer) {
-  if (!outgoing_.contains(peer)) answered_on_[peer] = session;
+  HeardOn& heard = answered_on_[peer];
+  if (session == heard.session) return;
+  // The newest session stays, or two members that answer each other would alternate between two.
+  const auto dialed = outgoing_.find(peer);
+  const bool has_two_addresses = dialed != outgoing_.end() && dialed->second.size() > 1;
+  if (session > heard.session || !has_two_addresses) heard.session = session;
 }
 
 PeerLinks::~PeerLinks() { host_.transport().serve(listener_, lane_, nullptr); }
 
 void PeerLinks::send(NodeId to, Bytes message) {
   bool is_sent = false;
-  if (auto at = outgoing_.find(to); at != outgoing_.end()) {
-    is_sent = at->second->send(std::move(message));
-  } else if (auto on = answered_on_.find(to); on != answered_on_.end()) {
-    Transport& transport = host_.transport();
-    is_sent = transport.queued_bytes(on->second) <= options_.queue_bytes_max &&
-              transport.send(on->second, std::move(message));
+  if (const SessionId session = certain_session(to)) {
+    is_sent = send_on(session, std::move(message));
+  } else if (auto heard = answered_on_.find(to); heard != answered_on_.end()) {
+    heard->second.is_used = true;
+    is_sent = send_on(heard->second.session, std::move(message));
+  } else if (auto dialed = outgoing_.find(to); dialed != outgoing_.end()) {
+    for (const auto& link : dialed->second) {
+      if (link->is_open() && send_on(link->session(), message)) is_sent = true;
+    }
   }
   (is_sent ? sent_ : dropped_) += 1;
 }
 
 std::size_t PeerLinks::queued_bytes(NodeId to) const {
-  auto dialed = outgoing_.find(to);
-  if (dialed != outgoing_.end()) {
-    return host_.transport().queued_bytes(dialed->second->session());
-  }
-  auto answered = answered_on_.find(to);
-  return answered == answered_on_.end() ? 0 : host_.transport().queued_bytes(answered->second);
+  const SessionId session = session_to(to);
+  return session ? host_.transport().queued_bytes(session) : 0;
 }
 
 bool PeerLinks::is_connected(NodeId peer) const {
   auto at = outgoing_.find(peer);
-  return at != outgoing_.end() && at->second->is_open();
+  return at != outgoing_.end() &&
+         std::ranges::any_of(at->second, [](const auto& link) { return link->is_open(); });
+}
+
+// Returns the open session to the peer's only address. Of two addresses, either may belong to
+// another process by now.
+SessionId PeerLinks::certain_session(NodeId peer) const {
+  const auto at = outgoing_.find(peer);
+  if (at == outgoing_.end() || at->second.size() != 1) return {};
+  const Outgoing& link = *at->second.front();
+  return link.is_open() ? link.session() : SessionId{};
+}
+
+SessionId PeerLinks::session_to(NodeId peer) const {
+  if (const SessionId session = certain_session(peer)) return session;
+  const auto heard = answered_on_.find(peer);
+  return heard == answered_on_.end() ? SessionId{} : heard->second.session;
+}
+
+bool PeerLinks::send_on(SessionId session, Bytes message) {
+  Transport& transport = host_.transport();
+  return transport.queued_bytes(session) <= options_.queue_bytes_max &&
+         transport.send(session, std::move(message));
+}
+
+// Reports the members whose messages went over this session. `dialed` is none if it was accepted.
+void PeerLinks::on_session_end(SessionId session, NodeId dialed) {
+  std::set<NodeId> lost;
+  const auto links = outgoing_.find(dialed);
+  if (links != outgoing_.end() && links->second.size() == 1) lost.insert(dialed);
+  for (const auto& [peer, heard] : answered_on_) {
+    if (heard.is_used && outgoing_.contains(peer) && session_to(peer) == session) lost.insert(peer);
+  }
+  std::erase_if(answered_on_, [&](const auto& one) { return one.second.session == session; });
+  if (!options_.on_lost) return;
+  for (NodeId peer : lost) options_.on_lost(peer);
 }
 
 Metrics PeerLinks::metrics() const {

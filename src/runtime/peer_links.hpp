@@ -1,8 +1,8 @@
 // Best-effort messages between the members of a group, each known by id, over sessions that stay
 // open. Each member dials every other member, sends on the sessions that it dialed and reads those
-// that it accepted. A peer that we do not dial (a new or removed member) is answered on the session
-// that it dialed. A message to a peer that is unreachable or too slow is dropped: the protocols
-// above expect this.
+// that it accepted. A peer that we do not dial (a new or removed member), cannot reach, or know two
+// addresses of is answered on a session on which it was heard. A message to a peer that is
+// unreachable or too slow is dropped: the protocols above expect this.
 #pragma once
 
 #include <functional>
@@ -24,6 +24,7 @@ inline constexpr NodeId unknown_peers{0x10000};
 struct PeerLinksOptions {
   NodeId self;
   std::vector<Peer> members;
+  std::vector<Peer> addresses{};  // Members are dialed here too, because they may have moved.
   Duration redial_min = std::chrono::milliseconds(50);
   Duration redial_max = std::chrono::seconds(1);
   std::size_t queue_bytes_max = 32u << 20;  // Per peer; beyond it messages are dropped.
@@ -43,7 +44,7 @@ class PeerLinks {
 
   // Replaces the members to dial. Sessions to members that remain are kept.
   void set_members(const std::vector<Peer>&);
-  // Allows messages for `peer` to be sent on this session, unless we dial that peer.
+  // Allows messages for `peer` to be sent on this session, on which it was heard.
   void answer_on(SessionId, NodeId peer);
 
   void send(NodeId to, Bytes message);
@@ -54,6 +55,15 @@ class PeerLinks {
  private:
   class Incoming;
   class Outgoing;
+  struct HeardOn {
+    SessionId session{};
+    bool is_used = false;  // Messages were sent on it, so its end may be the loss of the peer.
+  };
+
+  SessionId certain_session(NodeId) const;
+  SessionId session_to(NodeId) const;
+  bool send_on(SessionId, Bytes message);
+  void on_session_end(SessionId, NodeId dialed);
 
   Host& host_;
   ListenerId listener_;
@@ -62,10 +72,10 @@ class PeerLinks {
   OnMessage on_message_;
   Logger log_;
   std::unique_ptr<Incoming> incoming_;
-  std::map<NodeId, std::unique_ptr<Outgoing>> outgoing_;
+  std::map<NodeId, std::vector<std::unique_ptr<Outgoing>>> outgoing_;  // One for each address.
   // Removed links, kept because they may be on the call stack.
   std::vector<std::unique_ptr<Outgoing>> retired_;
-  std::map<NodeId, SessionId> answered_on_;
+  std::map<NodeId, HeardOn> answered_on_;
   Lifeline lifeline_;
   std::uint64_t sent_ = 0;
   std::uint64_t dropped_ = 0;

@@ -187,6 +187,9 @@ void LogCluster::start(LogMember& member) {
   LogOptions log;
   log.self = member.peer.id;
   log.join = member.join;
+  log.priority = member.priority;
+  log.label = member.label;
+  log.addresses = member.addresses;
   log.listen = member.peer.endpoint;
   for (std::size_t i = 0; member.join.empty() && i < options_.size; ++i) {
     log.members.push_back(members_[i].peer);
@@ -252,6 +255,7 @@ void LogCluster::make_host(LogMember& member, runtime::ListenerId listener,
                            const replog::Identity& identity,
                            const std::shared_ptr<replog::Store>& store) {
   replog::SharedLogsOptions shared{.identity = identity,
+                                   .addresses = member.addresses,
                                    .group_bytes_max = options_.limits.group_bytes_max};
   auto second = std::make_shared<SimStore>(member.second_disk, identity);
   // A write is one event of the disk: it happens completely or not at all.
@@ -274,6 +278,7 @@ void LogCluster::start_second(LogMember& member, const replog::Identity& identit
   for (std::size_t i = 0; i < options_.size; ++i) log.members.push_back(members_[i].peer);
   log.cluster = identity.cluster;
   log.seed = random().next() | 1;
+  log.addresses = member.addresses;
   log.scrub_bytes_per_second = 0;
   auto store = std::make_shared<SimStore>(member.second_disk, identity);
   auto recovered = store->recover(64 << 10);

@@ -92,6 +92,10 @@ struct LogMember {
   bool was_wiped = false;
   LostDirectory lost;  // Only if it was wiped.
   std::string join;    // The token of a newcomer.
+  // The options of its next start.
+  std::uint32_t priority = 1;
+  std::string label;
+  std::vector<Peer> addresses;
   bool is_down = true;
   bool has_news = false;  // Something changed that the checker has not examined yet.
 };

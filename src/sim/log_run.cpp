@@ -12,6 +12,7 @@
 #include "sim/log_cluster.hpp"
 #include "sim/member_plan.hpp"
 #include "sim/paths.hpp"
+#include "sim/profile_plan.hpp"
 #include "sim/proposals/proposal_clients.hpp"
 #include "sim/register_clients.hpp"
 #include "sim/schedules/run.hpp"
@@ -34,6 +35,7 @@ struct Plan {
   Duration crash_mean{}, cut_mean{}, writer_mean{}, depose_mean{}, pause_mean{}, drift_mean{},
       disk_error_mean{}, flip_mean{}, stall_mean{}, truncate_mean{}, member_mean{}, second_mean{},
       clock_mean{}, snapshot_mean{}, return_mean{}, fault_time{};
+  Duration profile_mean{};
   bool has_witnesses = false;
 };
 
@@ -155,6 +157,10 @@ Plan harder_plan_of(const LogRunOptions& options) {
   Plan plan = plan_of(options);
   if (options.workload == WorkloadKind::proposals) plan_proposals(plan);
   if (options.seed < harder_seeds) return plan;
+  // The clients of other workloads know only the first addresses.
+  if (options.workload == WorkloadKind::log && Random(options.seed ^ 0x9f11).chance(1, 3)) {
+    plan.profile_mean = milliseconds(600);
+  }
   Random random(options.seed ^ 0x4a2d);
   if (random.chance(1, 2)) plan.clock_mean = milliseconds(700);
   if (random.chance(1, 2)) plan.snapshot_mean = milliseconds(500);
@@ -202,8 +208,10 @@ class LogRun {
     std::string stall;
     if (is_right) {
       cluster_.heal();
+      profiles_.heal();
       stall = demand_progress(*clients);
       if (stall.empty() && is_clean()) stall = demand_second();
+      if (stall.empty() && is_clean()) stall = profiles_.demand_effect();
       if (stall.empty() && is_clean()) stall = demand_rest(*clients);
     }
     cluster_.count_metrics();
@@ -267,6 +275,7 @@ class LogRun {
     });
     times_.repeat(plan_.depose_mean, [this] { depose(); });
     times_.repeat(plan_.member_mean, [this] { members_.change(); });
+    times_.repeat(plan_.profile_mean, [this] { profiles_.change(); });
     times_.repeat(plan_.writer_mean, [this] { write_as_writer(any_member()); });
     times_.repeat(plan_.disk_error_mean, [this] { any_member().disk.fails = true; });
     times_.repeat(plan_.truncate_mean, [this] {
@@ -512,6 +521,7 @@ class LogRun {
   ProposalHosts proposal_hosts_{plan_.proposals};
   LogCluster cluster_;
   MemberPlan members_;
+  ProfilePlan profiles_{cluster_};
   FaultTimes times_{cluster_.world()};
   std::uint64_t writes_ = 0;
 };

@@ -86,7 +86,8 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
 void MarathonApi::abdicate(const std::shared_ptr<Call>& call) {
   const Members now = parts_.log.members();
   const auto next = std::ranges::find_if(now.members, [&](const MemberInfo& member) {
-    return member.id != parts_.log.self() && member.role == MemberRole::voter && member.is_heard;
+    return member.id != parts_.log.self() && member.role == MemberRole::voter && member.is_heard &&
+           member.priority > 0;
   });
   if (next == now.members.end()) {
     return call->reply->respond(refusal(409, "No other master could lead at present"));

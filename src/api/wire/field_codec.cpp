@@ -98,8 +98,9 @@ struct FieldCodec::Plan {
     std::size_t offset = 0;  // Finds the value in the C++ struct.
     std::string name{};      // In the schema.
     bool is_lenient = false;
-    std::uint32_t place = 0;  // A number's first bit in the data section, or a pointer's index.
-    unsigned bits = 0;        // Only for numbers.
+    std::uint32_t place = 0;   // A number's first bit in the data section, or a pointer's index.
+    unsigned bits = 0;         // Only for numbers.
+    std::uint32_t preset = 0;  // The schema's default, with which the number is XORed.
     const CustomForm* custom = nullptr;
     ReadName read_known = nullptr;
     std::unique_ptr<const Plan> inner{};  // Describes the struct, or those in the list.
@@ -266,8 +267,11 @@ class FieldBinder {
                   FieldNote note) {
     const auto proto = field.getProto();
     const capnp::Type type = field.getType();
-    CLUSTER_CHECK(!proto.getSlot().getHadExplicitDefault(), "a field is 0 if it is missing");
     Slot slot = bind_value(shape, offset, type, note);
+    if (proto.getSlot().getHadExplicitDefault()) {
+      CLUSTER_CHECK(type.which() == Which::UINT32, "only a UInt32 has a default other than 0");
+      slot.preset = proto.getSlot().getDefaultValue().getUint32();
+    }
     slot.name = proto.getName();
     slot.place = proto.getSlot().getOffset() * std::max(slot.bits, 1u);
     return slot;
@@ -335,7 +339,7 @@ void FieldCodec::Plan::write(capnp::AnyStruct::Builder out, const void* value) c
 void FieldCodec::Plan::write_slot(Out& out, const Slot& slot, const Shape& shape,
                                   const void* value) {
   if (slot.bits > 0) {
-    put_number(out.data, slot.place, slot.bits, load_number(value, shape.size));
+    put_number(out.data, slot.place, slot.bits, load_number(value, shape.size) ^ slot.preset);
   } else {
     write_pointer(out.pointers[slot.place], slot, shape, value);
   }
@@ -416,7 +420,8 @@ void FieldCodec::Plan::read(Decoding& decoding, capnp::AnyStruct::Reader in, voi
 void FieldCodec::Plan::read_slot(Decoding& decoding, const In& in, const Slot& slot,
                                  const Shape& shape, void* value) {
   if (slot.bits > 0) {
-    read_number(decoding, get_number(in.data, slot.place, slot.bits), slot, shape, value);
+    read_number(decoding, get_number(in.data, slot.place, slot.bits) ^ slot.preset, slot, shape,
+                value);
   } else {
     // Older peers send shorter structs; then the pointer is null.
     read_pointer(

@@ -8,6 +8,7 @@ bool Driver::leads() const {
 }
 
 bool Driver::is_ready_to_lead() const {
+  if (core().priority() == 0) return false;
   return health_.health().is_ready && !core().is_disk_behind() && !core().is_state_behind();
 }
 

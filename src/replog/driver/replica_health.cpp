@@ -55,6 +55,10 @@ std::string ReplicaHealth::reason(Condition condition) const {
       return "its directory is no member yet: it waits for the other founders, or to be let in";
     case Condition::removed: return runner_.core().removal().context;
     case Condition::leaderless:
+      if (runner_.core().priority() == 0) {
+        return "it knows no leader, and its own priority is 0: a majority of the voters must be "
+               "reachable, and one of them must have a higher priority";
+      }
       return "it knows no leader: a majority of the voters must be up and reachable";
     case Condition::settling:
       return "it was elected, and what earlier leaders left is not settled yet";

@@ -12,6 +12,10 @@ void WriterQueue::add(Promise<std::uint64_t> promise, const CallOptions& options
     return promise.complete(Error{Errc::unsupported, "a " + std::string(to_string(self->role)) +
                                                          " does not lead; promote it first"});
   }
+  if (runner_.core().priority() == 0) {
+    return promise.complete(
+        Error{Errc::unsupported, "a member of priority 0 does not lead; call set_priority first"});
+  }
   if (options.cancel.stop_requested()) {
     return promise.complete(runtime::cancelled_error(Outcome::not_applied));
   }
@@ -30,6 +34,7 @@ void WriterQueue::serve(const Leadership& leadership) {
   if (campaign_ == Campaign::running && !waiting_.empty()) {
     Promise<std::uint64_t>& first = waiting_.front().promise;
     if (leadership.is_self && leadership.term > campaign_above_) {
+      runner_.core().name_leader(leadership.term);
       first.complete(leadership.term);
     } else if (leadership.leader && leadership.leader != runner_.identity().member) {
       first.complete(

@@ -255,6 +255,7 @@ void Keeper::hand_over(const Members& members) {
   leaving_->has_handed_over = true;
   for (const MemberInfo& one : members.members) {
     if (one.role != MemberRole::voter || !one.is_heard || one.id == log_.self()) continue;
+    if (one.priority == 0) continue;
     is_changing_ = true;
     auto finish = lifeline_.guard([this] { is_changing_ = false; });
     log_.transfer_leadership(one.id, {.timeout = change_timeout / 2, .cancel = {}})

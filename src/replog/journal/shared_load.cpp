@@ -167,4 +167,13 @@ void SharedStore::blame_unknown() {
   }
 }
 
+Configuration SharedStore::configuration_of(LogId log) const {
+  std::shared_lock lock(mutex_);
+  const auto at = logs_.find(log);
+  if (at == logs_.end() || at->second.configuration.empty()) return {};
+  const Kept& kept = at->second;
+  auto members = decode_configuration(kept.configuration.view(), kept.state.configuration_since);
+  return members ? *std::move(members) : Configuration();
+}
+
 }  // namespace cluster::replog

@@ -43,6 +43,7 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
   // log except its promise, so that this host never uses a ballot twice.
   Result<void> commit_mark(LogId, const ReplicaMark&, const std::vector<Change>& changes = {});
   std::optional<LogState> state_of(LogId) const;
+  Configuration configuration_of(LogId) const;  // Empty if it has none that can be read.
   SpaceNeeds space_needs() const;
   bool has_room_for(std::uint64_t bytes);  // They would not make the store nearly full.
   // Returns one log's view of this store. An unknown log is empty.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replog/protocol/members/member_addresses.hpp"
 #include "replog/protocol/types.hpp"
 
 namespace cluster::replog {
@@ -55,7 +56,7 @@ class Editor {
       return wrong("a member needs an endpoint, HOST:PORT");
     }
     if (auto taken = check_endpoint(edit.id, edit.endpoint); !taken) return taken;
-    member->endpoint = edit.endpoint;
+    move_member(*member, edit.endpoint);
     return {};
   }
 

@@ -19,6 +19,9 @@ struct Member {
   MemberRole role = MemberRole::voter;
   std::uint64_t join_secret = 0;  // Secret of its join token; 0: the token was used.
   Endpoint endpoint;
+  // The checksums of the last endpoints that it has left: see members/member_addresses.hpp.
+  std::vector<std::uint32_t> former_endpoints{};
+  bool has_moved_itself = false;  // The member announced `endpoint`; no caller set it.
 
   friend bool operator==(const Member&, const Member&) = default;
 };

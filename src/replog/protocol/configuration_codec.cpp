@@ -19,6 +19,10 @@ void write_configuration(schema::LogConfiguration::Builder to, const Configurati
     members[i].setJoinSecret(member.join_secret);
     members[i].setHost(wire::to_text(member.endpoint.host));
     members[i].setPort(member.endpoint.port);
+    members[i].setMovedItself(member.has_moved_itself);
+    if (const auto& former = member.former_endpoints; !former.empty()) {
+      members[i].setFormerEndpoints(kj::arrayPtr(former.data(), former.size()));
+    }
   }
 }
 
@@ -46,7 +50,9 @@ Configuration read_configuration(wire::Decoding& decoding, schema::LogConfigurat
                              .incarnation = m.getIncarnation(),
                              .role = role,
                              .join_secret = m.getJoinSecret(),
-                             .endpoint = {wire::from_text(m.getHost()), m.getPort()}});
+                             .endpoint = {wire::from_text(m.getHost()), m.getPort()},
+                             .has_moved_itself = m.getMovedItself()});
+    for (std::uint32_t one : m.getFormerEndpoints()) members.back().former_endpoints.push_back(one);
   }
   if (!has_voter) return wrong("a configuration has no voter");
   return Configuration(since, std::move(members), NodeId(ids_end));

@@ -120,6 +120,18 @@ class EnvelopeReader {
     return entries;
   }
 
+  std::vector<MemberProfile> profiles(capnp::List<schema::LogProfile>::Reader list) {
+    std::vector<MemberProfile> all;
+    all.reserve(list.size());
+    for (auto from : list) {
+      if (from.getLabel().size() > member_label_size_max) fail("a member's label is too long");
+      all.push_back({member(from.getId()), from.getIncarnation(), from.getVersion(),
+                     from.getPriority(), wire::from_text(from.getLabel()), endpoint(from),
+                     from.getListensThere()});
+    }
+    return all;
+  }
+
   Message message(EnvelopeWire::Reader from) {
     switch (from.which()) {
       case EnvelopeWire::PRE_VOTE: return PreVote{ballot(from.getPreVote().getBallot())};
@@ -142,7 +154,8 @@ class EnvelopeReader {
         auto m = from.getHeartbeat();
         return Heartbeat{
             ballot(m.getBallot()), position(m.getChosenEnd()), position(m.getLeadAt(), false),
-            m.getSequence(),       m.getWantsLease(),          m.getMayRest()};
+            m.getSequence(),       m.getWantsLease(),          m.getMayRest(),
+            m.getProfilesDigest(), profiles(m.getProfiles())};
       }
       case EnvelopeWire::HEARD: {
         auto m = from.getHeard();
@@ -152,7 +165,10 @@ class EnvelopeReader {
                                  m.getSequence(),
                                  position(m.getChosenEnd()),
                                  m.getGrantsLease(),
-                                 m.getRests()};
+                                 m.getRests(),
+                                 m.getProfilesDigest(),
+                                 profiles(m.getProfiles()),
+                                 m.getCanLead()};
       }
       case EnvelopeWire::LEARN: {
         auto m = from.getLearn();

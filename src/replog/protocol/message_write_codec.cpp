@@ -35,6 +35,24 @@ void put_entries(List list, const std::vector<LogEntry>& entries) {
   }
 }
 
+template <class Builder, class Beat>
+void put_profiles(Builder to, const Beat& beat) {
+  to.setProfilesDigest(beat.profiles_digest);
+  if (beat.profiles.empty()) return;
+  auto list = to.initProfiles(wire::list_size(beat.profiles));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    const MemberProfile& profile = beat.profiles[i];
+    list[i].setId(profile.id.value());
+    list[i].setIncarnation(profile.incarnation);
+    list[i].setVersion(profile.version);
+    list[i].setPriority(profile.priority);
+    list[i].setLabel(wire::to_text(profile.label));
+    list[i].setHost(wire::to_text(profile.address.host));
+    list[i].setPort(profile.address.port);
+    list[i].setListensThere(profile.listens_there);
+  }
+}
+
 // Writes the fields that all responses to a ballot have.
 template <class Builder, class Response>
 Builder put_response(Builder to, const Response& response) {
@@ -82,6 +100,7 @@ void put(EnvelopeWire::Builder to, const Heartbeat& m) {
   b.setSequence(m.sequence);
   b.setWantsLease(m.wants_lease);
   b.setMayRest(m.may_rest);
+  put_profiles(b, m);
 }
 void put(EnvelopeWire::Builder to, const HeartbeatResponse& m) {
   auto b = put_response(to.initHeard(), m);
@@ -89,6 +108,8 @@ void put(EnvelopeWire::Builder to, const HeartbeatResponse& m) {
   b.setChosenEnd(m.chosen_end.value());
   b.setGrantsLease(m.grants_lease);
   b.setRests(m.rests);
+  put_profiles(b, m);
+  b.setCanLead(m.can_lead);
 }
 void put(EnvelopeWire::Builder to, const Learn& m) {
   auto b = to.initLearn();

@@ -81,6 +81,20 @@ struct Accepted {
   friend bool operator==(const Accepted&, const Accepted&) = default;
 };
 
+inline constexpr std::size_t member_label_size_max = 256;
+
+// What a member announces about itself: docs/PROTOCOL.md, "Profiles".
+struct MemberProfile {
+  NodeId id{};
+  std::uint64_t incarnation = 0;
+  std::uint16_t version = 0;
+  std::uint32_t priority = 1;
+  std::string label{};
+  Endpoint address{};          // Its own entry of `LogOptions::addresses`, if it has one.
+  bool listens_there = false;  // `LogOptions::listen` names that address too.
+  friend bool operator==(const MemberProfile&, const MemberProfile&) = default;
+};
+
 // Sent by the leader. Postpones elections and tells what is chosen.
 struct Heartbeat {
   Ballot ballot;
@@ -90,6 +104,8 @@ struct Heartbeat {
   bool wants_lease = false;
   // No heartbeats may follow until there is news: docs/PROTOCOL.md, "Resting".
   bool may_rest = false;
+  std::uint32_t profiles_digest = 0;      // Covers all profiles that it knows; 0: release 1.0.
+  std::vector<MemberProfile> profiles{};  // All of them, if the receiver stated another digest.
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 struct HeartbeatResponse {
@@ -101,7 +117,10 @@ struct HeartbeatResponse {
   // The responder helps to elect nobody else for an election timeout after it received this
   // heartbeat.
   bool grants_lease = false;
-  bool rests = false;  // The responder does not expect more heartbeats.
+  bool rests = false;                     // The responder does not expect more heartbeats.
+  std::uint32_t profiles_digest = 0;      // As in `Heartbeat`.
+  std::vector<MemberProfile> profiles{};  // Its own, if the heartbeat had another digest.
+  bool can_lead = false;                  // It is ready, and would accept the leadership.
   friend bool operator==(const HeartbeatResponse&, const HeartbeatResponse&) = default;
 };
 
@@ -211,7 +230,7 @@ struct CommandResponse {
 // Sent by the leader of `ballot` to the member that leads next: start an election at once.
 struct CampaignNow {
   Ballot ballot;
-  bool is_movable = false;  // No caller named the receiver, so hosts may balance its leadership.
+  bool is_movable = false;  // No caller named the receiver, so its leadership may be moved again.
   friend bool operator==(const CampaignNow&, const CampaignNow&) = default;
 };
 

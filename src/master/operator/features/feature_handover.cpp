@@ -65,7 +65,7 @@ NodeId FeatureHandover::successor(bool is_confirmed) const {
   auto best_rank = rank_of(missing_);
   for (const MemberInfo& member : log_.members().members) {
     const wire::MasterStatus* status = peers_.status_of(member.id);
-    if (status == nullptr || member.role != MemberRole::voter) continue;
+    if (status == nullptr || member.role != MemberRole::voter || member.priority == 0) continue;
     const bool keeps_up = status->term == log_.leadership().term && status->leader == log_.self() &&
                           status->log_end + successor_lag_max >= log_.range().end.value();
     const auto rank = rank_of(status->missing_features);

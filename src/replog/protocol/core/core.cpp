@@ -72,7 +72,7 @@ void Core::on(Time now, Sender from, const Message& message, Effects& effects) {
   } else if (std::holds_alternative<Introduce>(message)) {
     on_introduce(from, effects);
   } else if (is_heeded(from, message, effects)) {
-    senders_[from.id] = from;
+    profiles_.on_sender(from);
     std::visit(
         [&](const auto& m) {
           if constexpr (requires { on(now, from.id, m, effects); }) on(now, from.id, m, effects);
@@ -115,6 +115,7 @@ void Core::on_time(Time now, Effects& effects) {
         if (configuration_.has_witness()) ask_witnesses(now, effects);
         if (asked_change_) consider_change(now, effects);
         if (hand_over_) go_on_handing_over(now, effects);
+        if (role_ == Role::leader) follow_profiles(now, effects);
         if (role_ != Role::leader) break;
         if (now >= yield_at_) yield_leadership(now, effects);
         if (options_.may_rest) consider_rest(now);

@@ -25,6 +25,8 @@
 #include "replog/protocol/lease.hpp"
 #include "replog/protocol/local_appends.hpp"
 #include "replog/protocol/local_commands.hpp"
+#include "replog/protocol/members/profile_table.hpp"
+#include "replog/protocol/members/successors.hpp"
 #include "replog/protocol/pipeline.hpp"
 #include "replog/protocol/preparation.hpp"
 #include "replog/protocol/quiescence.hpp"
@@ -39,6 +41,7 @@ struct CoreOptions {
   NodeId self;
   std::uint64_t incarnation = 0;  // Incarnation of this member's directory.
   Founding founding;              // Used if the store contains no members.
+  MemberProfile profile{};        // The core fills in the identity and the version.
   Duration election_timeout = std::chrono::milliseconds(600);
   Duration heartbeat_interval = std::chrono::milliseconds(60);
   // How long the news that an entry is chosen may wait for an Accept that can carry it.
@@ -114,6 +117,11 @@ class Core {
   bool is_movable_to(NodeId) const;
   // A caller wants this member to lead `term`, so balancing must not end it.
   void pin_term(std::uint64_t term) { pinned_term_ = std::max(pinned_term_, term); }
+  // A caller has chosen this member to lead `term`, which also outweighs priorities.
+  void name_leader(std::uint64_t term);
+  void on_priority(Time now, std::uint32_t, Effects&);
+  std::uint32_t priority() const { return profiles_.own().priority; }
+  void set_ready(bool is_ready) { is_ready_ = is_ready; }  // Reports `Health::is_ready`.
   // The disk has not finished a sync for too long, or has finished one again.
   void on_disk_stall(Time now, bool is_stalled, Effects&);
   // Reports whether too many bytes wait for the disk.
@@ -279,6 +287,17 @@ class Core {
   void prefer_source(Time, NodeId);
   bool has_room_for(const Accept&) const;
 
+  // Profiles and priorities (core_profiles.cpp).
+  std::uint32_t priority_of(NodeId) const;
+  bool can_lead() const;
+  void take_profile(Time, NodeId, const HeartbeatResponse&);
+  void follow_profiles(Time, Effects&);
+  bool is_preferred(NodeId) const;
+  NodeId successor_instead_of(NodeId usual) const;
+  bool lets_others_go_first(Time);
+  void offer_entries(Effects&);
+  bool has_possible_leader(const Configuration&) const;
+
   // Operators' commands (core_commands.cpp).
   void on(Time, NodeId, const Command&, Effects&);
   void on(Time, NodeId, const CommandResponse&, Effects&);
@@ -315,6 +334,7 @@ class Core {
   void propose_change(const Configuration& next, Origin, Effects&);
   bool is_changing() const { return is_changing_ || asked_change_ || hand_over_; }
   void fail_as_removed(Effects&);
+  void move_leadership(Time, NodeId to, std::string_view why, Effects&);
   void go_on_handing_over(Time, Effects&);
   bool is_leaving() const { return hand_over_ && !hand_over_->to; }
   void leave_the_lead(Time, Effects&);
@@ -439,7 +459,11 @@ class Core {
   bool has_formed_ = false;     // This run has stored the founders' configuration.
 
   Quiescence quiescence_;
-  std::map<NodeId, Sender> senders_;
+  ProfileTable profiles_{self(), options_.profile};
+  Successors successors_{options_.election_timeout};
+  bool is_ready_ = true;
+  Time resign_at_ = time_never;  // Set when the priority becomes 0.
+  Ballot waited_after_;          // See `lets_others_go_first`.
 
   bool is_state_behind_ = false;
   Time yield_at_ = time_never;  // Set if this member stood for election although it was behind.

@@ -26,6 +26,7 @@ void Core::postpone_election(Time now) {
 // that hear the leader refuse the pre-vote.
 void Core::on_lost(Time now, NodeId member, Effects& effects, bool lacks_state) {
   quiescence_.on_lost(member);
+  successors_.on_lost(member);
   if (is_resting() && (role_ == Role::leader || member == leader_)) wake(now);
   if (role_ == Role::follower && member == leader_) {
     heard_leader_at_ = std::min(heard_leader_at_, now - options_.election_timeout);
@@ -51,6 +52,7 @@ void Core::on_silence(Time now, Effects& effects) {
   drop_silent_leader(now, effects);
   postpone_election(now);
   if (is_removed()) return;
+  if (priority() == 0) offer_entries(effects);
   std::vector<NodeId> others = configuration_.ids();
   std::erase(others, options_.self);
   if (others.empty()) return;
@@ -64,6 +66,7 @@ void Core::start_pre_vote(Time now, Effects& effects) {
   // knowing that they are chosen.
   if (is_disk_stalled_ || !repair_.can_vouch(Position(1), "itself")) return postpone_election(now);
   if (defers_election(now)) return postpone_election(now);
+  if (lets_others_go_first(now)) return;
   role_ = Role::pre_candidate;
   counters_.elections += 1;
   postpone_election(now);
@@ -213,7 +216,7 @@ void Core::on(Time now, NodeId from, const CampaignNow& request, Effects& effect
   if (role_ == Role::candidate || !can_stand()) return;
   log_.info("is handed the lead", "by", from);
   start_prepare(now, effects);
-  if (!request.is_movable) pin_term(term_of(ballot_));
+  if (!request.is_movable) name_leader(term_of(ballot_));
 }
 
 void Core::on_prepared(Time now, Effects& effects) {
@@ -252,6 +255,8 @@ void Core::start_leading(Time now, Effects& effects) {
   role_ = Role::leader;
   quiescence_.reset();
   counters_.terms_led += 1;
+  profiles_.begin_term();
+  successors_.begin_term();
   wants_lease_ = options_.lease_reads;
   follow(now, options_.self, ballot_, effects);
   pipeline_.emplace(options_.self, configuration_, ballot_, chosen_end_, options_.pipeline, now);

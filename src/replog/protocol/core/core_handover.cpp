@@ -16,8 +16,8 @@ constexpr std::uint64_t lag_max = 4096;
 
 void Core::execute_one(Time now, Origin origin, const TransferLeadership& request,
                        Effects& effects) {
-  if (request.to == options_.self) {
-    pin_term(term_of(ballot_));
+  if (request.to == options_.self && priority() > 0) {
+    name_leader(term_of(ballot_));
     return answer_command(origin, CommandResponse{.tag = origin.tag, .position = lead_at_},
                           effects);
   }
@@ -28,6 +28,9 @@ void Core::execute_one(Time now, Origin origin, const TransferLeadership& reques
   if (to->role != MemberRole::voter) {
     return no(Errc::invalid_argument,
               who + " is a " + std::string(to_string(to->role)) + "; only a voter leads");
+  }
+  if (priority_of(request.to) == 0) {
+    return no(Errc::invalid_argument, who + " has priority 0 and never leads; raise it first");
   }
   bool is_heard = pipeline_->heard_at(request.to) > now - options_.election_timeout;
   if (to->incarnation == 0 || !is_heard) return no(Errc::unreachable, who + " is not heard from");
@@ -49,6 +52,7 @@ void Core::execute_one(Time now, Origin origin, const TransferLeadership& reques
 bool Core::is_movable_to(NodeId to) const {
   if (role_ != Role::leader || !lead_at_ || is_changing()) return false;
   if (pinned_term_ == term_of(ballot_)) return false;
+  if (priority_of(to) != priority() || priority() == 0) return false;
   const Member* member = configuration_.find(to);
   return member != nullptr && member->role == MemberRole::voter && quiescence_.is_in_reach(to) &&
          pipeline_->chosen_end_of(to) > lead_at_;
@@ -57,11 +61,15 @@ bool Core::is_movable_to(NodeId to) const {
 void Core::on_balance(Time now, NodeId to, Effects& effects) {
   if (!is_movable_to(to)) return;
   wake(now);
-  log_.info("hands over", "to", to, "why", "that host leads fewer logs");
+  move_leadership(now, to, "that host leads fewer logs", effects);
+  finish(effects);
+}
+
+void Core::move_leadership(Time now, NodeId to, std::string_view why, Effects& effects) {
+  log_.info("hands over", "to", to, "why", why);
   hand_over_ = HandOver{.to = to, .origin = Origin{}, .until = now + options_.election_timeout};
   pipeline_->hold();
   go_on_handing_over(now, effects);
-  finish(effects);
 }
 
 // Called after every event that may allow the next step.
@@ -97,6 +105,7 @@ void Core::leave_the_lead(Time now, Effects& effects) {
     Position has = pipeline_->chosen_end_of(member.id);
     if (!furthest || has > pipeline_->chosen_end_of(furthest)) furthest = member.id;
   }
+  furthest = successor_instead_of(furthest);
   auto change = std::exchange(chosen_change_, std::nullopt);
   if (change && is_known) {
     answer_command(change->origin,
@@ -105,7 +114,7 @@ void Core::leave_the_lead(Time now, Effects& effects) {
     chosen_change_ = change;
   }
   give_lease_up(now, effects);
-  if (furthest) effects.now.push_back(Send{furthest, CampaignNow{ballot_, options_.is_hosted}});
+  if (furthest) effects.now.push_back(Send{furthest, CampaignNow{ballot_, true}});
   stop_leading(now, "it votes no more", effects);
 }
 

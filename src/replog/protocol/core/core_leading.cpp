@@ -134,7 +134,9 @@ void Core::send_heartbeats(Time now, Effects& effects) {
                                                .lead_at = lead_at_,
                                                .sequence = sequence_,
                                                .wants_lease = wants_lease_,
-                                               .may_rest = quiescence_.is_proposed()}});
+                                               .may_rest = quiescence_.is_proposed(),
+                                               .profiles_digest = profiles_.digest(),
+                                               .profiles = profiles_.take_news_for(peer)}});
   });
 }
 
@@ -143,6 +145,7 @@ void Core::on(Time now, NodeId from, const HeartbeatResponse& response, Effects&
   if (role_ != Role::leader || response.ballot != ballot_) return;
   if (!response.granted) return on_refusal(now, response.promised, effects);
   pipeline_->heard(from, response.sequence, response.chosen_end, now);
+  take_profile(now, from, response);
   if (response.grants_lease && wants_lease_) lease_.granted(from, response.sequence);
   serve_reads(now, effects);
   if (options_.may_rest && quiescence_.on_response(from, response.sequence, response.rests)) {

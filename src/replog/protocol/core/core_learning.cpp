@@ -40,6 +40,7 @@ void Core::on(Time now, NodeId from, const Heartbeat& beat, Effects& effects) {
   if (grants_lease) lease_grant_.grant(beat.ballot, beat.sequence, now);
   if (granted) {
     follow(now, from, beat.ballot, effects);
+    profiles_.on_heartbeat(beat);
     // Everything that the disk may have lost was accepted at `promised_at_start_` or below.
     if (beat.lead_at && beat.ballot > promised_at_start_) {
       repair_.on_void(std::max(beat.lead_at, chosen_end_), beat.lead_at);
@@ -61,7 +62,10 @@ void Core::on(Time now, NodeId from, const Heartbeat& beat, Effects& effects) {
                                               .sequence = beat.sequence,
                                               .chosen_end = reported_end(),
                                               .grants_lease = grants_lease,
-                                              .rests = rests}});
+                                              .rests = rests,
+                                              .profiles_digest = profiles_.digest(),
+                                              .profiles = profiles_.answer_to(beat),
+                                              .can_lead = can_lead()}});
 }
 
 // Entries that were accepted at a ballot are what its leader proposed. So if that leader says that

@@ -261,6 +261,7 @@ Error Core::removal() const {
 // A member may only stand if it has everything up to its configuration, because other members
 // decide about the positions before.
 bool Core::can_stand() const {
+  if (priority() == 0) return false;
   const Member* member = configuration_.find(options_.self);
   return member != nullptr && member->role == MemberRole::voter && !is_removed() &&
          configuration_.since() < chosen_end_;
@@ -339,6 +340,7 @@ void Core::propose_change(const Configuration& next, Origin origin, Effects& eff
 template <class F>
 std::optional<Error> Core::problem_of(const Configuration& next, F is_up) const {
   auto wrong = [](std::string why) { return Error{Errc::invalid_argument, std::move(why)}; };
+  if (!has_possible_leader(next)) return wrong("all voters would have priority 0; raise one first");
   std::size_t present = 0;
   std::string absent;
   for (NodeId voter : next.voters()) {
@@ -390,6 +392,10 @@ Members Core::members(Time now) const {
                     .endpoint = member.endpoint,
                     .role = member.role,
                     .has_joined = member.incarnation != 0};
+    if (const MemberProfile* profile = profiles_.find(member)) {
+      info.label = profile->label;
+      info.priority = profile->priority;
+    }
     if (member.id == options_.self) {
       info.is_heard = true;
       info.chosen_end = chosen_end_;

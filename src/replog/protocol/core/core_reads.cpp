@@ -104,8 +104,8 @@ bool Core::take_revocation(Time now, const Heartbeat& beat, Effects& effects) {
 
 // The most advanced voter can be elected at once, because it has the least to fetch.
 void Core::hand_over(Effects& effects) {
-  NodeId next = pipeline_->furthest_voter();
-  if (next) effects.now.push_back(Send{next, CampaignNow{ballot_, options_.is_hosted}});
+  NodeId next = successor_instead_of(pipeline_->furthest_voter());
+  if (next) effects.now.push_back(Send{next, CampaignNow{ballot_, true}});
 }
 
 void Core::on_disk_stall(Time now, bool is_stalled, Effects& effects) {

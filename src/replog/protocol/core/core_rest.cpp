@@ -59,11 +59,12 @@ bool Core::may_rest() const {
                   !is_changing() && !chosen_change_ && leader_reads_.is_idle() &&
                   told_end_ == chosen_end_ && pipeline_->flight_entries() == 0 &&
                   pipeline_->queued_entries() == 0;
-  if (!is_still) return false;
+  if (!is_still || priority() == 0) return false;
   std::size_t voters = configuration_.has_voter(options_.self) ? 1 : 0;
   for (NodeId member : configuration_.ids()) {
     if (member == options_.self || !quiescence_.is_in_reach(member)) continue;
     if (pipeline_->chosen_end_of(member) != chosen_end_) return false;
+    if (!profiles_.is_spread_to(member) || is_preferred(member)) return false;
     voters += configuration_.has_voter(member) ? 1 : 0;
   }
   return voters >= configuration_.quorum();
@@ -90,7 +91,7 @@ bool Core::rests_with(Time now, NodeId leader, const Heartbeat& beat) {
   bool is_latest = quiescence_.is_latest(beat.sequence);
   bool may = beat.may_rest && is_latest && beat.lead_at && role_ == Role::follower &&
              beat.chosen_end == chosen_end_ && quiescence_.is_in_reach(leader) &&
-             has_nothing_to_do();
+             has_nothing_to_do() && profiles_.agrees_with(beat.profiles_digest);
   if (!may) {
     if (is_latest) wake(now);
     return false;
@@ -117,7 +118,8 @@ void Core::on(Time, NodeId from, const Resting& request, Effects& effects) {
                                              .lead_at = lead_at_,
                                              .sequence = sequence_,
                                              .wants_lease = wants_lease_,
-                                             .may_rest = true}});
+                                             .may_rest = true,
+                                             .profiles_digest = profiles_.digest()}});
 }
 
 }  // namespace cluster::replog
