@@ -81,6 +81,7 @@ struct LogEnvelope {
     noSuchLog @31 :NoSuchLog;
     # Has proposals among its items, which earlier versions must not take for plain data.
     forwardProposals @32 :Forward;
+    copy @37 :LogCopy;
   }
 
   # The log of a host with several logs; 0: the only log of its directory.
@@ -214,6 +215,43 @@ struct SnapshotChunk {
   id @0 :UInt64;
   offset @1 :UInt64;
   data @2 :Data;
+}
+struct LogCopy {
+  id @0 :UInt64;
+  union {
+    offered @1 :Offered;
+    request @2 :Request;
+    fetch @3 :Fetch;
+    chunk @4 :Chunk;
+    status @5 :Status;
+    aborted @6 :Text;
+  }
+  struct Offered {
+    end @0 :UInt64;
+    configuration @1 :LogConfiguration;
+    since @2 :UInt64;
+  }
+  struct Request {
+    endMin @0 :UInt64;
+    acceptsFiles @1 :Bool;
+    held @2 :Data;
+  }
+  struct Fetch {
+    next @0 :UInt64;
+    end @1 :UInt64;
+    probe @2 :Bool;
+    repeat @3 :Bool;
+  }
+  struct Chunk {
+    index @0 :UInt64;
+    data @1 :Data;
+    checksum @2 :UInt32;
+  }
+  struct Status {
+    sent @0 :UInt64;
+    work @1 :UInt64;
+    queued @2 :Bool;
+  }
 }
 struct LogCommand {
   ballot @0 :Ballot;

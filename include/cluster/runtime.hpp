@@ -3,7 +3,8 @@
 // `Runtime::threads()` starts three threads: the node thread (sockets, timers and all protocol
 // logic), the disk thread (durable writes) and the delivery thread (the user's continuations and
 // observers). Further threads exist only during long work and while host names are resolved. A host
-// that provides `deliver_on` and `background_on` gets only the first two and none for long work.
+// that provides `deliver_on` and `background_on` gets only the first two, and one more while a copy
+// of a `DurableState` waits for another member.
 // User code never runs on the node thread, so it cannot delay heartbeats. No signal handler is
 // installed, and signals are blocked in these threads. Started programs inherit no descriptors, and
 // a forked child closes its copies of sockets and locks, so that a restarted program finds its

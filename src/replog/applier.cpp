@@ -124,6 +124,12 @@ void Applier::run() {
   if (!is_idle()) return;
   if (transient() != nullptr) threads_.calls().allow_store(!find_old_member(runner_.core()));
   if (restore_) return begin_restore();
+  if (!turns_.empty()) {
+    Callback turn = std::move(turns_.front());
+    turns_.pop_front();
+    turn();
+    return run();
+  }
   if (runner_.core().is_state_lost()) return;
   if (is_term_unchecked_ && readable_end_ >= at_.end) check_resumed_term();
   if (!std::exchange(had_query_turn_, false)) answer_queries();
@@ -226,6 +232,24 @@ void Applier::read_in_background(const Restore& restore, runtime::BackgroundRest
         threads_.background()->post([former = *std::move(put_in_place)] {});
         end_restore(snapshot);
       });
+}
+
+void Applier::when_idle(Callback turn) {
+  turns_.push_back(std::move(turn));
+  run();
+}
+
+void Applier::end_replacing(const SnapshotOffered& reached) {
+  restores_ += 1;
+  end_restore(reached);
+}
+
+void Applier::give_up_replacing(bool is_state_lost) {
+  restoring_end_ = Position{};
+  if (!is_state_lost) return;
+  at_.end = finished_end_ = Position(1);
+  transient()->on_synced(Position{});
+  runner_.core().on_state_lost(runner_.host().now());
 }
 
 void Applier::end_restore(const SnapshotOffered& snapshot) {

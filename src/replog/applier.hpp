@@ -3,6 +3,7 @@
 // and decide about compaction. Node thread only.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -43,6 +44,17 @@ class Applier {
   // Reports the outcomes of all proposals in the log's order, and each restore, which skips some.
   void observe_proposals(std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
                          std::function<void()> on_restored);
+
+  // For copies. `turn` runs when the state is idle at `place()`, and may begin one call of it.
+  void when_idle(Callback turn);
+  const StatePlace& place() const { return at_; }
+  StateThreads& threads() { return threads_; }
+  bool borrow_job() { return compactor_.borrow_job(); }
+  void return_job() { compactor_.return_job(); }
+  // The state counts as being restored until one of the two calls that follow.
+  void begin_replacing(Position end) { restoring_end_ = end; }
+  void end_replacing(const SnapshotOffered& reached);
+  void give_up_replacing(bool is_state_lost);
 
   // Counts the entries that the state is applying now.
   Position applied_end() const { return at_.end; }
@@ -92,6 +104,7 @@ class Applier {
   bool is_term_unchecked_ = false;  // The checkpoint was not compared with the log yet.
   std::optional<Restore> restore_;  // The restore to do next.
   Position restoring_end_;
+  std::deque<Callback> turns_;
   std::optional<Error> stopped_;  // Why the applier was stopped.
   std::uint64_t restores_ = 0;
 

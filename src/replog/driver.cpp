@@ -35,6 +35,7 @@ CoreOptions core_options(const LogOptions& options, const Identity& identity,
   core.clock_drift_permille_max = options.clock_drift_permille_max;
   core.has_state_machine = has_state(options);
   core.has_durable_state = durable_state(options) != nullptr;
+  core.offers_copies = core.has_durable_state;
   core.snapshot_chunk_bytes = limits.snapshot_chunk_bytes;
   core.may_rest = is_hosted;
   core.is_hosted = is_hosted;
@@ -78,7 +79,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
       commands_(runner_, next_catch_up_),
       writers_(runner_),
       reader_(runner_, store_, limits_.answer_bytes_max),
-      snapshots_(runner_, reader_),
+      snapshots_(runner_, reader_, limits_.snapshot_chunk_bytes),
       disk_(runner_, limits_.unsynced_bytes_max),
       health_(runner_),
       entry_observers_(runner_, reader_),
@@ -89,6 +90,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
       configuration.is_empty() ? peers_before_forming(options_) : peers_of(configuration);
   HostedReplica& user = *this;
   if (place.logs != nullptr) {
+    runner_.share_budgets(place.logs->budgets());
     ports_ = place.logs->open(place.log, std::move(members), user);
   } else {
     ports_ = std::make_unique<OwnPorts>(
@@ -284,6 +286,7 @@ void Driver::update_health() {
   if (!health_.update(applier())) return;
   const Health& health = health_.health();
   runner_.core().set_ready(health.is_ready);
+  if (health.is_ready || core().is_removed()) snapshots_.on_copy_needless();
   runner_.update_status(
       [&](LogStatus& status) { status.health = std::make_shared<const Health>(health); });
   health_observers_.on_change(health);
@@ -295,7 +298,11 @@ void Driver::act(Action&& action) {
   std::visit([this](auto&& one) { on(std::move(one)); }, std::move(action));
 }
 
-void Driver::on(Send&& send) { runner_.send(send.to, std::move(send.message)); }
+void Driver::on(Send&& send) {
+  if (const auto* fetch = std::get_if<SnapshotFetch>(&send.message))
+    return snapshots_.fetch(send.to, *fetch);
+  runner_.send(send.to, std::move(send.message));
+}
 
 void Driver::on(SendStored&& send) {
   const NodeId to = send.to;
@@ -458,6 +465,7 @@ Metrics Driver::metrics() const {
       counter("cluster_log_snapshots_total", "Snapshots taken.", applier->snapshots()));
   metrics.push_back(
       counter("cluster_log_restores_total", "Times the state was restored.", applier->restores()));
+  snapshots_.list_copies(metrics);
   const StateCalls& state = applier->threads().calls();
   metrics.push_back(gauge("cluster_log_sessions", "Sessions of proposers.", state.sessions()));
   metrics.push_back(gauge("cluster_log_proposal_keys", "Keys of propose_once.", state.keys()));

@@ -162,6 +162,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void on(SendSnapshot&&);
   void on(RestoreState&&);
   void on(MakeSnapshot&&);
+  void on(HandleCopy&& copy) { snapshots_.handle(copy); }
   void on(ScrubRange&&);
   void on(SumRange&&);
   void on(RangeCompared&&);

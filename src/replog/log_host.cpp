@@ -81,6 +81,8 @@ struct LogHost::Impl : std::enable_shared_from_this<Impl> {
                                        .beat_interval = options.beat_interval,
                                        .balance_leaders = options.balance_leaders,
                                        .space_needs = [this] { return store->space_needs(); }};
+      shared.transfers_max = options.transfers_max;
+      shared.transfer_bytes_per_second = options.transfer_bytes_per_second;
       clients = std::make_unique<replog::ClientRouter>(host, listener);
       logs = std::make_unique<replog::SharedLogs>(
           host, listener, shared, [keeps = store](const std::vector<replog::LogChanges>& changes) {

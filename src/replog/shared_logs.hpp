@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cluster/log_host.hpp"
+#include "replog/copy/transfer_budget.hpp"
 #include "replog/hosting/leader_balancer.hpp"
 #include "replog/ports.hpp"
 #include "runtime/committer.hpp"
@@ -28,6 +29,8 @@ struct SharedLogsOptions {
   std::size_t group_bytes_max = 8u << 20;
   bool balance_leaders = false;
   std::function<SpaceNeeds()> space_needs{};  // Empty: the store has no limit.
+  std::size_t transfers_max = 2;
+  std::size_t transfer_bytes_per_second = 0;
 };
 
 class SharedLogs {
@@ -51,6 +54,7 @@ class SharedLogs {
 
   // Returns how long it may still take until the hosts that know this one have connected to it.
   Duration connect_delay() const;
+  const std::shared_ptr<TransferBudgets>& budgets() const { return budgets_; }
 
   Metrics metrics() const;
 
@@ -103,6 +107,8 @@ class SharedLogs {
 
   runtime::Host& host_;
   const SharedLogsOptions options_;
+  const std::shared_ptr<TransferBudgets> budgets_ = std::make_shared<TransferBudgets>(
+      host_, options_.transfers_max, options_.transfer_bytes_per_second);
   Logger log_;
   Authenticator authenticator_;
   const std::uint64_t run_;

@@ -8,7 +8,7 @@ namespace {
 Result<void> write_piece(SnapshotShelf& shelf, Time now, std::unique_ptr<SnapshotSink>& sink,
                          const WriteSnapshot& piece, bool is_last) {
   if (piece.offset == 0) {
-    auto created = shelf.files().create(piece.offered);
+    auto created = shelf.create(piece.offered, piece.offered.size);
     if (!created) return std::move(created).error();
     sink = *std::move(created);
   }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include "replog/protocol/core/effects.hpp"
 #include "replog/storage/snapshot_shelf.hpp"
@@ -23,6 +24,10 @@ class SnapshotTransfer {
   // Calls `done(is_last, result)` when the piece is written. After the last piece, the snapshot is
   // durable.
   void write(WriteSnapshot, std::function<void(bool, Result<void>)> done);
+  // Removes an incomplete snapshot. The next piece must be a first one.
+  void abandon() {
+    if (writing_) background_->post([writing = std::move(writing_)] {});
+  }
   // Does not call `done` if the same member has already asked for the same piece and still waits
   // for it.
   void read(const SendSnapshot&, std::function<void(Result<Bytes>)> done);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "cluster/op.hpp"
 
@@ -20,6 +21,10 @@ class WorkQueue {
 
   // Runs the callbacks one after another in order. Any thread may call.
   virtual void post(Callback) = 0;
+  // Does the same for a callback that waits for another process. It gets a thread that no other
+  // queue needs. Unless `can_wait`, there is no such thread, and the callback must not block.
+  virtual void post_waiting(Callback callback) { post(std::move(callback)); }
+  virtual bool can_wait() const { return false; }
   // For background work: returns once all callbacks posted before have run. Must not be called from
   // one of them.
   virtual void finish() = 0;

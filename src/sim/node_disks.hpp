@@ -26,6 +26,7 @@ class NodeDisks final : public replog::Disks {
   // Snapshots that are written from now on fail after this many bytes. Returns how many have failed
   // since the last call.
   std::uint64_t limit_snapshots(std::size_t room);
+  SnapshotDisk& snapshots_in(const std::string& directory) { return snapshots_[directory]; }
 
   bool fails = false;       // Every sync fails.
   bool has_failed = false;  // A sync has failed since the process started.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "base/bytes/crc32c.hpp"
 #include "base/check.hpp"
@@ -12,12 +13,16 @@ namespace {
 class Sink final : public replog::SnapshotSink {
  public:
   Sink(SnapshotDisk& disk, replog::SnapshotOffered about) : disk_(disk), about_(std::move(about)) {}
+  ~Sink() override { *unfinished_ -= bytes_.size(); }
   Result<void> write(ByteView bytes) override {
     if (bytes.size() > disk_.room) {
       disk_.failures += 1;
       return Error{Errc::storage, "the simulated disk failed"};
     }
     if (disk_.room != SnapshotDisk::no_limit) disk_.room -= bytes.size();
+    if (bytes.size() > disk_.space().free)
+      return Error{Errc::disk_full, "the simulated disk is full"};
+    *unfinished_ += bytes.size();
     bytes_ += bytes;
     return {};
   }
@@ -29,12 +34,14 @@ class Sink final : public replog::SnapshotSink {
     }
     about_.size = bytes_.size();
     about_.checksum = checksum;
-    disk_.stored.push_back({about_, std::move(bytes_)});
+    *unfinished_ -= bytes_.size();
+    disk_.stored.push_back({about_, std::exchange(bytes_, {})});
     return about_;
   }
 
  private:
   SnapshotDisk& disk_;
+  std::shared_ptr<std::uint64_t> unfinished_ = disk_.unfinished_bytes;  // May outlive the disk.
   replog::SnapshotOffered about_;
   std::string bytes_;
 };
@@ -53,6 +60,13 @@ class Reader final : public SnapshotReader {
 };
 
 }  // namespace
+
+replog::DiskSpace SnapshotDisk::space() const {
+  if (size == 0) return {};
+  std::uint64_t used = *unfinished_bytes + (other_bytes ? other_bytes() : 0);
+  for (const Stored& one : stored) used += one.bytes.size();
+  return {.free = size - std::min(size, used), .size = size};
+}
 
 const SnapshotDisk::Stored* SimSnapshotFiles::find(std::uint64_t id) const {
   auto at = std::find_if(disk_.stored.begin(), disk_.stored.end(),

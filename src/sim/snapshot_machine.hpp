@@ -2,6 +2,7 @@
 // disk.
 #pragma once
 
+#include <functional>
 #include <limits>
 #include <memory>
 #include <string>
@@ -24,6 +25,12 @@ struct SnapshotDisk {
   // The disk fails when this many more bytes of snapshots were written.
   std::size_t room = no_limit;
   std::uint64_t failures = 0;
+  bool is_state_incomplete = false;
+  // A disk of limited size has `size` bytes, of which others take `other_bytes()`.
+  std::uint64_t size = 0;
+  std::function<std::uint64_t()> other_bytes{};
+  std::shared_ptr<std::uint64_t> unfinished_bytes = std::make_shared<std::uint64_t>(0);
+  replog::DiskSpace space() const;
   static constexpr std::size_t no_limit = std::numeric_limits<std::size_t>::max();
 };
 
@@ -36,6 +43,12 @@ class SimSnapshotFiles final : public replog::SnapshotFiles {
   Result<std::unique_ptr<SnapshotReader>> open(std::uint64_t id) const override;
   Result<Bytes> read(std::uint64_t id, std::uint64_t offset, std::size_t bytes_max) const override;
   void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) override;
+  replog::DiskSpace space() const override { return disk_.space(); }
+  Result<void> mark_state_incomplete(bool is_incomplete) override {
+    disk_.is_state_incomplete = is_incomplete;
+    return {};
+  }
+  bool is_state_incomplete() const override { return disk_.is_state_incomplete; }
 
  private:
   const SnapshotDisk::Stored* find(std::uint64_t id) const;

@@ -139,6 +139,7 @@ struct MessageText {
   void say(const ChangeMembers& m) {
     for (const MemberEdit& edit : m.edits) std::visit([&](const auto& e) { say(e); }, edit);
   }
+  void say(const CopyMessage& m) { field("id", m.id); }
   void say(const Command& m) {
     field("ballot", m.ballot).field("tag", m.tag);
     std::visit([&](const auto& body) { say(body); }, m.body);
@@ -193,6 +194,7 @@ inline std::string text(const Action& action) {
       return "send snapshot id=" + to_field(a.id) + " offset=" + to_field(a.offset) + " to " +
              to_field(a.to);
     }
+    std::string operator()(const HandleCopy& a) { return "handle a copy with " + to_field(a.from); }
     std::string operator()(const MakeSnapshot& a) {
       return "make a snapshot to " + to_field(a.end);
     }

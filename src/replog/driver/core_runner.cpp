@@ -46,9 +46,13 @@ void CoreRunner::deliver_to_self() {
 void CoreRunner::send(NodeId to, Message&& message) {
   if (to == identity_.member) return messages_to_self_.push_back(std::move(message));
   // The entries that the peer asks for may still be on their way to it, overtaken by the news that
-  // they are chosen. The peer asks again if it needs to.
-  bool is_probably_in_flight = std::holds_alternative<LearnResponse>(message) &&
-                               ports_->queued_bytes(to) >= runtime::large_message_min;
+  // they are chosen. The peer asks again if it needs to. The chunks of copies do not count.
+  bool is_probably_in_flight =
+      std::holds_alternative<LearnResponse>(message) &&
+      ports_->queued_bytes(to) >=
+          runtime::large_message_min + (budgets_->outgoing_copies != 0
+                                            ? copy_link_bytes_max + runtime::large_message_min
+                                            : 0);
   if (!is_probably_in_flight) ports_->send(to, encoded(std::move(message)));
 }
 

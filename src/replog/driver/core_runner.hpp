@@ -9,8 +9,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "cluster/log.hpp"
+#include "replog/copy/transfer_budget.hpp"
 #include "replog/ports.hpp"
 #include "replog/protocol/core/core.hpp"
 #include "runtime/host.hpp"
@@ -83,6 +86,11 @@ class CoreRunner {
   Core& core() { return core_; }  // Inputs that have effects go through `step`.
   const Core& core() const { return core_; }
   runtime::OpenCalls& calls() { return calls_; }
+  TransferBudgets& budgets() const { return *budgets_; }
+  void share_budgets(std::shared_ptr<TransferBudgets> budgets) { budgets_ = std::move(budgets); }
+  // Says how a copy of the state is doing, for the replica's health.
+  const std::string& copy_note() const { return copy_note_; }
+  void set_copy_note(std::string note) { copy_note_ = std::move(note); }
 
   const LogStatus& status() const { return status_; }
   template <class F>
@@ -124,6 +132,8 @@ class CoreRunner {
   Core core_;
   LogStatus status_;
   Ports* ports_ = nullptr;
+  std::shared_ptr<TransferBudgets> budgets_ = std::make_shared<TransferBudgets>(host_);
+  std::string copy_note_;
   std::deque<Message> messages_to_self_;
   bool is_delivering_ = false;
   EncodedAccept last_accept_;

@@ -76,11 +76,15 @@ std::string ReplicaHealth::reason(Condition condition) const {
 
 bool ReplicaHealth::update(const Applier* applier) {
   Condition now = condition(applier);
-  if (now == condition_) return false;
+  const bool has_same_note = copy_note_ == runner_.copy_note();
+  if (has_same_note && now == condition_) return false;
   condition_ = now;
   health_ = Health{.is_live = now != Condition::failed,
                    .is_ready = now == Condition::ready,
                    .reason = reason(now)};
+  copy_note_ = runner_.copy_note();
+  if (health_.is_live && !health_.is_ready && now != Condition::removed && !copy_note_.empty())
+    health_.reason += "; " + copy_note_;
   if (health_.is_ready) {
     runner_.log().info("ready");
   } else {

@@ -46,6 +46,7 @@ class ReplicaHealth {
   const CoreRunner& runner_;
   std::optional<Condition> condition_;  // The condition that `health_` describes.
   Health health_;
+  std::string copy_note_;  // Ends the reason of `health_`.
 };
 
 }  // namespace cluster::replog

@@ -2,17 +2,45 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
+
+#include "base/metrics/metrics.hpp"
+#include "replog/copy/copy_receiver.hpp"
+#include "replog/copy/copy_sender.hpp"
+#include "replog/copy/snapshot_pacer.hpp"
 
 namespace cluster::replog {
+
+struct Snapshots::Copies {
+  explicit Copies(const CopyContext& context)
+      : sender(context),
+        receiver(context),
+        pieces(context.runner.budgets().sending),
+        requests(context.runner.budgets().receiving) {}
+
+  CopySender sender;
+  CopyReceiver receiver;
+  SnapshotPacer pieces;
+  SnapshotPacer requests;  // Has one transfer, under no member's id, whoever its sender is.
+};
+
+Snapshots::Snapshots(CoreRunner& runner, LogReader& reader, std::size_t chunk_bytes)
+    : runner_(runner), reader_(reader), chunk_bytes_(chunk_bytes) {}
+
+Snapshots::~Snapshots() = default;
 
 void Snapshots::start(DriverSnapshots snapshots, const Store& store, SessionLimits limits,
                       std::function<void()> on_progress) {
   if (!has_state(runner_.options())) return;
-  auto shelf = std::make_shared<SnapshotShelf>(std::move(snapshots.files));
+  auto shelf = std::make_shared<SnapshotShelf>(
+      std::move(snapshots.files),
+      SnapshotRoom{runner_.options().free_bytes_min, durable_state(runner_.options()) == nullptr});
   applier_ =
       std::make_unique<Applier>(runner_, reader_, store, shelf, limits, std::move(on_progress));
   transfer_ =
       std::make_unique<SnapshotTransfer>(runner_.host(), shelf, applier_->threads().background());
+  copies_ = std::make_unique<Copies>(
+      CopyContext{runner_, *applier_, shelf, snapshots.transfer, chunk_bytes_});
   Core& core = runner_.core();
   if (snapshots.checkpoint) applier_->resume(*snapshots.checkpoint, std::move(snapshots.sessions));
   on_members(core.configuration());
@@ -21,6 +49,8 @@ void Snapshots::start(DriverSnapshots snapshots, const Store& store, SessionLimi
     // A member may still be fetching a snapshot that was made here.
     for (const auto& one : snapshots.sound) transient()->add(one, one.end <= applied_end);
     transient()->remove_other_files();
+    if (snapshots.sound.empty() && shelf->files().is_state_incomplete())
+      core.on_state_lost(runner_.host().now());
     if (snapshots.sound.empty() && applied_end < core.kept_from()) {
       runner_.log().warning("the state is older than the log; asks for a snapshot", "applied",
                             applied_end, "first", core.kept_from());
@@ -45,7 +75,7 @@ void Snapshots::on_members(const Configuration& members) {
   if (!applier_) return;
   applier_->know_members(members);
   // A witness has no data, so it applies nothing and takes no snapshots.
-  if (auto refused = reader_.refusal()) applier_->stop(*refused);
+  if (auto refused = reader_.refusal()) fail(*refused);
 }
 
 void Snapshots::on_chosen(Position end) {
@@ -71,11 +101,55 @@ void Snapshots::drop_damage() {
 }
 
 void Snapshots::fail(const Error& why) {
-  if (applier_) applier_->stop(why);
+  if (!applier_) return;
+  applier_->stop(why);
+  copies_->sender.abort(why.context);
+  copies_->sender.stop();
+  copies_->receiver.stop();
+}
+
+void Snapshots::handle(const HandleCopy& copy) {
+  if (!copies_) return;
+  const auto pass = [&](auto& end, const auto& body) {
+    if constexpr (requires { end.on(copy.from, copy.message.id, body); })
+      end.on(copy.from, copy.message.id, body);
+  };
+  std::visit([&](const auto& body) { pass(copies_->sender, body); }, copy.message.body);
+  std::visit([&](const auto& body) { pass(copies_->receiver, body); }, copy.message.body);
+  if (const auto* offered = std::get_if<CopyOffered>(&copy.message.body)) {
+    copies_->sender.abort("its own state is being replaced");
+    transfer_->abandon();
+    copies_->receiver.on(copy.from, *offered);
+  }
+}
+
+void Snapshots::on_copy_needless() {
+  if (!copies_) return;
+  copies_->receiver.on_needless();
+  if (!runner_.core().is_fetching_snapshot()) transfer_->abandon();
+}
+
+void Snapshots::list_copies(Metrics& metrics) const {
+  const CopyHistory& history = copies_->receiver.history();
+  metrics.push_back(counter("cluster_log_copy_received_bytes_total",
+                            "Bytes of copies and snapshots that other members sent.",
+                            history.received_bytes));
+  metrics.push_back(counter("cluster_log_copy_reused_bytes_total",
+                            "Bytes of copies that were here already.", history.reused_bytes));
+}
+
+void Snapshots::fetch(NodeId from, const SnapshotFetch& request) {
+  if (request.id == 0 || !copies_) return runner_.send(from, request);
+  fetched_from_ = from;
+  const bool is_sent = copies_->requests.pass(
+      {}, request.id, [this, from, request] { runner_.send(from, request); });
+  if (!is_sent) runner_.core().excuse_sender(runner_.host().now());
 }
 
 void Snapshots::write(WriteSnapshot&& piece) {
   SnapshotOffered offered = piece.offered;
+  copies_->receiver.count_received(piece.data.size());
+  copies_->requests.charge({}, piece.data.size());
   if (transient() != nullptr && piece.offset == 0) {
     transient()->drop(std::exchange(fetched_id_, offered.id));
     transient()->reserve(offered.id);
@@ -85,8 +159,10 @@ void Snapshots::write(WriteSnapshot&& piece) {
       fetched_id_ = 0;
       transient()->add(offered, false);
     }
+    if (is_last || !written) copies_->requests.end({});
     if (!written) {
       runner_.log().warning("could not keep a snapshot", "why", written.error().message());
+      copies_->receiver.on_failure(fetched_from_, written.error());
     }
     runner_.step([&](Core& core, Effects& effects) {
       const Time now = runner_.host().now();
@@ -100,13 +176,21 @@ void Snapshots::write(WriteSnapshot&& piece) {
 }
 
 void Snapshots::send(SendSnapshot&& wanted) {
-  SnapshotChunk chunk{.id = wanted.id, .offset = wanted.offset, .data = {}};
   // Without a state machine there are no snapshots. An empty piece tells the peer so.
-  if (!transfer_) return runner_.send(wanted.to, std::move(chunk));
+  if (!transfer_) return runner_.send(wanted.to, SnapshotChunk{wanted.id, wanted.offset, {}});
+  copies_->pieces.pass(wanted.to, wanted.id, [this, wanted] { send_piece(wanted); });
+}
+
+void Snapshots::send_piece(const SendSnapshot& wanted) {
+  SnapshotChunk chunk{.id = wanted.id, .offset = wanted.offset, .data = {}};
   if (transient() != nullptr) transient()->on_read(wanted.id);
   transfer_->read(wanted, [this, to = wanted.to, chunk](Result<Bytes> bytes) mutable {
     if (runner_.has_failed()) return;
     if (bytes) chunk.data = *std::move(bytes);
+    copies_->pieces.charge(to, chunk.data.size());
+    const auto& newest = runner_.core().snapshot();
+    if (chunk.data.size() < chunk_bytes_ || (newest && newest->size == chunk.offset + chunk_bytes_))
+      copies_->pieces.end(to);
     bool is_damaged = !bytes && bytes.error().code != Errc::not_found;
     // The member's next request then causes another snapshot.
     if (!bytes && transient() != nullptr) runner_.core().forget_snapshot(chunk.id);

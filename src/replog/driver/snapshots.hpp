@@ -17,7 +17,8 @@ namespace cluster::replog {
 
 class Snapshots {
  public:
-  Snapshots(CoreRunner& runner, LogReader& reader) : runner_(runner), reader_(reader) {}
+  Snapshots(CoreRunner& runner, LogReader& reader, std::size_t chunk_bytes);
+  ~Snapshots();
 
   // Calls `on_progress` after each call of the state.
   void start(DriverSnapshots, const Store&, SessionLimits, std::function<void()> on_progress);
@@ -27,6 +28,11 @@ class Snapshots {
   void send(SendSnapshot&&);
   void restore(const RestoreState&);
   void make(const MakeSnapshot&);
+  void fetch(NodeId from, const SnapshotFetch&);
+  void handle(const HandleCopy&);
+
+  void on_copy_needless();
+  void list_copies(Metrics&) const;
 
   void on_chosen(Position end);
   void on_members(const Configuration&);
@@ -48,12 +54,18 @@ class Snapshots {
   std::optional<Error> refusal() const;
 
  private:
+  struct Copies;
+
+  void send_piece(const SendSnapshot&);
   TransientSnapshots* transient() const { return applier_ ? applier_->transient() : nullptr; }
 
   CoreRunner& runner_;
   LogReader& reader_;
   std::unique_ptr<Applier> applier_;  // Null without a state machine, like `transfer_`.
   std::unique_ptr<SnapshotTransfer> transfer_;
+  std::unique_ptr<Copies> copies_;
+  const std::size_t chunk_bytes_;
+  NodeId fetched_from_;
   std::uint64_t fetched_id_ = 0;  // The snapshot that is being fetched.
   Time drop_damage_at_ = time_never;
   std::uint64_t reads_ = 0;  // Number of reads by callers that are not members.

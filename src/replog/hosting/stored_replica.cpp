@@ -170,7 +170,7 @@ Result<void> StoredReplica::remove_files() {
   auto snapshots = open_snapshots();
   if (!snapshots) return std::move(snapshots).error();
   (*snapshots)->keep_newest(0, {});
-  return {};
+  return (*snapshots)->mark_state_incomplete(false);
 }
 
 Result<std::unique_ptr<SnapshotFiles>> StoredReplica::open_snapshots() {

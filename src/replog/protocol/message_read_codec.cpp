@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "replog/protocol/configuration_codec.hpp"
+#include "replog/protocol/copy_codec.hpp"
 #include "replog/protocol/messages.hpp"
 #include "replog/protocol/snapshot_magic.hpp"
 
@@ -213,6 +214,9 @@ class EnvelopeReader {
         const std::uint64_t offset = m.getOffset() == snapshot_head_offset ? 0 : m.getOffset();
         return SnapshotChunk{m.getId(), offset, bytes(m.getData())};
       }
+      case EnvelopeWire::COPY:
+        return read_copy_message(decoding_, from.getCopy(),
+                                 [this](auto data) { return bytes(data); });
       case EnvelopeWire::COMMAND: return command(from.getCommand());
       case EnvelopeWire::COMMANDED: return commanded(from.getCommanded());
       case EnvelopeWire::CAMPAIGN_NOW:

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "replog/protocol/configuration_codec.hpp"
+#include "replog/protocol/copy_codec.hpp"
 #include "replog/protocol/messages.hpp"
 #include "replog/protocol/snapshot_magic.hpp"
 
@@ -175,6 +176,7 @@ void put(EnvelopeWire::Builder to, const SnapshotChunk& m) {
   b.setOffset(is_head ? snapshot_head_offset : m.offset);
   b.setData(wire::to_data(m.data.view()));
 }
+void put(EnvelopeWire::Builder to, const CopyMessage& m) { write_copy_message(to.initCopy(), m); }
 
 using Edit = schema::LogCommand::MemberEdit;
 void put_endpoint(Edit::Builder to, const Endpoint& endpoint) {
@@ -332,6 +334,8 @@ std::size_t words_of(const Message& message) {
     add_entries(promised->entries);
   } else if (const auto* chunk = std::get_if<SnapshotChunk>(&message)) {
     words += of_data(chunk->data);
+  } else if (const auto* copy = std::get_if<CopyMessage>(&message)) {
+    if (const auto* part = std::get_if<CopyChunk>(&copy->body)) words += of_data(part->data);
   } else if (const auto* forwarded = std::get_if<ForwardResponse>(&message)) {
     words += 4 * forwarded->items.size();
   }

@@ -9,6 +9,7 @@
 //
 //   Learn/LearnResponse                  transfer chosen entries to a member that lacks them
 //   SnapshotOffered, -Fetch/-Chunk       transfer a snapshot if the entries are not kept any more
+//   CopyMessage                          copies a state on disk instead, without a snapshot file
 //   Forward/ForwardResponse              send appends to the leader
 //   ReadIndex/ReadIndexResponse          ask the leader which entries a reader must have
 //   Command/CommandResponse              send operators' commands to the leader
@@ -27,6 +28,7 @@
 #include "cluster/log_host.hpp"
 #include "cluster/result.hpp"
 #include "replog/protocol/configuration.hpp"
+#include "replog/protocol/copy_messages.hpp"
 #include "replog/protocol/types.hpp"
 #include "replog/protocol/value_group.hpp"
 
@@ -147,6 +149,7 @@ struct SnapshotOffered {
   friend bool operator==(const SnapshotOffered&, const SnapshotOffered&) = default;
 };
 // With `id` 0, asks for the offer of a snapshot that reaches at least to the position `offset`.
+// If that is 0 too, an offer of only a position is enough.
 struct SnapshotFetch {
   std::uint64_t id = 0;
   std::uint64_t offset = 0;
@@ -295,9 +298,9 @@ struct NoSuchLog {
 using Message =
     std::variant<PreVote, PreVoteResponse, Prepare, Promised, Accept, Accepted, Heartbeat,
                  HeartbeatResponse, Learn, LearnResponse, Forward, ForwardResponse, ReadIndex,
-                 ReadIndexResponse, SnapshotOffered, SnapshotFetch, SnapshotChunk, Command,
-                 CommandResponse, CampaignNow, RangeChecksum, RangeChecksumResponse, Introduce,
-                 Join, Form, Resting, HostBeat, NoSuchLog>;
+                 ReadIndexResponse, SnapshotOffered, SnapshotFetch, SnapshotChunk, CopyMessage,
+                 Command, CommandResponse, CampaignNow, RangeChecksum, RangeChecksumResponse,
+                 Introduce, Join, Form, Resting, HostBeat, NoSuchLog>;
 
 std::string_view name_of(const Message&);
 

@@ -33,6 +33,11 @@ class SnapshotDownload {
   // Snapshot `id` is durable, or turned out to be damaged.
   void end(std::uint64_t id);
 
+  void excuse(Time now) {
+    if (now_) now_->heard_at = now;
+  }
+  void abandon() { now_.reset(); }
+
   // Requests the next piece.
   void request(Time now, Effects&);
   Time deadline() const { return now_ ? now_->request_again_at : time_never; }

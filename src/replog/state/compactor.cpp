@@ -73,11 +73,13 @@ void Compactor::begin_due(const StatePlace& place) {
 
 // A snapshot also follows a sync, so that a crash never leaves the state behind its own snapshot.
 void Compactor::sync(const StatePlace& place, bool then_snapshot) {
+  is_asked_ = then_snapshot;
   const Mark saved = policy_.begin_attempt();
   threads_.call([place](StateCalls& state) { return state.sync(place); },
                 [this, place, saved, then_snapshot](const Result<void>& synced) {
                   if (!synced) return runner_.fail(synced.error());
                   transient_->on_synced(place.end);
+                  is_asked_ = false;
                   if (then_snapshot) begin_snapshot(place);
                   truncate(saved);
                 });
@@ -110,6 +112,7 @@ void Compactor::write_snapshot(const StatePlace& place, const Mark& mark) {
 
 void Compactor::end_snapshot(const Mark& mark, const Result<SnapshotOffered>& made) {
   if (made) {
+    lacks_of_room_ = 0;
     snapshots_ += 1;
     runner_.log().info("made a snapshot", "end", mark.end, "bytes", made->size);
     if (!transient_) note_offered(*made);
@@ -120,7 +123,9 @@ void Compactor::end_snapshot(const Mark& mark, const Result<SnapshotOffered>& ma
     });
   } else {
     runner_.log().warning("no snapshot was made", "why", made.error().message());
-    retry_at_ = runner_.host().now() + runner_.options().election_timeout * 4;
+    retry_at_ = runner_.host().now() + runner_.options().election_timeout * (4 << lacks_of_room_);
+    if (made.error().code == Errc::disk_full)
+      lacks_of_room_ = std::min(lacks_of_room_ + 1, transient_ ? 6 : 2);
     if (!transient_) requested_.reset();
   }
   const Result<Position> result = made ? Result<Position>(mark.end) : made.error();

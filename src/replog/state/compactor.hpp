@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "replog/driver/core_runner.hpp"
@@ -39,6 +40,11 @@ class Compactor {
   void request_snapshot_for_member();
   // Begins the work that is due for the state, which is idle at `place`.
   void begin_due(const StatePlace& place);
+  // A state has one snapshot job at a time. Returns false if another one is running or requested.
+  bool borrow_job() {
+    return !is_asked_ && snapshot_calls_.empty() && !std::exchange(is_writing_, true);
+  }
+  void return_job() { is_writing_ = false; }
 
   TransientSnapshots* transient() const { return transient_.get(); }  // Null for a state in memory.
   std::uint64_t snapshots() const { return snapshots_; }
@@ -65,6 +71,8 @@ class Compactor {
   std::optional<Compaction> requested_;
   Position held_from_;  // The demand that limited the last tight compaction.
   bool is_wanted_by_member_ = false;
+  bool is_asked_ = false;        // A snapshot follows the running sync.
+  int lacks_of_room_ = 0;        // Counts the latest snapshots that found no room.
   Time retry_at_ = Time::min();  // Members and the host must wait until then, after a failure.
   bool is_writing_ = false;      // A snapshot is being made.
   // For a state in memory: the newest snapshot, after older ones that other members still fetch.

@@ -58,15 +58,20 @@ class PoliteReader final : public SnapshotReader {
 
 }  // namespace
 
-Result<SnapshotOffered> write_state_snapshot(SnapshotAccess access, const SnapshotOffered& about,
-                                             const SnapshotHead& head, SnapshotJob job) {
-  auto sink = access.shelf.files().create(about);
-  if (!sink) return std::move(sink).error();
-  PoliteWriter writer(**sink, access);
+Result<void> run_snapshot_job(SnapshotAccess access, const SnapshotHead& head, SnapshotJob job,
+                              SnapshotWriter& to) {
+  PoliteWriter writer(to, access);
   auto written = write_snapshot_head(writer, head);
   if (written) written = guarded_call([&] { return job(writer); });
   job = nullptr;  // Releases what the job holds before the file is finished.
-  if (written) written = writer.status();
+  return written ? writer.status() : written;
+}
+
+Result<SnapshotOffered> write_state_snapshot(SnapshotAccess access, const SnapshotOffered& about,
+                                             const SnapshotHead& head, SnapshotJob job) {
+  auto sink = access.shelf.create(about, 0);
+  if (!sink) return std::move(sink).error();
+  auto written = run_snapshot_job(access, head, std::move(job), **sink);
   if (!written) return std::move(written).error();
   return (*sink)->finish();
 }

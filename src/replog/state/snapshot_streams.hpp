@@ -17,6 +17,7 @@ struct SnapshotAccess {
   bool yields = true;
 };
 
+Result<void> run_snapshot_job(SnapshotAccess, const SnapshotHead&, SnapshotJob, SnapshotWriter&);
 // Runs the job, and makes the snapshot durable.
 Result<SnapshotOffered> write_state_snapshot(SnapshotAccess, const SnapshotOffered& about,
                                              const SnapshotHead&, SnapshotJob);

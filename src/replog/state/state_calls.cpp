@@ -152,10 +152,15 @@ Result<void> StateCalls::restore(const SnapshotOffered& snapshot) {
   if (!restored) {
     return state_error("restore the snapshot to " + to_field(snapshot.end), restored.error());
   }
+  return complete_restore(snapshot);
+}
+
+Result<void> StateCalls::complete_restore(const SnapshotOffered& snapshot) {
   if (is_closed()) return was_closed();
   // The snapshot may be another log's backup, or have no checkpoint, so the state gets a new one.
   committed_ = {};
-  return sync({snapshot.end, snapshot.term, snapshot.configuration});
+  auto synced = sync({snapshot.end, snapshot.term, snapshot.configuration});
+  return synced && durable_ != nullptr ? shelf_->files().mark_state_incomplete(false) : synced;
 }
 
 Result<void> StateCalls::restore_state(Position end, const SnapshotHead& head,

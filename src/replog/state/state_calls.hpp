@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "cluster/log.hpp"
@@ -45,6 +46,14 @@ class StateCalls {
   void use_sessions(SessionTable);
   QueryAnswer answer(ByteView request);
 
+  // Copies between members (state_copies.cpp).
+  std::uint64_t estimate_bytes();
+  Result<void> link_files(const std::string& directory);
+  Result<void> write_copy(SnapshotWriter&);  // Like `write_snapshot`, and also outside `enter`.
+  Result<void> discard();
+  Result<void> restore_copy(const SnapshotOffered&, const SnapshotHead&, SnapshotReader&);
+  Result<void> adopt_files(const SnapshotOffered&, const std::string& directory);
+
   // Background thread, outside `enter`.
   Result<SnapshotOffered> write_snapshot(const SnapshotOffered& about, Time now);
   Result<Callback> read_snapshot(std::uint64_t id, const runtime::BackgroundRestore::Job&);
@@ -66,6 +75,7 @@ class StateCalls {
  private:
   Result<void> apply_to_machine(std::vector<LogEntry>);
   Result<void> apply_to_state(LogEntry, std::vector<ProposalOutcome>&);
+  Result<void> complete_restore(const SnapshotOffered&);
   Result<void> commit(const StatePlace&);
   Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);
   void count_sessions();

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "replog/copy/transfer_directory.hpp"
 #include "replog/recovery/new_cluster.hpp"
 #include "replog/state/guarded_call.hpp"
 #include "replog/state/state_calls.hpp"
@@ -36,6 +37,10 @@ struct StateRecovery {
 
   Result<void> on_disk(DurableState& state) {
     auto stored = guarded_call([&] { return state.checkpoint(); });
+    auto transfer = TransferDirectory::open(state, owner.log, options.free_bytes_min);
+    if (!transfer) return state_error("name its transfer directory", transfer.error());
+    found.transfer = *std::move(transfer);
+    if (found.files->is_state_incomplete()) return after_broken_copy(stored);
     if (!stored) return state_error("return its checkpoint", stored.error());
     if (auto listed = take(found.files->recover_unread()); !listed) return listed;
     if (*stored != StateCheckpoint{}) {
@@ -60,6 +65,20 @@ struct StateRecovery {
                                     " on, the state reaches only to " + to_field(applied_end) +
                                     ", and no other member has a copy; put the state's newest "
                                     "files back, or restore a backup"};
+  }
+
+  // The checkpoint says nothing about the data, but another log's state must not be overwritten.
+  Result<void> after_broken_copy(const Result<StateCheckpoint>& stored) {
+    if (const auto checkpoint = decode_checkpoint(stored ? *stored : StateCheckpoint{})) {
+      if (auto owned = check_owner(*checkpoint); !owned) return owned;
+    }
+    if (auto listed = take(found.files->recover()); !listed) return listed;
+    std::erase_if(found.sound, [&](const auto& one) { return one.end < recovered.kept_from; });
+    if (!found.sound.empty() || has_other_copy() || recovered.configuration.is_empty()) return {};
+    return Error{Errc::corrupt,
+                 "a copy into this state was interrupted, and there is no other member; recover "
+                 "another member or restore a backup, or put a complete state in place and delete "
+                 "snapshots/state.incomplete"};
   }
 
   Result<void> check_owner(const Checkpoint& checkpoint) const {

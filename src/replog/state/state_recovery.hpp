@@ -13,11 +13,14 @@
 
 namespace cluster::replog {
 
+class TransferDirectory;
+
 struct DriverSnapshots {
   std::shared_ptr<SnapshotFiles> files;
-  std::vector<SnapshotOffered> sound;      // Newest first.
-  std::optional<Checkpoint> checkpoint;    // Set for a `DurableState` that is not new.
-  SessionTable sessions = SessionTable();  // They belong to the checkpoint.
+  std::vector<SnapshotOffered> sound;             // Newest first.
+  std::optional<Checkpoint> checkpoint;           // Set for a `DurableState` that is not new.
+  SessionTable sessions = SessionTable();         // They belong to the checkpoint.
+  std::shared_ptr<TransferDirectory> transfer{};  // Set for a state with `StateFiles`.
 };
 
 // Fails with `wrong_cluster` if the state belongs to another log, and with `corrupt` if it is

@@ -50,6 +50,19 @@ class StateThreads {
     });
   }
 
+  // Like `call_in_background` and `run_in_background`, for work that waits for another member.
+  template <class F, class G>
+  void call_waiting(F work, G done) {
+    background_->post_waiting(exclusive(std::move(work), std::move(done)));
+  }
+  template <class F, class G>
+  void run_waiting(F work, G done) {
+    background_->post_waiting([&host = host_, calls = calls_, work = std::move(work),
+                               go_on = continuation(std::move(done))]() mutable {
+      reply(host, work(*calls), std::move(go_on));
+    });
+  }
+
   // All work on the log's snapshot files goes through this queue.
   const std::shared_ptr<runtime::WorkQueue>& background() const { return background_; }
   StateCalls& calls() const { return *calls_; }

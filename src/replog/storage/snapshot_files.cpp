@@ -15,6 +15,7 @@
 #include "base/bytes/crc32c.hpp"
 #include "base/text/hex.hpp"
 #include "replog/storage/disk_error.hpp"
+#include "replog/storage/file_tree.hpp"
 #include "replog/storage/snapshot_reserve.hpp"
 
 namespace cluster::replog {
@@ -174,6 +175,10 @@ class Sink final : public SnapshotSink {
 
   bool is_open() const { return file_.is_open(); }
   const std::string& writing() const { return writing_; }
+  std::uint64_t allocated_bytes() const override {
+    struct stat info {};
+    return ::fstat(file_.fd(), &info) == 0 ? static_cast<std::uint64_t>(info.st_blocks) * 512 : 0;
+  }
 
   Result<void> write(ByteView bytes) override {
     checksum_ = crc32c(bytes, checksum_);
@@ -312,6 +317,7 @@ class DirectoryFiles final : public SnapshotFiles {
   void remove_unfinished() {
     std::error_code ignored;
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
+      if (entry.path() == incomplete_mark()) continue;
       if (entry.path().extension() != ".snapshot") reserve_.give_back(entry.path().string());
     }
     reserve_.fill();
@@ -360,6 +366,17 @@ class DirectoryFiles final : public SnapshotFiles {
 
   DiskSpace space() const override { return disk_space(directory_); }
 
+  Result<void> mark_state_incomplete(bool is_incomplete) override {
+    if (!is_incomplete && !is_state_incomplete()) return {};
+    FileTree& tree = system_file_tree();
+    auto done =
+        is_incomplete ? tree.append(incomplete_mark(), {}) : tree.remove_all(incomplete_mark());
+    return done ? sync_directory(directory_) : done;
+  }
+  bool is_state_incomplete() const override {
+    return ::access(incomplete_mark().c_str(), F_OK) == 0;
+  }
+
   void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) override {
     // If several snapshots reach equally far, the one that was made last is the one that is
     // offered. So sort by time too.
@@ -382,6 +399,7 @@ class DirectoryFiles final : public SnapshotFiles {
   }
 
  private:
+  std::string incomplete_mark() const { return directory_ + "/state.incomplete"; }
   std::string path_of(std::uint64_t id) const {
     return directory_ + "/" + hex_of(id) + ".snapshot";
   }

@@ -25,6 +25,7 @@ class SnapshotSink : public SnapshotWriter {
   // Makes the snapshot durable. Fails with `corrupt` if a size or checksum was given and does not
   // match.
   virtual Result<SnapshotOffered> finish() = 0;
+  virtual std::uint64_t allocated_bytes() const { return 0; }  // They need no free space.
 };
 
 class SnapshotFiles {
@@ -45,6 +46,10 @@ class SnapshotFiles {
   // Removes all snapshots except the newest `count` and those whose ids are in `wanted`.
   virtual void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) = 0;
   virtual DiskSpace space() const { return {}; }  // May be called on any thread, at any time.
+
+  // Records durably that a `DurableState` must not be used until it has been restored.
+  virtual Result<void> mark_state_incomplete(bool is_incomplete) = 0;
+  virtual bool is_state_incomplete() const = 0;
 };
 
 // Stores snapshots as files in `directory`, which is created if it is missing. `reserved_bytes` are

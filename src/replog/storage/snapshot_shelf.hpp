@@ -14,6 +14,7 @@
 #include "cluster/op.hpp"
 #include "cluster/types.hpp"
 #include "replog/storage/snapshot_files.hpp"
+#include "replog/storage/space_guard.hpp"
 
 namespace cluster::replog {
 
@@ -22,9 +23,15 @@ class SnapshotShelf {
   // How long a snapshot is kept after it was last read, so that an interrupted fetch can continue.
   static constexpr Duration fetch_rest_max = std::chrono::minutes(1);
 
-  explicit SnapshotShelf(std::shared_ptr<SnapshotFiles> files) : files_(std::move(files)) {}
+  explicit SnapshotShelf(std::shared_ptr<SnapshotFiles> files, SnapshotRoom room = {})
+      : files_(std::move(files)), room_(room) {}
 
   SnapshotFiles& files() { return *files_; }
+  // Creates a snapshot that fails with `disk_full` before it takes the last free space.
+  Result<std::unique_ptr<SnapshotSink>> create(const SnapshotOffered& about,
+                                               std::uint64_t expected_bytes) {
+    return create_within(*files_, room_, about, expected_bytes);
+  }
 
   // Records that a part of the snapshot was requested.
   void note_fetch(std::uint64_t id, Time now);
@@ -41,6 +48,7 @@ class SnapshotShelf {
 
  private:
   std::shared_ptr<SnapshotFiles> files_;
+  SnapshotRoom room_;
   mutable std::mutex mutex_;
   // Guarded, like all below. Maps ids to the time of the last request.
   std::map<std::uint64_t, Time> fetched_;

@@ -134,6 +134,7 @@ void Core::on_time(Time now, Effects& effects) {
   }
   if (lacks_entries() && now >= learn_again_at_) ask_to_learn(now, effects);
   if (now >= ask_for_state_at_) ask_for_state(now, effects);
+  if (now >= download_.deadline() && !needs_copy(download_.offered().end)) download_.abandon();
   if (now >= download_.deadline()) download_.request(now, effects);
   if (now >= catch_up_queue_.deadline()) serve_waiting(now, effects);
   ask_leader(now, effects);
@@ -320,6 +321,7 @@ std::string_view name_of(const Message& message) {
                                                "SnapshotOffered",
                                                "SnapshotFetch",
                                                "SnapshotChunk",
+                                               "CopyMessage",
                                                "Command",
                                                "CommandResponse",
                                                "CampaignNow",

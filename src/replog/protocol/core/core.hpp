@@ -51,6 +51,7 @@ struct CoreOptions {
   std::size_t answer_bytes_max = 1u << 20;  // Limit of one Promised or LearnResponse.
   bool has_state_machine = false;           // True: entries are only truncated after snapshots.
   bool has_durable_state = false;  // True: after syncs instead; snapshots are made on demand.
+  bool offers_copies = false;      // Only members of release 1.0 need those snapshots.
   // Size of the entries that a member accepts while it lacks earlier ones.
   std::size_t backlog_bytes_max = 32u << 20;
   std::size_t snapshot_chunk_bytes = 512u << 10;
@@ -105,6 +106,13 @@ class Core {
   void on_snapshot_written(Time now, std::uint64_t id, Effects&);
   void on_installed(Time now, const SnapshotOffered&, bool is_sound, Effects&);
   void forget_snapshot(std::uint64_t id);  // Its file is deleted.
+  // Copies (core_copy.cpp). `on_copied`: the state was replaced durably, without a snapshot file.
+  void on_copied(Time now, const SnapshotOffered& reached, Effects&);
+  void on_copy_ended(Time now);
+  // Asks the member after `sender` from now on, and fetches nothing before `retry_at`.
+  void on_transfer_failed(NodeId sender, Time retry_at);
+  void excuse_sender(Time now) { download_.excuse(now); }  // The driver delays a SnapshotFetch.
+  bool needs_copy(Position end) const;
   // The state ends before `kept_from()`, so this member asks the others for a snapshot.
   void on_state_lost(Time now) { ask_for_state_at_ = now + options_.heartbeat_interval * 2; }
   // While its state is behind, a member avoids leading, and a learner is not promoted.
@@ -159,7 +167,7 @@ class Core {
   bool is_disk_behind() const { return is_disk_behind_; }
   bool is_state_behind() const { return is_state_behind_; }
   bool is_state_lost() const { return ask_for_state_at_ != time_never; }
-  bool is_fetching_snapshot() const { return download_.is_under_way(); }
+  bool is_fetching_snapshot() const { return download_.is_under_way() || copy_sender_; }
   const DamagedRanges& damage() const { return repair_.damage(); }
   // The newest durable snapshot here.
   const std::optional<SnapshotOffered>& snapshot() const { return snapshot_; }
@@ -269,6 +277,7 @@ class Core {
   void on(Time, NodeId, const SnapshotOffered&, Effects&);
   void note_truncate(const LogEntry&);
   void offer(NodeId to, Effects&);
+  void offer_position(NodeId to, Effects&);
   void begin_at(Time, const SnapshotOffered&, Effects&);
 
   // Snapshots and the catch-up queue (core_snapshot.cpp).
@@ -277,6 +286,14 @@ class Core {
   void on(Time, NodeId, const SnapshotFetch&, Effects&);
   void serve_waiting(Time, Effects&);
   void offer_snapshot(NodeId to, Position end_min, Effects&);
+
+  // Copies, and the choice of their sender (core_copy.cpp).
+  void on(Time, NodeId, const CopyMessage&, Effects&);
+  bool offer_copy(NodeId to, Position end_min, Effects&);
+  bool may_fetch_from(Time, NodeId) const;
+  NodeId choose_source(Time, NodeId usual);
+  void pass_over(Time, NodeId);
+  Duration patience_with(NodeId) const;
 
   // A state that is behind (core_state.cpp).
   void ask_for_state(Time, Effects&);
@@ -473,6 +490,16 @@ class Core {
   // --- Learning.
   NodeId source_;  // Sent a snapshot, and is asked for entries until `source_until_`.
   Time source_until_ = Time::min();
+  NodeId copy_sender_;    // Set while the driver fetches a copy.
+  NodeId failed_sender_;  // The last transfer from it failed.
+  Time fetch_at_ = Time::min();
+  // The latest request for entries, and since when it has been repeated in vain.
+  struct AskedEntries {
+    NodeId member;
+    Position from;
+    Time since;
+    int gone_snapshots = 0;
+  } asked_;
   NodeId teller_;
   Position known_chosen_end_;  // Some member has everything before it.
   Time learn_again_at_ = Time::min();

@@ -37,9 +37,14 @@ void Core::offer(NodeId to, Effects& effects) {
     if (!uses_snapshots() || !configuration_.is_witness(to))
       return offer_snapshot(to, kept_from_, effects);
   } else if (options_.has_state_machine) {
+    if (offer_copy(to, kept_from_, effects)) return;
     if (snapshot_ && uses_snapshots()) effects.now.push_back(Send{to, *snapshot_});
     return;
   }
+  offer_position(to, effects);
+}
+
+void Core::offer_position(NodeId to, Effects& effects) {
   SnapshotOffered offered{.end = kept_from_, .term = kept_term_, .configuration = configuration_};
   // An offer contains the members as of its end. If those are not known any more, because the last
   // change came later, the offer ends after that change.

@@ -93,6 +93,8 @@ void Core::ask_to_learn(Time now, Effects& effects) {
   NodeId to = leader_ && leader_ != options_.self ? leader_ : teller_;
   if (source_ && now < source_until_) to = source_;
   if (options_.has_durable_state && download_.is_whole()) return;
+  if (copy_sender_) return;
+  to = choose_source(now, to);
   // While the disk is behind, the answer would be dropped.
   if (!to || to == options_.self || is_disk_behind_) return;
   effects.now.push_back(Send{to, Learn{chosen_end_}});

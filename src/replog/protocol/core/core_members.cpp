@@ -24,6 +24,8 @@ bool is_vote(const Message& message) {
 }
 
 bool changes_log(const Message& message) {
+  if (const auto* copy = std::get_if<CopyMessage>(&message))
+    return std::holds_alternative<CopyOffered>(copy->body);
   return std::holds_alternative<Prepare>(message) || std::holds_alternative<Accept>(message) ||
          std::holds_alternative<Heartbeat>(message) || std::holds_alternative<Forward>(message) ||
          std::holds_alternative<Command>(message) ||

@@ -20,6 +20,7 @@ void Core::forget_snapshot(std::uint64_t id) {
 void Core::offer_snapshot(NodeId to, Position end_min, Effects& effects) {
   if (to == options_.self || !uses_snapshots()) return;
   end_min = std::max(end_min, kept_from_);
+  if (offer_copy(to, end_min, effects)) return;
   if (snapshot_ && snapshot_->end >= end_min) return effects.now.push_back(Send{to, *snapshot_});
   effects.now.push_back(MakeSnapshot{end_min});
 }
@@ -34,6 +35,7 @@ void Core::consider(Time now, NodeId from, const SnapshotOffered& offered, Effec
     log_.error("offered no snapshot, which a state machine needs", "by", from);
     return;
   }
+  if (!may_fetch_from(now, from)) return;
   if (!download_.may_begin(now, from, options_.election_timeout)) return;
   become_follower(now, "entries that it lacks are not kept any more", effects);
   log_.info("fetches a snapshot", "from", from, "end", offered.end, "bytes", offered.size);
@@ -45,6 +47,7 @@ void Core::on(Time now, NodeId from, const SnapshotChunk& chunk, Effects& effect
   if (from == source_ && !chunk.data.empty()) prefer_source(now, from);
   if (download_.on(now, from, chunk, effects)) return;
   log_.info("a snapshot is gone before it was whole", "from", from);
+  if (++asked_.gone_snapshots > 2) on_transfer_failed(from, now);
   learn_again_at_ = now;
   ask_to_learn(now, effects);
 }
@@ -85,6 +88,7 @@ void Core::on_installed(Time now, const SnapshotOffered& offered, bool is_sound,
 }
 
 void Core::on(Time now, NodeId from, const SnapshotFetch& request, Effects& effects) {
+  if (request == SnapshotFetch{}) return offer_position(from, effects);
   if (request.id == 0) return offer_snapshot(from, Position(request.offset), effects);
   if (from == options_.self || !catch_up_queue_.admit(now, from, request)) return;
   catch_up_queue_.charge(options_.snapshot_chunk_bytes);

@@ -16,6 +16,7 @@ constexpr std::uint64_t state_requests_per_member = 16;
 
 void Core::ask_for_state(Time now, Effects& effects) {
   ask_for_state_at_ = now + options_.heartbeat_interval * 4;
+  if (copy_sender_ || now < fetch_at_) return;
   if (is_removed() || download_.is_progressing(now, options_.election_timeout)) return;
   std::vector<NodeId> peers;
   for_each_peer([&](NodeId peer) {
@@ -24,7 +25,8 @@ void Core::ask_for_state(Time now, Effects& effects) {
   if (peers.empty()) return;
   // The leader comes first, because it is known to be up.
   std::rotate(peers.begin(), std::find(peers.begin(), peers.end(), leader_), peers.end());
-  const NodeId to = peers[state_requests_++ / state_requests_per_member % peers.size()];
+  NodeId to = peers[state_requests_++ / state_requests_per_member % peers.size()];
+  if (failed_sender_ && now < fetch_at_ + options_.election_timeout && source_) to = source_;
   effects.now.push_back(Send{to, SnapshotFetch{.id = 0, .offset = kept_from_.value()}});
 }
 
@@ -61,7 +63,7 @@ Position Core::reported_end() const {
 // Only the sender of a snapshot keeps the entries after it. A leader that was elected during the
 // transfer would have to write another snapshot.
 void Core::prefer_source(Time now, NodeId member) {
-  if (!options_.has_durable_state) return;
+  if (!options_.has_durable_state && member != source_) return;
   source_ = member;
   source_until_ = now + options_.election_timeout * 2;
 }

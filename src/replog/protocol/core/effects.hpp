@@ -54,6 +54,13 @@ struct MakeSnapshot {
   Position end;
   friend bool operator==(const MakeSnapshot&, const MakeSnapshot&) = default;
 };
+// Passes on a member's message about a copy. For a `CopyOffered`, the driver fetches the copy, and
+// then calls `Core::on_copy_ended`.
+struct HandleCopy {
+  NodeId from;
+  CopyMessage message;
+  friend bool operator==(const HandleCopy&, const HandleCopy&) = default;
+};
 // Replaces the state machine's state by this snapshot, whatever it has applied.
 struct RestoreState {
   SnapshotOffered snapshot;
@@ -151,7 +158,7 @@ struct RangeCompared {
 using Action = std::variant<Send, SendStored, WriteSnapshot, SendSnapshot, RestoreState, Chosen,
                             LogBegins, ForgetBefore, Appended, AppendFailed, CaughtUp, CommandEnded,
                             LeadershipChanged, Release, MembersChanged, Repaired, ScrubRange,
-                            SumRange, RangeCompared, MakeSnapshot>;
+                            SumRange, RangeCompared, MakeSnapshot, HandleCopy>;
 
 struct SetPromise {
   Ballot ballot;

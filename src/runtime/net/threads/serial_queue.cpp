@@ -13,10 +13,10 @@ constexpr auto queue_time_slice = std::chrono::milliseconds(5);
 
 }  // namespace
 
-void SerialQueue::post(Callback callback) {
+void SerialQueue::add(Item item) {
   std::unique_lock lock(mutex_);
   if (!executor_) return;
-  queue_.push_back(std::move(callback));
+  queue_.push_back(std::move(item));
   posted_ += 1;
   schedule(lock);
 }
@@ -50,18 +50,20 @@ bool SerialQueue::is_current() const {
 void SerialQueue::schedule(std::unique_lock<std::mutex>& lock) {
   if (is_scheduled_ || is_running() || queue_.empty()) return;
   is_scheduled_ = true;
-  Callback slice = [self = shared_from_this()] { self->run_slice(); };
-  const auto executor = executor_;
+  const bool waits = queue_.front().waits;
+  Callback slice = [self = shared_from_this(), waits] { self->run_slice(waits); };
+  const auto executor = waits ? waiting_ : executor_;
   lock.unlock();
   executor->execute(std::move(slice));
 }
 
-void SerialQueue::run_slice() {
+void SerialQueue::run_slice(bool waits) {
   const auto end = std::chrono::steady_clock::now() + queue_time_slice;
   std::unique_lock lock(mutex_);
   is_scheduled_ = false;
   if (is_running() || queue_.empty()) return;
   do {
+    if (queue_.front().waits != waits) break;
     run_next(lock);
   } while (!queue_.empty() && std::chrono::steady_clock::now() < end);
   schedule(lock);
@@ -75,7 +77,7 @@ void SerialQueue::run_next(std::unique_lock<std::mutex>& lock) {
     done_ += 1;
     changed_.notify_all();
   });
-  Callback callback = std::move(queue_.front());
+  Callback callback = std::move(queue_.front().callback);
   queue_.pop_front();
   runner_ = std::this_thread::get_id();
   lock.unlock();

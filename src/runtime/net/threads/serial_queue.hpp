@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "cluster/op.hpp"
 #include "runtime/work_queue.hpp"
@@ -16,9 +17,13 @@ namespace cluster::net {
 class SerialQueue final : public runtime::WorkQueue,
                           public std::enable_shared_from_this<SerialQueue> {
  public:
-  explicit SerialQueue(std::shared_ptr<Executor> executor) : executor_(std::move(executor)) {}
+  explicit SerialQueue(std::shared_ptr<Executor> executor,
+                       std::shared_ptr<Executor> waiting = nullptr)
+      : waiting_(std::move(waiting)), executor_(std::move(executor)) {}
 
-  void post(Callback) override;
+  void post(Callback callback) override { add({std::move(callback), false}); }
+  void post_waiting(Callback callback) override { add({std::move(callback), can_wait()}); }
+  bool can_wait() const override { return waiting_ != nullptr; }
   // Runs the callbacks that the executor has not started. Does nothing inside one of them.
   void finish() override;
   // Finishes, releases the executor, and drops all later callbacks.
@@ -26,15 +31,22 @@ class SerialQueue final : public runtime::WorkQueue,
   bool is_current() const;  // True inside a callback.
 
  private:
+  struct Item {
+    Callback callback;
+    bool waits;
+  };
+
+  void add(Item);
   void schedule(std::unique_lock<std::mutex>&);
-  void run_slice();
+  void run_slice(bool waits);
   void run_next(std::unique_lock<std::mutex>&);
   bool is_running() const { return runner_ != std::thread::id(); }
 
-  mutable std::mutex mutex_;            // Guards the rest.
-  std::shared_ptr<Executor> executor_;  // Null once closed.
+  const std::shared_ptr<Executor> waiting_;  // Runs the callbacks of `post_waiting`.
+  mutable std::mutex mutex_;                 // Guards the rest.
+  std::shared_ptr<Executor> executor_;       // Null once closed.
   std::condition_variable changed_;
-  std::deque<Callback> queue_;
+  std::deque<Item> queue_;
   std::uint64_t posted_ = 0;
   std::uint64_t done_ = 0;
   std::thread::id runner_;

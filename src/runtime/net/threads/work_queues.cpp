@@ -1,17 +1,19 @@
 #include "runtime/net/threads/work_queues.hpp"
 
 #include <algorithm>
+#include <cstdint>
 
 namespace cluster::net {
 
 WorkQueues::WorkQueues(const RuntimeOptions& options)
     : apply_(std::make_shared<WorkerPool>("cluster-apply", options.workers_max)),
       background_(std::make_shared<WorkerPool>("cluster-work", options.workers_max)),
+      waiting_(std::make_shared<WorkerPool>("cluster-copy", SIZE_MAX)),
       background_on_(options.background_on ? options.background_on : background_) {}
 
 std::shared_ptr<SerialQueue> WorkQueues::make(runtime::WorkKind kind) {
-  auto queue =
-      std::make_shared<SerialQueue>(kind == runtime::WorkKind::apply ? apply_ : background_on_);
+  auto queue = std::make_shared<SerialQueue>(
+      kind == runtime::WorkKind::apply ? apply_ : background_on_, waiting_);
   const std::lock_guard lock(mutex_);
   if (queues_.size() == queues_.capacity()) {
     std::erase_if(queues_, [](const auto& known) { return known.expired(); });
@@ -31,6 +33,7 @@ void WorkQueues::stop() {
   for (const auto& queue : queues) queue->finish();
   apply_->stop();
   background_->stop();
+  waiting_->stop();
   for (const auto& queue : queues) queue->close();
 }
 

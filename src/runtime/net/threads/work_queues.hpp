@@ -26,6 +26,7 @@ class WorkQueues {
 
   const std::shared_ptr<WorkerPool> apply_;
   const std::shared_ptr<WorkerPool> background_;
+  const std::shared_ptr<WorkerPool> waiting_;      // Has at most one thread for each queue.
   const std::shared_ptr<Executor> background_on_;  // The user's executor, or else `background_`.
   mutable std::mutex mutex_;
   std::vector<std::weak_ptr<SerialQueue>> queues_;  // Guarded.
