@@ -101,6 +101,7 @@ void Applier::wait(Position end, Promise<Position> promise, const runtime::CallT
 
 void Applier::query(Bytes request, Promise<QueryAnswer> promise, const runtime::CallTerms& terms) {
   if (stopped_) return promise.complete(*stopped_);
+  queried_end_ = std::max(queried_end_, finished_end_);
   // Queries whose barriers end together share a turn.
   if (queries_.empty()) runner_.host().post(lifeline_.guard([this] { run(); }));
   queries_.add(std::move(request), std::move(promise), terms);
@@ -140,7 +141,7 @@ void Applier::run() {
 }
 
 void Applier::answer_queries() {
-  if (!is_idle() || queries_.empty()) return;
+  if (!is_idle() || queries_.empty() || finished_end_ < queried_end_) return;
   had_query_turn_ = true;
   queries_.take_turn();
 }

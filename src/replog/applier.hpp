@@ -94,6 +94,7 @@ class Applier {
   StateThreads threads_;
   Compactor compactor_;
   StateQueries queries_{runner_.host(), runner_.calls(), threads_};
+  Position queried_end_;  // A lost state may return with less than the queries' barriers saw.
   bool had_query_turn_ = false;  // The state's last call answered queries.
   std::size_t checkpoint_warning_bytes_ = 128u << 10;
 

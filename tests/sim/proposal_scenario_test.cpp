@@ -90,6 +90,9 @@ TEST_CASE("keys, times and stores wait for the last member's upgrade", "[sim][en
       all.cluster.add_process({.id = ProcessId(101)}),
       {.cluster = ClusterUid(7), .members = {all.cluster.member(0).peer.endpoint}});
 
+  all.cluster.crash(all.cluster.member(1));
+  all.cluster.start(all.cluster.member(1));
+  CHECK(all.propose(all.at(1), "a") == Errc::unsupported);
   CHECK(all.propose(all.at(0), "a") == Errc::unsupported);
   CHECK(all.propose(client, "a") == Errc::unsupported);
   CHECK(all.propose(client) == Errc::ok);
@@ -101,7 +104,7 @@ TEST_CASE("keys, times and stores wait for the last member's upgrade", "[sim][en
   all.cluster.start(all.cluster.member(2));
   all.run(2s);
 
-  CHECK(all.propose(all.at(0), "a") == Errc::ok);
+  CHECK(all.propose(all.at(1), "a") == Errc::ok);
   CHECK(all.propose(client, "b") == Errc::ok);
   CHECK(all.last_time() != WallTime{});
   CHECK(all.table_format() == 3);
