@@ -149,6 +149,7 @@ struct Heartbeat {
   mayRest @5 :Bool;
   profilesDigest @6 :UInt32;
   profiles @7 :List(LogProfile);
+  neededFrom @8 :UInt64;
 }
 struct HeartbeatResponse {
   ballot @0 :Ballot;
@@ -286,6 +287,7 @@ struct LogCommanded {
 struct CampaignNow {
   ballot @0 :Ballot;
   movable @1 :Bool;
+  stalledMs @2 :UInt32;
 }
 struct RangeChecksum {
   first @0 :UInt64;

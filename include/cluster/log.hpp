@@ -132,7 +132,7 @@ struct LogOptions {
 
   LogContent content = LogContent::own;  // Set by `Registry` and `Node`.
   StoreKind store = StoreKind::journal;
-  // Writes beyond this limit make this replica fail.
+  // With a state, writes wait for a compaction before this limit. Beyond it the replica fails.
   std::size_t store_bytes_max = std::size_t{64} << 30;
   // A leader whose disk completes no sync for this long steps down, and does not stand for election
   // until a sync completes.
@@ -151,7 +151,8 @@ struct LogOptions {
   ReplicatedState* state = nullptr;
   std::shared_ptr<Executor> apply_on{};  // Calls `state`; if empty, the runtime's workers do.
 
-  // A replica whose state has work and finishes none for this long is not ready, and hands over.
+  // A replica whose state has work and finishes none for this long is not ready, and hands over
+  // unless the other states are as slow. `Duration::max()`: never.
   Duration state_stall_timeout = std::chrono::seconds(5);
   // Snapshots, copies, backups and kept entries leave this much of a disk free. If unset, it
   // is 5 % of the disk, but at most 1 GiB.
@@ -184,7 +185,7 @@ struct Leadership {
 // The state of this replica for the host's health checks.
 struct Health {
   bool is_live = true;  // False: the replica has stopped permanently; only a restart may help.
-  // True: it is a member, follows a leader, lags little, and its disk works.
+  // True: it is a member, follows a leader, lags little, and its disk and state work.
   bool is_ready = false;
   std::string reason;  // Why the replica is not ready, for an operator; empty when it is.
 

@@ -106,7 +106,7 @@ class DurableState : public ReplicatedState {
   // The rest is optional, and matters for a large state.
 
   // Estimates the size of a copy; 0: unknown. It decides how many entries an absent member is
-  // worth.
+  // worth. It is called after each `sync`, so it must be quick.
   virtual std::uint64_t estimate_state_bytes() { return 0; }
   // Makes the state new and empty, atomically and durably. It is called only for an outdated state
   // that leaves no room for its replacement.

@@ -50,7 +50,7 @@ struct RuntimeOptions {
   // starts threads when there is such work.
   std::shared_ptr<Executor> background_on{};
   // Limits the threads that call `LogOptions::state`, and separately those for long work. They
-  // start on demand and end when idle; 0 counts as 1.
+  // start on demand and end when idle; 0 counts as 1. Threads in hung calls do not count.
   std::size_t workers_max = 16;
   // If set, the host accepts and dials this runtime's connections, and the runtime opens no port.
   std::shared_ptr<Connections> connections{};

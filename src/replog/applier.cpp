@@ -32,8 +32,9 @@ Applier::Applier(CoreRunner& runner, LogReader& reader, const Store& store,
                  on_progress();
                }),
       compactor_(runner, store, threads_, shelf),
-      waiting_(runner.calls(),
-               [](Position, Errc why) { return state_call_given_up(why, Outcome::not_applied); }) {}
+      waiting_(runner.calls(), [this](Position, Errc why) {
+        return runner_.with_cause(state_call_given_up(why, Outcome::not_applied));
+      }) {}
 
 void Applier::resume(const Checkpoint& checkpoint, SessionTable sessions) {
   runner_.log().info("resumes the state", "end", checkpoint.place.end);
@@ -119,6 +120,12 @@ void Applier::stop(const Error& why) {
   compactor_.stop(why);
   waiting_.fail(why);
   queries_.fail(why);
+}
+
+bool Applier::has_backlog() const {
+  const Core& core = runner_.core();
+  return finished_end_ < core.chosen_end() && !stopped_ && !restoring_end() &&
+         !core.is_state_lost() && core.damage().empty();
 }
 
 void Applier::run() {

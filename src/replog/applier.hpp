@@ -64,6 +64,8 @@ class Applier {
   void know_members(const Configuration& members) {
     if (at_.configuration.is_empty()) at_.configuration = members;
   }
+  bool has_backlog() const;  // True if chosen entries wait for nothing but the calls of the state.
+  const Compactor& compactor() const { return compactor_; }
   const StateThreads& threads() const { return threads_; }
   TransientSnapshots* transient() const { return compactor_.transient(); }
   std::uint64_t snapshots() const { return compactor_.snapshots(); }

@@ -17,6 +17,17 @@ LogOptions with_self(LogOptions options, NodeId self) {
   return options;
 }
 
+// Entries that are under way when flow control sets in must still fit into the store.
+DriverLimits within_store(DriverLimits limits, const LogOptions& options) {
+  if (!has_state(options)) return limits;
+  const std::size_t part = options.store_bytes_max / 32;
+  limits.pipeline.flight_bytes_max = std::min(limits.pipeline.flight_bytes_max, part);
+  limits.answer_bytes_max = std::min(limits.answer_bytes_max, part);
+  limits.window_bytes = std::min(limits.window_bytes, part);
+  limits.unsynced_bytes_max = std::min(limits.unsynced_bytes_max, 2 * part);
+  return limits;
+}
+
 CoreOptions core_options(const LogOptions& options, const Identity& identity,
                          const DriverLimits& limits, const SharedLogs* shared) {
   const bool is_hosted = shared != nullptr;
@@ -31,6 +42,7 @@ CoreOptions core_options(const LogOptions& options, const Identity& identity,
   core.window_bytes = limits.window_bytes;
   core.answer_bytes_max = limits.answer_bytes_max;
   core.pipeline = limits.pipeline;
+  core.backlog_bytes_max = std::min(core.backlog_bytes_max, options.store_bytes_max / 16);
   core.lease_reads = options.lease_reads;
   core.clock_drift_permille_max = options.clock_drift_permille_max;
   core.has_state_machine = has_state(options);
@@ -63,7 +75,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
                std::function<void(const LogStatus&)> publish, DriverLimits limits,
                DriverSnapshots snapshots, SharedPlace place)
     : options_(with_self(std::move(options), store->identity().member)),
-      limits_(limits),
+      limits_(within_store(limits, options_)),
       store_(std::move(store)),
       runner_(host, options_, store_->identity(), place.log,
               core_options(options_, store_->identity(), limits_, place.logs), std::move(recovered),
@@ -81,7 +93,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
       reader_(runner_, store_, limits_.answer_bytes_max),
       snapshots_(runner_, reader_, limits_.snapshot_chunk_bytes),
       disk_(runner_, limits_.unsynced_bytes_max),
-      health_(runner_),
+      health_(runner_, flow_),
       entry_observers_(runner_, reader_),
       leadership_observers_(host),
       health_observers_(host) {
@@ -152,6 +164,9 @@ void Driver::start_catch_up(Promise<LogRange> promise, const runtime::CallTerms&
 void Driver::read_barrier(Promise<Position> promise, const CallOptions& options) {
   if (auto refusal = snapshots_.refusal()) return promise.complete(*std::move(refusal));
   const runtime::CallTerms terms = runner_.terms_of(options);
+  if (auto refusal = health_.barrier_refusal(terms.deadline)) {
+    return promise.complete(*std::move(refusal));
+  }
   Promise<LogRange> reached;
   reached.op().then(
       lifeline_.guard([this, terms, promise = std::move(promise)](Result<LogRange> range) mutable {
@@ -282,6 +297,7 @@ void Driver::on_step_end() {
 }
 
 void Driver::update_health() {
+  flow_.observe(snapshots_.applier());
   runner_.core().set_state_behind(health_.is_state_behind(applier()));
   if (!health_.update(applier())) return;
   const Health& health = health_.health();
@@ -407,9 +423,15 @@ void Driver::on(ScrubRange&& chosen) { scrubber_->check(chosen.range); }
 void Driver::on(SumRange&& request) { scrubber_->answer(request.to, request.range); }
 void Driver::on(RangeCompared&& compared) { scrubber_->on(compared.from, compared.told); }
 
-// Stops this replica for good after its disk failed or returned wrong data, and tells the other
-// members. Calls end with `Outcome::maybe`, because the others may still carry them out.
+// The clients of registries and masters try another member only after an error of the disk.
 void Driver::fail(const Error& why) {
+  const bool has_own_state = has_state(options_) && options_.content == LogContent::own;
+  stop_as(has_own_state ? Errc::failed : Errc::storage, why);
+}
+
+// Stops this replica for good, and tells the other members. `code` replaces one that is not of the
+// disk. Open writes end with `Outcome::maybe`, because the others may still carry them out.
+void Driver::stop_as(Errc code, const Error& why) {
   if (has_failed()) return;
   runner_.log().error("replica stopped", "why", why.message());
   // Messages that promise nothing may be sent although the disk failed.
@@ -419,20 +441,22 @@ void Driver::fail(const Error& why) {
     if (auto* send = std::get_if<Send>(&action)) on(std::move(*send));
   }
   Error failure = why;
-  if (!is_of_disk(failure.code)) failure.code = Errc::storage;
+  if (!is_of_disk(failure.code)) failure.code = code;
+  Error refusal = failure;
+  refusal.outcome = Outcome::not_applied;
   failure.outcome = Outcome::maybe;
   runner_.update_status([&](LogStatus& status) {
-    status.failure = failure;
+    status.failure = refusal;
     status.leadership = Leadership{};
   });
   proposals_.fail(failure);
   appends_.fail(failure);
-  catch_ups_.fail(failure);
+  catch_ups_.fail(refusal);
   commands_.fail(failure);
-  reader_.fail(failure);
+  reader_.fail(refusal);
   writers_.fail(failure);
   entry_observers_.fail(failure);
-  snapshots_.fail(failure);
+  snapshots_.fail(refusal);
   scrubber_->stop();
   leadership_observers_.on_change(status().leadership);
   update_health();
@@ -459,6 +483,7 @@ Metrics Driver::metrics() const {
   for (Metric& metric : scrubber_->metrics()) metrics.push_back(std::move(metric));
   const Applier* applier = snapshots_.applier();
   if (applier == nullptr) return metrics;
+  flow_.list_metrics(metrics);
   metrics.push_back(gauge("cluster_log_applied_end", "The state machine has what is before it.",
                           applier->applied_end().value()));
   metrics.push_back(

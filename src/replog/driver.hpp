@@ -14,6 +14,7 @@
 #include "replog/driver/command_calls.hpp"
 #include "replog/driver/core_runner.hpp"
 #include "replog/driver/disk_monitor.hpp"
+#include "replog/driver/flow_control.hpp"
 #include "replog/driver/log_reader.hpp"
 #include "replog/driver/member_moves.hpp"
 #include "replog/driver/observers.hpp"
@@ -44,6 +45,7 @@ struct DriverLimits {
   ScrubberOptions scrubber;                       // The rate comes from LogOptions.
   Duration rest_probe = std::chrono::minutes(5);  // See `Core::probe`.
   SessionLimits sessions;
+  std::size_t unapplied_bytes_max = 64u << 20;  // See `FlowControl`.
 };
 
 class ClientRouter;
@@ -107,7 +109,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void compact(bool is_urgent = false);
   // Stops this replica for good, as if its disk had failed. For the users of a replica that find
   // its data wrong.
-  void stop(const Error& why) { fail(why); }
+  void stop(const Error& why) { stop_as(Errc::storage, why); }
 
   const LogStatus& status() const { return runner_.status(); }
   const LogStatus& snapshot() const { return status(); }
@@ -127,7 +129,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void on_lost(NodeId) override;
   void on_reached(NodeId) override;
   void perform(Action) override;
-  void on_disk_failed(const Error& why) override { fail(why); }
+  void on_disk_failed(const Error& why) override { stop(why); }
   void on_wake();
 
   // Calls of a `LogHost` (driver/hosted_replica.cpp).
@@ -137,7 +139,6 @@ class Driver final : private HostedReplica, private ActionHandler {
   void yield_to(NodeId) override;
   bool ask_for_members(NodeId) override;
   bool compacts() const override;
-  bool is_restoring() const override;
   bool release_space(bool is_urgent) override;
   void on_space_freed() override { disk_.check(); }
 
@@ -168,6 +169,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void on(RangeCompared&&);
 
   void start_catch_up(Promise<LogRange>, const runtime::CallTerms&);
+  void stop_as(Errc, const Error& why);
   void check_state_ahead();
   void continue_reading();
   void update_health();
@@ -192,6 +194,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   Position forget_before_;  // A truncation up to here waits for a repair.
   Snapshots snapshots_;
   DiskMonitor disk_;
+  FlowControl flow_{runner_, disk_, limits_.unapplied_bytes_max};
   ReplicaHealth health_;
   EntryObservers entry_observers_;
   ValueObservers<Leadership> leadership_observers_;

@@ -107,6 +107,7 @@ struct LogHost::Impl : std::enable_shared_from_this<Impl> {
     given.addresses = options.addresses;
     given.cluster = identity.cluster;
     given.self = identity.member;
+    given.store_bytes_max = options.store_bytes_max;
     given.directory = replica.directory();
     if (!given.join.empty() || !given.addresses.empty()) given.listen = options.listen;
     return {};

@@ -40,6 +40,9 @@ Result<void> complete_options(LogOptions& options) {
   if (options.reserved_bytes != 0 && options.store != StoreKind::journal) {
     return wrong("reserved_bytes needs StoreKind::journal");
   }
+  if (options.state_stall_timeout <= Duration::zero()) {
+    return wrong("state_stall_timeout is not positive; Duration::max() disables it");
+  }
   if (options.heartbeat_interval <= Duration::zero()) {
     return wrong("heartbeat_interval is not positive");
   }

@@ -39,12 +39,11 @@ class HostedReplica : public PortUser {
   virtual void yield_to(NodeId) = 0;
   virtual bool ask_for_members(NodeId) = 0;  // See `Core::ask_for_members`.
 
-  virtual bool compacts() const = 0;      // It has a state, and so truncates its entries itself.
-  virtual bool is_restoring() const = 0;  // Its state waits for a snapshot, or reads one.
+  virtual bool compacts() const = 0;  // It has a state, and so truncates its entries itself.
   // Starts to truncate the chosen entries, if `is_urgent` also those that a newcomer needs. Returns
   // false if there are none that it could drop.
   virtual bool release_space(bool is_urgent) = 0;
-  virtual void on_space_freed() = 0;  // `Ports::open_bytes` has fallen without a write of this log.
+  virtual void on_space_freed() = 0;  // `Ports::waits_for_space` has become false.
 };
 
 class Ports {
@@ -62,6 +61,7 @@ class Ports {
   virtual void submit(std::vector<Change> changes, std::vector<Action> then) = 0;
   virtual std::size_t open_bytes() const = 0;
   virtual Time writing_since() const = 0;
+  virtual bool waits_for_space() const { return false; }  // A shared store takes no entries now.
 
   virtual Metrics metrics() const = 0;
   virtual std::uint64_t garbage() const = 0;  // Number of messages that were refused.

@@ -1,7 +1,6 @@
 #include "replog/shared_logs.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace cluster::replog {
@@ -43,12 +42,8 @@ class SharedLogs::HostedLogPorts final : public Ports {
     if (!then.empty()) due.push_back({hosted_, std::move(then)});
     logs_.committer_.submit(std::move(submitted), std::move(due));
   }
-  std::size_t open_bytes() const override {
-    // The driver waits for space as it does for a slow disk.
-    const bool waits = (logs_.is_throttled_ && hosted_->user->compacts()) ||
-                       (logs_.is_filling_ && hosted_->user->is_restoring());
-    return waits ? std::numeric_limits<std::size_t>::max() : logs_.committer_.open_bytes();
-  }
+  std::size_t open_bytes() const override { return logs_.committer_.open_bytes(); }
+  bool waits_for_space() const override { return logs_.is_throttled_ && hosted_->user->compacts(); }
   Time writing_since() const override { return logs_.committer_.writing_since(); }
 
   Metrics metrics() const override { return {}; }  // `SharedLogs::metrics` lists what is shared.
@@ -327,7 +322,6 @@ void SharedLogs::note_submitted(std::size_t bytes) {
 void SharedLogs::relieve_store() {
   if (!options_.space_needs) return;
   const SpaceNeeds needs = options_.space_needs();
-  is_filling_ = !needs.holders.empty();
   bool is_freeing = needs.wants_commit;
   for (LogId log : needs.holders) {
     auto at = hosted_logs_.find(log);

@@ -126,8 +126,7 @@ class SharedLogs {
   bool is_ending_ = false;
   LeaderBalancer balancer_{options_.silence_max};
   std::size_t unchecked_bytes_ = 0;  // Submitted since the last `relieve_store`.
-  bool is_filling_ = false;    // Logs that restore take no entries, which they could not drop.
-  bool is_throttled_ = false;  // Logs with a state take no entries until the store has space.
+  bool is_throttled_ = false;        // Logs with a state take no entries until the store has space.
   runtime::Committer<Submission, Due> committer_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;

@@ -28,6 +28,9 @@ class WorkQueue {
   // For background work: returns once all callbacks posted before have run. Must not be called from
   // one of them.
   virtual void finish() = 0;
+  // The running callback may never return. Until it does, its thread does not count against the
+  // host's limit. Any thread may call.
+  virtual void replace_thread() {}
 };
 
 }  // namespace cluster::runtime

@@ -13,6 +13,10 @@ Result<void> SimStore::commit(const std::vector<replog::Change>& changes) {
     disk_.fails = false;
     return Error{Errc::storage, "the simulated disk failed"};
   }
+  if (!fits(changes)) {
+    disk_.has_overflowed = true;
+    return Error{Errc::disk_full, "the simulated store has reached store_bytes_max"};
+  }
   auto put = [&](const replog::LogEntry& entry) {
     CLUSTER_CHECK(entry.position >= disk_.kept_from, "what was forgotten stays so", entry.position,
                   disk_.kept_from);
@@ -37,6 +41,25 @@ Result<void> SimStore::commit(const std::vector<replog::Change>& changes) {
     }
   }
   return {};
+}
+
+bool SimStore::fits(const std::vector<replog::Change>& changes) const {
+  if (disk_.bytes_max == 0) return true;
+  std::uint64_t bytes = space(disk_.kept_from, replog::no_end);
+  for (const replog::Change& change : changes) {
+    replog::for_each_entry(change, [&](const LogEntry& entry) { bytes += entry.value.cost(); });
+  }
+  return bytes <= disk_.bytes_max;
+}
+
+std::uint64_t SimStore::space(Position first, Position end) const {
+  if (disk_.bytes_max == 0) return 0;
+  std::uint64_t bytes = 0;
+  for (auto at = disk_.entries.lower_bound(first); at != disk_.entries.end() && at->first < end;
+       ++at) {
+    bytes += at->second.value.cost();
+  }
+  return bytes;
 }
 
 Result<replog::StoredEntries> SimStore::read(Position first, Position end,

@@ -18,7 +18,9 @@ struct Disk {
   std::map<Position, replog::LogEntry> entries;
   // Entries with flipped bits. They remain in `entries`, but only the checker may read them.
   std::set<Position> damaged;
-  bool fails = false;  // The next commit fails.
+  bool fails = false;           // The next commit fails.
+  std::uint64_t bytes_max = 0;  // A commit beyond this cost of all entries fails; 0: no limit.
+  bool has_overflowed = false;
 };
 
 class SimStore final : public replog::Store {
@@ -33,9 +35,12 @@ class SimStore final : public replog::Store {
   Result<replog::RangeCheck> check(Position first, Position end,
                                    std::size_t bytes_max) const override;
   Result<replog::Recovered> recover(std::size_t window_bytes) override;
-  replog::StoreUsage usage() const override { return {}; }
+  replog::StoreUsage usage() const override { return {.bytes_max = disk_.bytes_max}; }
+  std::uint64_t space(Position first, Position end) const override;  // 0 without a limit.
 
  private:
+  bool fits(const std::vector<replog::Change>&) const;
+
   Disk& disk_;
   replog::Identity identity_;
 };

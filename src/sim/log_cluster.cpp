@@ -26,6 +26,9 @@ class LogCluster::Store final : public replog::Store {
 
   const replog::Identity& identity() const override { return store_.identity(); }
   replog::StoreUsage usage() const override { return store_.usage(); }
+  std::uint64_t space(Position first, Position end) const override {
+    return store_.space(first, end);
+  }
   Result<replog::RangeCheck> check(Position first, Position end,
                                    std::size_t bytes_max) const override {
     return store_.check(first, end, bytes_max);
@@ -237,6 +240,7 @@ replog::DriverSnapshots LogCluster::open_state(LogMember& member, LogOptions& lo
   if (!options_.has_state_machine) return {};
   log.snapshots = options_.snapshots;
   log.entry_times = options_.has_entry_times;
+  if (options_.tenant) options_.tenant->configure(member, log);
   log.catch_up_bytes_per_second = options_.catch_up_bytes_per_second;
   log.state = options_.tenant ? options_.tenant->make_state(member) : nullptr;
   if (log.state == nullptr) {

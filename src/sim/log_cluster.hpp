@@ -31,8 +31,9 @@ class LogTenant {
   virtual StateMachine* arrive(LogMember&) { return nullptr; }
   // Called first. A state that it returns replaces all state machines, also the checker's.
   virtual ReplicatedState* make_state(LogMember&) { return nullptr; }
-  virtual void started(LogMember&) = 0;  // The member's driver exists from now on.
-  virtual void leave(LogMember&) = 0;    // The driver is destroyed after this call.
+  virtual void configure(LogMember&, LogOptions&) {}  // Called at each start.
+  virtual void started(LogMember&) = 0;               // The member's driver exists from now on.
+  virtual void leave(LogMember&) = 0;                 // The driver is destroyed after this call.
 };
 
 struct LogClusterOptions {

@@ -145,6 +145,7 @@ void plan_proposals(Plan& plan) {
   plan.proposals.has_keys = features.chance(2, 3);
   plan.proposals.has_session_store = features.chance(2, 3);
   plan.proposals.has_times = plan.cluster.has_entry_times = features.chance(1, 2);
+  plan.proposals.has_slow_states = Random(plan.cluster.seed ^ 0x510e).chance(1, 3);
   if (!plan.proposals.has_small_table) return;
   plan.cluster.limits.sessions = {.sessions_max = one_of(random, {5, 100}),
                                   .result_bytes_max = one_of(random, {300, 3000}),
@@ -203,6 +204,9 @@ class LogRun {
     const Time end = cluster_.world().now() + plan_.fault_time;
     times_.begin(end);
     schedule_faults();
+    if (plan_.proposals.has_slow_states) {
+      times_.repeat(seconds(1), [this, end] { proposal_hosts_.hinder_state(victim(), end); });
+    }
     bool is_right = cluster_.step_until(end);
     times_.end();
     std::string stall;

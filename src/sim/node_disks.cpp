@@ -32,6 +32,9 @@ class NodeDisks::Store final : public replog::Store {
     return store_.recover(window_bytes);
   }
   replog::StoreUsage usage() const override { return store_.usage(); }
+  std::uint64_t space(Position first, Position end) const override {
+    return store_.space(first, end);
+  }
 
  private:
   NodeDisks& disks_;
@@ -65,6 +68,7 @@ Result<std::unique_ptr<replog::Store>> NodeDisks::open_store(const std::string& 
   if (!fits) return std::move(fits).error();
   auto lock = std::make_shared<const char>('\0');
   directory.in_use = lock;
+  directory.disk.bytes_max = store_bytes_max;
   return std::unique_ptr<replog::Store>(std::make_unique<Store>(*this, directory, std::move(lock)));
 }
 

@@ -28,8 +28,9 @@ class NodeDisks final : public replog::Disks {
   std::uint64_t limit_snapshots(std::size_t room);
   SnapshotDisk& snapshots_in(const std::string& directory) { return snapshots_[directory]; }
 
-  bool fails = false;       // Every sync fails.
-  bool has_failed = false;  // A sync has failed since the process started.
+  std::uint64_t store_bytes_max = 0;  // Limits the stores that are opened from now on; 0: none.
+  bool fails = false;                 // Every sync fails.
+  bool has_failed = false;            // A sync has failed since the process started.
 
  private:
   class Store;

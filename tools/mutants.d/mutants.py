@@ -15,6 +15,7 @@ from batch_mutants import MUTANTS as BATCH_MUTANTS
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
+from flow_mutants import MUTANTS as FLOW_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
@@ -267,7 +268,7 @@ MUTANTS = [
      (), ("snapshot_test",)),
     ("what somebody who fetches a snapshot asks for next is forgotten",
      "src/replog/state/compaction_policy.cpp",
-     "    return demand && mark.end >", "    return false && mark.end >",
+     "return (demand && is_kept_for", "return (false && is_kept_for",
      (), ("snapshot_test",)),
     ("a log begins later before the snapshot is durable", "src/replog/protocol/core/core_snapshot.cpp",
      "  if (download_.on(now, from, chunk, effects)) return;\n",
@@ -459,6 +460,7 @@ MUTANTS = [
     ("a copy does not say that it gave up what it never started", "src/registry/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
 ] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
+MUTANTS += FLOW_MUTANTS
 MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
 MUTANTS += MIGRATION_MUTANTS

@@ -108,10 +108,22 @@ runtime::CallTerms CoreRunner::terms_of(const CallOptions& options) const {
   return runtime::terms_of(options, host_.now(), options_.request_timeout);
 }
 
+Error CoreRunner::with_cause(Error error) const {
+  if (error.code == Errc::timed_out && !status_.health->is_ready) {
+    error.context += "; this member is not ready: " + status_.health->reason;
+  }
+  return error;
+}
+
 Error CoreRunner::given_up(Errc why, Outcome outcome) const {
   if (why == Errc::cancelled) return runtime::cancelled_error(outcome);
   if (core_.is_too_late()) return core_.removal();
-  if (status_.leadership.leader) return Error{why, "no majority answered in time", outcome};
+  if (status_.leadership.leader)
+    return with_cause({why,
+                       core_.is_disk_behind()
+                           ? "new entries had to wait for this member's disk or state"
+                           : "no majority answered in time",
+                       outcome});
   return Error{Errc::no_leader, "no leader was found in time; a majority of the members must be up",
                outcome};
 }

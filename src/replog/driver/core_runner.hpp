@@ -106,6 +106,7 @@ class CoreRunner {
   runtime::CallTerms terms_of(const CallOptions&) const;
   // Returns the error of a call that ends early; `why` is timed_out or cancelled.
   Error given_up(Errc why, Outcome) const;
+  Error with_cause(Error) const;  // Adds to a timeout why this member is not ready, if it is not.
 
  private:
   // Identifies an Accept: a ballot has one value at a position, so a few numbers are enough.

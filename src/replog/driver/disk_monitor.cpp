@@ -1,6 +1,7 @@
 #include "replog/driver/disk_monitor.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace cluster::replog {
 
@@ -28,11 +29,13 @@ void DiskMonitor::check() {
 
 void DiskMonitor::check_backlog() {
   std::size_t open = runner_.ports().open_bytes();
-  bool was_behind = runner_.core().is_disk_behind();
-  bool is_behind = open > unsynced_bytes_max_ / (was_behind ? 2 : 1);
-  if (is_behind == was_behind) return;
-  runner_.log().info(is_behind ? "waits for its disk" : "goes on, the disk has caught up", "bytes",
-                     open, "dropped", dropped_);
+  const bool is_slow = open > unsynced_bytes_max_ / (is_slow_ ? 2 : 1);
+  if (std::exchange(is_slow_, is_slow) != is_slow) {
+    runner_.log().info(is_slow ? "waits for its disk" : "goes on, the disk has caught up", "bytes",
+                       open, "dropped", dropped_);
+  }
+  const bool is_behind = is_slow || is_holding_ || runner_.ports().waits_for_space();
+  if (is_behind == runner_.core().is_disk_behind()) return;
   runner_.step([&](Core& core, Effects& effects) { core.on_disk_behind(is_behind, effects); });
 }
 

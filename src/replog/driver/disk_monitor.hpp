@@ -20,6 +20,11 @@ class DiskMonitor {
   // Returns when `check` must be called if no sync finishes before.
   Time deadline() const;
 
+  // Makes the replica take no entries, as if the disk had fallen behind.
+  void hold_entries(bool holds) {
+    is_holding_ = holds;
+    check_backlog();
+  }
   // Returns false for a message whose entries cannot be written now; its sender sends them again.
   bool admits(const Message&);
   std::uint64_t dropped() const { return dropped_; }
@@ -33,6 +38,8 @@ class DiskMonitor {
   // When the host last resumed from a pause, read when the disk last seemed to stall.
   Time resumed_at_ = Time::min();
   std::uint64_t dropped_ = 0;
+  bool is_slow_ = false;
+  bool is_holding_ = false;
 };
 
 }  // namespace cluster::replog

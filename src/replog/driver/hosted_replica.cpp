@@ -9,7 +9,8 @@ bool Driver::leads() const {
 
 bool Driver::is_ready_to_lead() const {
   if (core().priority() == 0) return false;
-  return health_.health().is_ready && !core().is_disk_behind() && !core().is_state_behind();
+  return health_.health().is_ready && !core().is_disk_behind() && !core().is_state_behind() &&
+         !core().was_state_slow();
 }
 
 // Proposals survive a change of leader, but open appends may fail.
@@ -34,14 +35,12 @@ bool Driver::compacts() const {
   return applier() != nullptr && !has_failed() && !core().acceptor().is_witness();
 }
 
-bool Driver::is_restoring() const {
-  return compacts() && (applier()->restoring_end() || core().is_state_lost());
-}
-
 bool Driver::release_space(bool is_urgent) {
   if (!compacts() || core().kept_from() >= core().chosen_end()) return false;
   compact(is_urgent);
-  return true;
+  // The other logs must not wait for this one if it cannot compact soon.
+  const bool is_restoring = applier()->restoring_end() || core().is_state_lost();
+  return flow_.is_responsive() && !is_restoring && !applier()->compactor().is_failing();
 }
 
 }  // namespace cluster::replog

@@ -92,7 +92,8 @@ void Proposals::submit(std::vector<Bytes> entries, std::uint64_t round) {
 
 Error Proposals::timeout_error() const {
   if (!is_usable()) return runner_.given_up(Errc::timed_out, Outcome::maybe);
-  return {Errc::timed_out, "the command was not chosen and applied on this member in time"};
+  return runner_.with_cause(
+      {Errc::timed_out, "the command was not chosen and applied on this member in time"});
 }
 
 }  // namespace cluster::replog

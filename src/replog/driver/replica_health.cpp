@@ -1,6 +1,9 @@
 #include "replog/driver/replica_health.hpp"
 
+#include <algorithm>
+
 #include "replog/applier.hpp"
+#include "replog/driver/flow_control.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -16,12 +19,33 @@ bool ReplicaHealth::has_state(const Applier* applier) const {
   return applier->applied_end().plus(ready_lag_max) >= core.chosen_end();
 }
 
-bool ReplicaHealth::is_state_behind(const Applier* applier) const {
+bool ReplicaHealth::is_state_behind(const Applier* applier) {
+  const Core& core = runner_.core();
+  was_catching_up_ = is_catching_up(applier);
+  // An election would make it take all those entries at once.
+  has_refused_entries_ = (flow_.is_holding() && core.known_chosen_end() > core.acceptor().end()) ||
+                         (has_refused_entries_ && core.known_chosen_end() > core.chosen_end());
+  return was_catching_up_ || has_refused_entries_ || flow_.is_stalled();
+}
+
+// Programs wait for a restore with a barrier, so one that has a chance is not refused.
+std::optional<Error> ReplicaHealth::barrier_refusal(Time deadline) const {
+  if (!replacing_since_) return std::nullopt;
+  const Time now = runner_.host().now();
+  const Duration taken = now - *replacing_since_;
+  if (taken < std::max<Duration>(deadline - now, runner_.options().state_stall_timeout))
+    return std::nullopt;
+  return Error{Errc::timed_out,
+               "this member has been fetching or restoring its state for longer than the call's "
+               "timeout; read at another member, or wait until this one is ready"};
+}
+
+bool ReplicaHealth::is_catching_up(const Applier* applier) const {
   const Core& core = runner_.core();
   if (runner_.options().state == nullptr || core.acceptor().is_witness()) return false;
   if (applier->restoring_end() || core.is_state_lost()) return true;
   if (core.is_fetching_snapshot() && core.chosen_end() < core.known_chosen_end()) return true;
-  return (core.is_state_behind() || !condition_) && !has_state(applier);
+  return was_catching_up_ && !has_state(applier);
 }
 
 ReplicaHealth::Condition ReplicaHealth::condition(const Applier* applier) const {
@@ -35,6 +59,7 @@ ReplicaHealth::Condition ReplicaHealth::condition(const Applier* applier) const 
   if (core.is_state_lost()) return Condition::stateless;
   const bool applies = applier != nullptr && !core.acceptor().is_witness();
   if (applies && applier->restoring_end()) return Condition::restoring;
+  if (flow_.is_stalled()) return Condition::state_stalled;
   const Leadership& leadership = runner_.status().leadership;
   if (!leadership.leader) return Condition::leaderless;
   bool is_elected = leadership.leader == runner_.identity().member;
@@ -68,6 +93,7 @@ std::string ReplicaHealth::reason(Condition condition) const {
              "whose state is complete";
     case Condition::lagging: return "it is catching up with what others have chosen";
     case Condition::stalled: return "its disk finishes no sync";
+    case Condition::state_stalled: return flow_.stall();
     case Condition::damaged:
       return "entries are damaged on its disk, and being fetched from other members";
   }
@@ -77,7 +103,16 @@ std::string ReplicaHealth::reason(Condition condition) const {
 bool ReplicaHealth::update(const Applier* applier) {
   Condition now = condition(applier);
   const bool has_same_note = copy_note_ == runner_.copy_note();
-  if (has_same_note && now == condition_) return false;
+  const bool is_replacing = now == Condition::restoring || now == Condition::stateless ||
+                            (now == Condition::lagging && runner_.core().is_fetching_snapshot());
+  if (!is_replacing || runner_.options().state == nullptr) {
+    replacing_since_.reset();
+  } else if (!replacing_since_) {
+    replacing_since_ = runner_.host().now();
+  }
+  const bool has_other_reason =
+      now == Condition::state_stalled && !health_.reason.starts_with(flow_.stall());
+  if (has_same_note && now == condition_ && !has_other_reason) return false;
   condition_ = now;
   health_ = Health{.is_live = now != Condition::failed,
                    .is_ready = now == Condition::ready,

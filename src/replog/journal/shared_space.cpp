@@ -30,6 +30,25 @@ bool SharedStore::has_room_for(std::uint64_t bytes) {
   return !nearly_fills(space_from(base_) + bytes, journal_->usage());
 }
 
+// A log may take half of what the others leave of 3/8 of the store, and always an equal part of
+// another sixteenth. So any number of logs that cannot compact leave room for the rest.
+LogSpace SharedStore::log_space(LogId log, Position first) const {
+  const std::uint64_t eighth = journal_->usage().bytes_max / 8;
+  std::shared_lock lock(mutex_);
+  const auto own = logs_.find(log);
+  if (own == logs_.end()) return {};
+  std::uint64_t held = own->second.index.bytes();
+  for (const Run& run : own->second.index.runs()) {
+    if (run.end() > first.value()) break;
+    held -= run.bytes;  // Its truncation is not durable yet.
+  }
+  std::uint64_t left = 3 * eighth;
+  for (const auto& [other, kept] : logs_) {
+    if (other != log) left -= std::min(left, kept.index.bytes());
+  }
+  return {.held = held, .share = std::max<std::uint64_t>(left / 2, eighth / 2 / logs_.size())};
+}
+
 std::uint64_t SharedStore::oldest_needed() const {
   std::uint64_t oldest = next_;
   for (const auto& [log, kept] : logs_) {
@@ -43,6 +62,7 @@ std::uint64_t SharedStore::oldest_needed() const {
 void SharedStore::look_after_space(std::uint64_t written, bool is_urgent) {
   written_ += written;
   commits_ += 1;
+  unswept_ += std::max(written, commit_space_min);
   const std::uint64_t limit = journal_->usage().bytes_max;
   const bool is_much =
       limit != 0 && written_ + commits_ * commit_space_min >= limit / checks_per_limit;
@@ -68,9 +88,12 @@ SpaceNeeds SharedStore::plan_space() {
   }
   const StoreUsage usage = journal_->usage();
   const std::uint64_t needed = space_from(new_base_);
-  is_filling_ = usage.bytes_max != 0 && needed > usage.bytes_max / 3;
+  const std::uint64_t room = disk_room_;
+  is_filling_ =
+      (usage.bytes_max != 0 && needed > usage.bytes_max / 3) || (room != 0 && needed > room);
   const bool is_sparse = needed > 2 * (live + records);
-  const bool hurries = is_sparse && (is_filling_ || is_reclaiming_);
+  const bool hurries =
+      sweeps(oldest, needed, live + records) || (is_sparse && (is_filling_ || is_reclaiming_));
   const bool is_wasteful =
       usage.bytes > options_.move_above_bytes && usage.bytes > options_.move_above_factor * live;
   if (hurries || is_wasteful) choose_moves(oldest);
@@ -86,6 +109,22 @@ SpaceNeeds SharedStore::plan_space() {
     if (kept.index.oldest_start(next_) < middle) needs.holders.push_back(log);
   }
   return needs;
+}
+
+// Logs that cannot compact may hold so much that the journal fills before most of it is garbage.
+// Their entries are then moved all the same, but only once for each sixteenth of new writes.
+bool SharedStore::sweeps(std::uint64_t oldest, std::uint64_t needed, std::uint64_t live) {
+  const std::uint64_t limit = journal_->usage().bytes_max;
+  const bool is_worth_it =
+      limit != 0 && needed >= limit / 2 && live <= limit / 16 * 9 && needed > live + limit / 8;
+  if (!is_worth_it) {
+    sweep_end_ = 0;
+    return false;
+  }
+  if (unswept_ >= limit / 16 && oldest >= sweep_end_) sweep_end_ = next_;
+  if (oldest >= sweep_end_) return false;
+  unswept_ = 0;
+  return true;
 }
 
 // Counts whole segments, without the one that is being written.

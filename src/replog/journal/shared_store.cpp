@@ -51,6 +51,10 @@ class SharedStore::LogStore final : public Store {
     return shared_->recover(log_, window_bytes);
   }
   StoreUsage usage() const override { return shared_->usage(); }
+  LogSpace log_space(Position first, Position) const override {
+    return shared_->log_space(log_, first);
+  }
+  void advise_room(std::uint64_t bytes) const override { shared_->disk_room_ = bytes; }
 
  private:
   std::shared_ptr<SharedStore> shared_;

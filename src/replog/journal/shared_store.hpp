@@ -8,6 +8,7 @@
 // Threads: any. Commits wait for each other.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -93,12 +94,15 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
   // Frees space (shared_space.cpp).
   void look_after_space(std::uint64_t written, bool is_urgent);
   SpaceNeeds plan_space();
+  bool sweeps(std::uint64_t oldest, std::uint64_t needed, std::uint64_t live);
+  LogSpace log_space(LogId, Position first) const;
   std::uint64_t space_from(std::uint64_t first) const;
   void choose_moves(std::uint64_t oldest);
   std::uint64_t oldest_needed() const;
 
   const std::unique_ptr<Store> journal_;
   const SharedStoreOptions options_;
+  std::atomic<std::uint64_t> disk_room_ = 0;  // See `Store::advise_room`.
 
   std::mutex commit_mutex_;  // Guards the fields up to `mutex_`, and is taken before it.
   std::optional<Error> failure_;
@@ -108,7 +112,9 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
   std::uint64_t written_ = 0;   // Bytes written since the last check of the space.
   std::uint64_t commits_ = 0;   // Commits since then.
   bool is_filling_ = false;
-  bool is_reclaiming_ = false;  // The space of a removed log is not free yet.
+  bool is_reclaiming_ = false;   // The space of a removed log is not free yet.
+  std::uint64_t sweep_end_ = 0;  // Live data before this position is being moved.
+  std::uint64_t unswept_ = 0;    // Bytes written since that last ended.
   Bytes previous_;
   std::vector<Move> moves_;
   // Set while loading if a commit before this position is lost without a trace.

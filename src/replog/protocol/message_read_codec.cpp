@@ -156,7 +156,7 @@ class EnvelopeReader {
         return Heartbeat{
             ballot(m.getBallot()), position(m.getChosenEnd()), position(m.getLeadAt(), false),
             m.getSequence(),       m.getWantsLease(),          m.getMayRest(),
-            m.getProfilesDigest(), profiles(m.getProfiles())};
+            m.getProfilesDigest(), profiles(m.getProfiles()),  position(m.getNeededFrom(), false)};
       }
       case EnvelopeWire::HEARD: {
         auto m = from.getHeard();
@@ -221,7 +221,8 @@ class EnvelopeReader {
       case EnvelopeWire::COMMANDED: return commanded(from.getCommanded());
       case EnvelopeWire::CAMPAIGN_NOW:
         return CampaignNow{ballot(from.getCampaignNow().getBallot()),
-                           from.getCampaignNow().getMovable()};
+                           from.getCampaignNow().getMovable(),
+                           from.getCampaignNow().getStalledMs()};
       case EnvelopeWire::RANGE_SUM: {
         auto m = from.getRangeSum();
         auto positions = range(m.getFirst(), m.getEnd());

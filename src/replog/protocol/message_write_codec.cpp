@@ -102,6 +102,7 @@ void put(EnvelopeWire::Builder to, const Heartbeat& m) {
   b.setWantsLease(m.wants_lease);
   b.setMayRest(m.may_rest);
   put_profiles(b, m);
+  b.setNeededFrom(m.needed_from.value());
 }
 void put(EnvelopeWire::Builder to, const HeartbeatResponse& m) {
   auto b = put_response(to.initHeard(), m);
@@ -234,6 +235,7 @@ void put(EnvelopeWire::Builder to, const CampaignNow& m) {
   auto b = to.initCampaignNow();
   put(b.initBallot(), m.ballot);
   b.setMovable(m.is_movable);
+  b.setStalledMs(m.stalled_ms);
 }
 void put(EnvelopeWire::Builder to, const RangeChecksum& m) {
   auto b = to.initRangeSum();

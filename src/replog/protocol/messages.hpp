@@ -108,6 +108,7 @@ struct Heartbeat {
   bool may_rest = false;
   std::uint32_t profiles_digest = 0;      // Covers all profiles that it knows; 0: release 1.0.
   std::vector<MemberProfile> profiles{};  // All of them, if the receiver stated another digest.
+  Position needed_from{};  // The first entry that some member still needs; none: not known.
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 struct HeartbeatResponse {
@@ -234,6 +235,7 @@ struct CommandResponse {
 struct CampaignNow {
   Ballot ballot;
   bool is_movable = false;  // No caller named the receiver, so its leadership may be moved again.
+  std::uint32_t stalled_ms = 0;  // For how long the sender's state has been stalled, if it is.
   friend bool operator==(const CampaignNow&, const CampaignNow&) = default;
 };
 

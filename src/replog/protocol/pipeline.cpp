@@ -152,6 +152,7 @@ void Pipeline::heard(NodeId member, std::uint64_t sequence, Position chosen_end,
   progress.heard_at = now;
   progress.has_answered = true;
   progress.sequence = std::max(progress.sequence, sequence);
+  if (chosen_end > progress.chosen_end) progress.previous_end = progress.chosen_end;
   progress.chosen_end = std::max(progress.chosen_end, chosen_end);
 }
 
@@ -170,6 +171,11 @@ Time Pipeline::heard_at(NodeId member) const {
 Position Pipeline::chosen_end_of(NodeId member) const {
   auto at = progress_.find(member);
   return at == progress_.end() ? Position{} : at->second.chosen_end;
+}
+
+Position Pipeline::previous_end_of(NodeId member) const {
+  auto at = progress_.find(member);
+  return at == progress_.end() ? Position{} : at->second.previous_end;
 }
 
 std::uint64_t Pipeline::sequence_of(NodeId member) const {

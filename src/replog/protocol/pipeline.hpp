@@ -75,6 +75,7 @@ class Pipeline {
   Time heard_at(NodeId member) const;  // The beginning of time if it was never heard.
   // The latest that the member reported; none if it has not.
   Position chosen_end_of(NodeId member) const;
+  Position previous_end_of(NodeId member) const;  // The lower one that it reported before.
   // The latest heartbeat that the member has answered.
   std::uint64_t sequence_of(NodeId member) const;
   // Returns whether the member holds everything that was proposed and is not settled.
@@ -129,6 +130,7 @@ class Pipeline {
     Time heard_at{};
     std::uint64_t sequence = 0;
     Position chosen_end;
+    Position previous_end;
     Time kept_up_at{};  // When it last held everything, or made progress.
     bool has_answered = false;
     Position asked_end;       // Only for a witness: the end of what it was asked for.

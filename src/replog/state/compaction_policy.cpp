@@ -85,14 +85,28 @@ CompactionPolicy::Demand CompactionPolicy::demand_from(Position first) const {
   return {.first = first, .bytes_max = limit, .space_max = limit};
 }
 
+// Sending an entry costs its bytes, however much space it takes in a journal.
+CompactionPolicy::Demand CompactionPolicy::demand_of_absent(Position first,
+                                                            std::uint64_t copy_bytes,
+                                                            std::uint64_t room) const {
+  if (policy_.keep_bytes == 0 || options_.state == nullptr) return {};
+  const std::uint64_t worth = std::max<std::uint64_t>(policy_.keep_bytes, copy_bytes);
+  // Others may fill the disk at any time, so kept entries must leave the reserve to new ones.
+  room = within_reserve(room, 2);
+  return {.first = first, .bytes_max = std::min(worth, room), .space_max = room};
+}
+
 CompactionPolicy::Mark CompactionPolicy::cut(const Mark& saved, const std::optional<Demand>& demand,
-                                             bool keeps_tail) {
+                                             const Demand& absent, bool keeps_tail) {
   const std::uint64_t tail_space =
       std::min(std::max(space_between_snapshots() / 2, within_reserve(policy_.keep_bytes, 8)),
                options_.store_bytes_max / 8);
+  auto is_kept_for = [&](const Demand& one, const Mark& mark) {
+    return mark.end > one.first && saved.bytes - mark.bytes < one.bytes_max &&
+           store_.space(mark.end, saved.end) <= one.space_max;
+  };
   auto is_needed = [&](const Mark& mark) {
-    return demand && mark.end > demand->first && saved.bytes - mark.bytes < demand->bytes_max &&
-           store_.space(mark.end, saved.end) <= demand->space_max;
+    return (demand && is_kept_for(*demand, mark)) || is_kept_for(absent, mark);
   };
   auto is_tail = [&](const Mark& mark) {
     return keeps_tail && saved.bytes - mark.bytes < policy_.keep_bytes &&

@@ -31,6 +31,7 @@ class CompactionPolicy {
 
   void pass(const LogEntry&);                       // The entry is applied.
   void start_at(Position end, std::uint64_t term);  // The state was restored or resumed.
+  void allow_cut() { marks_.push_back(at_); }       // The log may be cut at the present position.
   void set_snapshot_size(std::uint64_t size) { snapshot_size_ = size; }
 
   bool is_due() const;
@@ -42,9 +43,11 @@ class CompactionPolicy {
 
   Demand demand_after(const SnapshotOffered& fetched) const;
   Demand demand_from(Position first) const;
+  // `copy_bytes` is the size of the state; 0: unknown.
+  Demand demand_of_absent(Position first, std::uint64_t copy_bytes, std::uint64_t room) const;
   // Returns where to cut once the state is saved up to `saved`; its `end` is 0 for nowhere.
   // `keeps_tail`: keeps `SnapshotPolicy::keep_bytes` for members that are slightly behind.
-  Mark cut(const Mark& saved, const std::optional<Demand>&, bool keeps_tail);
+  Mark cut(const Mark& saved, const std::optional<Demand>&, const Demand& absent, bool keeps_tail);
 
  private:
   bool is_worth_rewriting() const;

@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace cluster::replog {
+namespace {
+
+constexpr std::uint64_t costly_copy_bytes_min = 1u << 20;
+
+}  // namespace
 
 Error state_call_given_up(Errc why, Outcome outcome) {
   if (why == Errc::cancelled) return runtime::cancelled_error(outcome);
@@ -16,6 +21,7 @@ Compactor::Compactor(CoreRunner& runner, const Store& store, StateThreads& threa
       threads_(threads),
       shelf_(std::move(shelf)),
       policy_(runner.options(), store),
+      space_(runner, store, shelf_->files()),
       snapshot_calls_(runner.calls(), [this](std::uint64_t attempt, Errc why) {
         return state_call_given_up(why,
                                    attempt <= attempts_ ? Outcome::maybe : Outcome::not_applied);
@@ -26,6 +32,7 @@ Compactor::Compactor(CoreRunner& runner, const Store& store, StateThreads& threa
 
 void Compactor::on_restored(const SnapshotOffered& snapshot) {
   policy_.start_at(snapshot.end, snapshot.term);
+  snapshot_bytes_ = snapshot.size;
   if (transient_) return transient_->on_synced(snapshot.end);
   offered_ = {snapshot};
   policy_.set_snapshot_size(snapshot.size);
@@ -34,7 +41,10 @@ void Compactor::on_restored(const SnapshotOffered& snapshot) {
 void Compactor::on_resumed(const StatePlace& place) {
   policy_.start_at(place.end, place.term);
   // Otherwise a process that is restarted often would never truncate its log.
-  if (policy_.is_overdue(runner_.core().kept_from())) request(Compaction::tight);
+  if (!policy_.is_overdue(runner_.core().kept_from())) return;
+  policy_.allow_cut();
+  overdue_end_ = place.end;
+  request(Compaction::overdue);
 }
 
 // A host repeats its request for as long as its store is filling.
@@ -55,6 +65,11 @@ void Compactor::request_snapshot_for_member() {
 }
 
 void Compactor::begin_due(const StatePlace& place) {
+  // At the start it was not known yet that no member needs those entries.
+  if (overdue_end_ && runner_.core().needed_from(runner_.host().now()) >= overdue_end_) {
+    if (runner_.core().kept_from() < overdue_end_) request(Compaction::overdue);
+    overdue_end_ = Position{};
+  }
   const bool is_asked = !is_writing_ && (is_wanted_by_member_ || !snapshot_calls_.empty());
   if (transient_) {
     // The log cannot be cut at a state that is ahead of it.
@@ -111,9 +126,11 @@ void Compactor::write_snapshot(const StatePlace& place, const Mark& mark) {
 }
 
 void Compactor::end_snapshot(const Mark& mark, const Result<SnapshotOffered>& made) {
+  is_failing_ = !made && !transient_;
   if (made) {
     lacks_of_room_ = 0;
     snapshots_ += 1;
+    snapshot_bytes_ = made->size;
     runner_.log().info("made a snapshot", "end", mark.end, "bytes", made->size);
     if (!transient_) note_offered(*made);
     const Mark first = transient_ ? Mark{} : cut(mark);
@@ -154,11 +171,19 @@ std::optional<CompactionPolicy::Demand> Compactor::demand() const {
   return std::nullopt;
 }
 
+CompactionPolicy::Demand Compactor::demand_of_absent() const {
+  const std::uint64_t estimate = threads_.calls().synced_state_bytes();
+  const std::uint64_t measured = snapshot_bytes_ >= costly_copy_bytes_min ? snapshot_bytes_ : 0;
+  return policy_.demand_of_absent(runner_.core().needed_from(runner_.host().now()),
+                                  estimate != 0 ? estimate : measured, space_.room_for_absent());
+}
+
 Compactor::Mark Compactor::cut(const Mark& saved) {
   const Compaction how = std::exchange(requested_, std::nullopt).value_or(Compaction::usual);
   const auto needed = how == Compaction::urgent ? std::nullopt : demand();
   if (needed && how == Compaction::tight) held_from_ = needed->first;
-  return policy_.cut(saved, needed, how == Compaction::usual);
+  const auto absent = how < Compaction::tight ? demand_of_absent() : CompactionPolicy::Demand{};
+  return policy_.cut(saved, needed, absent, how == Compaction::usual);
 }
 
 void Compactor::truncate(const Mark& saved) {

@@ -11,6 +11,7 @@
 
 #include "replog/driver/core_runner.hpp"
 #include "replog/state/compaction_policy.hpp"
+#include "replog/state/entry_space.hpp"
 #include "replog/state/state_threads.hpp"
 #include "replog/state/transient_snapshots.hpp"
 
@@ -18,9 +19,10 @@ namespace cluster::replog {
 
 // How much of the covered entries a compaction drops.
 enum class Compaction : std::uint8_t {
-  usual,   // As the `SnapshotPolicy` says.
-  tight,   // All but those that a member needs after a snapshot that it fetches.
-  urgent,  // All.
+  usual,    // As the `SnapshotPolicy` says.
+  overdue,  // All but those that another member needs.
+  tight,    // All but those that a member needs after a snapshot that it fetches.
+  urgent,   // All.
 };
 
 // Returns the error of a call that stops waiting for the state; `why` is timed_out or cancelled.
@@ -48,6 +50,8 @@ class Compactor {
 
   TransientSnapshots* transient() const { return transient_.get(); }  // Null for a state in memory.
   std::uint64_t snapshots() const { return snapshots_; }
+  SpacePressure pressure() const { return space_.measure(transient_ ? 0 : snapshot_bytes_); }
+  bool is_failing() const { return is_failing_; }  // The last compaction got no snapshot.
   void stop(const Error& why) { snapshot_calls_.fail(why); }
 
  private:
@@ -59,6 +63,7 @@ class Compactor {
   void end_snapshot(const Mark&, const Result<SnapshotOffered>&);
   void note_offered(const SnapshotOffered& made);
   std::optional<CompactionPolicy::Demand> demand() const;
+  CompactionPolicy::Demand demand_of_absent() const;
   Mark cut(const Mark& saved);
   void truncate(const Mark& saved);
 
@@ -66,9 +71,13 @@ class Compactor {
   StateThreads& threads_;
   const std::shared_ptr<SnapshotShelf> shelf_;
   CompactionPolicy policy_;
+  EntrySpace space_;
   std::unique_ptr<TransientSnapshots> transient_;
 
   std::optional<Compaction> requested_;
+  Position overdue_end_;              // Earlier processes left too many entries before it.
+  std::uint64_t snapshot_bytes_ = 0;  // Size of the last snapshot that was made or restored.
+  bool is_failing_ = false;
   Position held_from_;  // The demand that limited the last tight compaction.
   bool is_wanted_by_member_ = false;
   bool is_asked_ = false;        // A snapshot follows the running sync.

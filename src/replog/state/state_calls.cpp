@@ -51,6 +51,7 @@ StateCalls::StateCalls(const LogOptions& options, StateOwner owner, SessionLimit
 Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> batch,
                                                        const StatePlace& place) {
   std::vector<ProposalOutcome> outcomes;
+  note_call("apply");
   if (machine_ != nullptr) {
     const Position first = batch.front().position;
     auto applied = guarded_call([&] { return apply_to_machine(std::move(batch)); });
@@ -60,8 +61,10 @@ Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> bat
   outcomes.reserve(batch.size());
   for (LogEntry& entry : batch) {
     const Position at = entry.position;
+    const std::size_t cost = entry.value.cost();
     auto applied = guarded_call([&] { return apply_to_state(std::move(entry), outcomes); });
     if (!applied) return state_error("apply entry " + to_field(at), applied.error());
+    note_applied(cost);
     if (is_closed()) return was_closed();
   }
   count_sessions();
@@ -70,13 +73,18 @@ Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> bat
 }
 
 Result<void> StateCalls::apply_to_machine(std::vector<LogEntry> batch) {
+  std::uint64_t cost = 0;
   for (const LogEntry& entry : batch) {
+    cost += entry.value.cost();
     if (entry.value.kind != Kind::proposal) continue;
     return needs_replicated_state("the proposal at " + to_field(entry.position));
   }
   auto shown = only_data(std::move(batch));
   if (!shown) return std::move(shown).error();
+  opaque_entries_ = shown->size();
   machine_->apply(*shown);
+  note_applied(cost);
+  opaque_entries_ = 0;
   return {};
 }
 
@@ -96,6 +104,7 @@ Result<void> StateCalls::apply_to_state(LogEntry entry, std::vector<ProposalOutc
 Result<void> StateCalls::commit(const StatePlace& place) {
   const bool leaves_store = sessions_.is_in_store() && !may_use_store();
   if (durable_ == nullptr || (committed_.applied_end == place.end && !leaves_store)) return {};
+  note_call("commit");
   auto saved = guarded_call([&] { return save_sessions(); });
   if (!saved) return state_error("store its sessions", saved.error());
   if (is_closed()) return was_closed();
@@ -109,12 +118,19 @@ Result<void> StateCalls::sync(const StatePlace& place) {
   if (durable_ == nullptr) return {};
   if (auto committed = commit(place); !committed) return committed;
   if (is_closed()) return was_closed();
+  note_call("sync");
   auto synced = guarded_call([&] { return durable_->sync(); });
   if (!synced) return state_error("sync", synced.error());
+  if (is_closed()) return was_closed();
+  note_call("estimate_state_bytes");
+  const auto size =
+      guarded_call([&] { return Result<std::uint64_t>(durable_->estimate_state_bytes()); });
+  synced_state_bytes_ = size ? *size : 0;
   return {};
 }
 
 Result<void> StateCalls::begin_snapshot() {
+  note_call("begin_snapshot");
   auto job = guarded_call(
       [&] { return machine_ != nullptr ? machine_->begin_snapshot() : state_->begin_snapshot(); });
   if (!job) return std::move(job).error();
@@ -228,7 +244,9 @@ SessionStore* StateCalls::session_store() const {
 }
 
 QueryAnswer StateCalls::answer(ByteView request) {
+  note_call("answer_query");
   auto data = guarded_call([&] { return state_->answer_query(request); });
+  answers_.fetch_add(1, std::memory_order_relaxed);
   if (!data) {
     Error why = std::move(data).error();
     if (why.code == Errc::ok || why.code > errc_last) why.code = Errc::failed;

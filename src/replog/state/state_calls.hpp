@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,7 +31,13 @@ class StateCalls {
   // Runs `f`, unless the log is being closed.
   template <class F>
   void enter(F f) {
-    if (!is_abandoned_) gate_.enter(std::move(f));
+    if (is_abandoned_) return;
+    gate_.enter([&] {
+      note_call("a call");
+      entered_.fetch_add(1, std::memory_order_relaxed);
+      f();
+      entered_.fetch_sub(1, std::memory_order_relaxed);
+    });
   }
   // The state itself may close the log, during any call.
   bool is_closed() const { return gate_.is_closed(); }
@@ -66,6 +73,13 @@ class StateCalls {
   std::size_t inline_session_bytes() const { return inline_session_bytes_; }
   // A member of release 1.0 can restore only a checkpoint that contains its sessions.
   void allow_store(bool is_allowed) { is_store_allowed_ = is_allowed; }
+  std::uint64_t answers() const { return answers_; }
+  bool is_entered() const { return entered_ != 0; }
+  const char* running_call() const { return running_call_; }
+  std::uint64_t applied_bytes() const { return applied_bytes_; }  // Cost, since the start.
+  // Counts the entries that a `StateMachine` is applying in one call.
+  std::size_t opaque_entries() const { return opaque_entries_; }
+  std::uint64_t synced_state_bytes() const { return synced_state_bytes_; }  // 0: unknown.
   void cancel_streams() { is_cancelled_ = true; }
   void abandon() { is_abandoned_ = true; }  // Starts no more calls.
   void close() { gate_.close(); }           // Waits for a call that runs on another thread.
@@ -82,6 +96,11 @@ class StateCalls {
   Result<Bytes> save_sessions();
   bool may_use_store() const { return is_store_allowed_ || !sessions_.is_plain(); }
   SessionStore* session_store() const;
+  void note_call(const char* name) { running_call_.store(name, std::memory_order_relaxed); }
+  void note_applied(std::uint64_t bytes) {
+    applied_bytes_.store(applied_bytes_.load(std::memory_order_relaxed) + bytes,
+                         std::memory_order_relaxed);
+  }
 
   StateMachine* const machine_;  // Either this or `state_` is null.
   ReplicatedState* const state_;
@@ -100,6 +119,12 @@ class StateCalls {
   runtime::Gate gate_;
   std::atomic<bool> is_cancelled_ = false;
   std::atomic<bool> is_abandoned_ = false;
+  std::atomic<std::uint64_t> answers_ = 0;
+  std::atomic<int> entered_ = 0;
+  std::atomic<const char*> running_call_ = "";
+  std::atomic<std::uint64_t> applied_bytes_ = 0;
+  std::atomic<std::size_t> opaque_entries_ = 0;
+  std::atomic<std::uint64_t> synced_state_bytes_ = 0;
   std::atomic<std::size_t> session_count_ = 0;
   std::atomic<std::size_t> result_bytes_ = 0;
   std::atomic<std::size_t> key_count_ = 0;

@@ -1,6 +1,7 @@
 // Carries the calls of a log's state to their threads, and their results back. Node thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -33,6 +34,7 @@ class StateThreads {
   template <class F, class G>
   void call(F work, G done) {
     Callback step = exclusive(std::move(work), std::move(done));
+    is_in_foreground_ = true;
     executor_ ? executor_->execute(std::move(step)) : workers_->post(std::move(step));
   }
   template <class F, class G>
@@ -40,6 +42,13 @@ class StateThreads {
     background_->post(exclusive(std::move(work), std::move(done)));
   }
   bool is_busy() const { return is_busy_; }
+  void observe_begins(std::function<void()> on_begin) { on_begin_ = std::move(on_begin); }
+  bool has_work() const { return open_work_ != 0 && !is_stopped_; }
+  bool has_background_work() const { return open_work_ > (is_in_foreground_ ? 1 : 0); }
+  std::uint64_t finished_calls() const { return finished_calls_ + calls_->answers(); }
+  void replace_worker() const {
+    if (workers_) workers_->replace_thread();
+  }
 
   // Runs in parallel with the calls of the state.
   template <class F, class G>
@@ -91,7 +100,10 @@ class StateThreads {
 
   template <class G>
   auto continuation(G done) {
+    open_work_ += 1;
+    if (on_begin_) on_begin_();
     return lifeline_.guard([this, done = std::move(done)](auto result) mutable {
+      open_work_ -= 1;
       if (!is_stopped_) done(std::move(result));
       if (!is_stopped_) on_done_();
     });
@@ -102,7 +114,8 @@ class StateThreads {
     CLUSTER_CHECK(!is_busy_, "the state gets one call at a time");
     is_busy_ = true;
     auto go_on = continuation([this, done = std::move(done)](auto result) mutable {
-      is_busy_ = false;
+      is_busy_ = is_in_foreground_ = false;
+      finished_calls_ += 1;
       done(std::move(result));
     });
     return [&host = host_, calls = calls_, work = std::move(work),
@@ -121,6 +134,10 @@ class StateThreads {
   const std::shared_ptr<runtime::WorkQueue> background_;
   const std::function<void()> on_done_;
   bool is_busy_ = false;
+  std::function<void()> on_begin_;
+  bool is_in_foreground_ = false;
+  int open_work_ = 0;
+  std::uint64_t finished_calls_ = 0;
   bool is_stopped_ = false;
   runtime::Lifeline lifeline_;
 };

@@ -221,6 +221,16 @@ class LmdbStore final : public Store {
     return checked;
   }
 
+  LogSpace log_space(Position first, Position end) const override {
+    auto txn = Transaction::begin(env_, MDB_RDONLY);
+    MDB_stat stat{};
+    if (!txn || mdb_stat(txn->get(), entries_, &stat) != 0 || stat.ms_entries == 0) return {};
+    const std::uint64_t pages = stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
+    return {.held = pages * stat.ms_psize / stat.ms_entries *
+                    std::min<std::uint64_t>(distance(first, end), stat.ms_entries),
+            .share = bytes_max_ / 2};
+  }
+
   StoreUsage usage() const override {
     MDB_envinfo info{};
     MDB_stat stat{};

@@ -49,6 +49,11 @@ struct StoreUsage {
   std::uint64_t bytes_max = 0;
 };
 
+struct LogSpace {
+  std::uint64_t held = 0;   // The space of a log's entries.
+  std::uint64_t share = 0;  // With this much, the log should take no more; 0: no limit.
+};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -79,6 +84,14 @@ class Store {
   // Returns the disk space of the entries in [first, end) if it is more than their data, as in a
   // journal, where each commit takes whole blocks. 0: about as much as their data.
   virtual std::uint64_t space(Position /*first*/, Position /*end*/) const { return 0; }
+
+  // Measures the log, whose entries are [first, end). The share leaves room for open writes and for
+  // prepared files.
+  virtual LogSpace log_space(Position first, Position end) const {
+    return {.held = space(first, end), .share = usage().bytes_max / 8 * 5};
+  }
+  // Tells a store of several logs that the disk can spare only `bytes` for it; 0: it has enough.
+  virtual void advise_room(std::uint64_t /*bytes*/) const {}
 };
 
 // What a store of several logs needs to stay within its limit.

@@ -1,5 +1,8 @@
 #include "sim/proposals/proposal_hosts.hpp"
 
+#include <algorithm>
+#include <chrono>
+
 #include "base/bytes/byte_codec.hpp"
 
 namespace cluster::sim {
@@ -122,6 +125,40 @@ ReplicatedState* ProposalHosts::make_state(LogMember& member) {
     replica.state = std::make_unique<State<ReplicatedState>>(*this, member);
   }
   return replica.state.get();
+}
+
+void ProposalHosts::configure(LogMember& member, LogOptions& log) {
+  if (!plan_.has_slow_states) return;
+  check_store(member);
+  log.apply_on = replicas_[member.directory].thread = std::make_shared<StateThread>(*member.host);
+  log.state_stall_timeout = std::chrono::milliseconds(400);
+  member.disk.bytes_max = log.store_bytes_max = 64 << 10;
+}
+
+void ProposalHosts::hinder_state(LogMember& member, Time end) {
+  if (member.is_down) return;
+  World& world = cluster_->world();
+  const std::shared_ptr<StateThread> thread = replicas_.at(member.directory).thread;
+  const bool hangs = world.random().chance(1, 2);
+  cluster_->coverage().count(hangs ? "a state hung" : "a state was slow");
+  thread->set_delay(hangs ? StateThread::forever : std::chrono::milliseconds(150));
+  const Duration lasts =
+      between(world.random(), std::chrono::milliseconds(100), std::chrono::seconds(6));
+  world.at(std::min(end, world.now() + lasts), [this, &member, thread] {
+    check_store(member);
+    const bool is_current = !member.is_down && replicas_.at(member.directory).thread == thread;
+    const bool applies = is_current && !member.driver->core().acceptor().is_witness();
+    if (applies && thread->waited() > std::chrono::seconds(1) &&
+        member.driver->status().health->is_ready) {
+      history_.violated(name_of(member) + " is ready although its state hangs");
+    }
+    thread->set_delay(Duration::zero());
+  });
+}
+
+void ProposalHosts::check_store(const LogMember& member) {
+  if (member.disk.has_overflowed)
+    history_.violated(name_of(member) + " stopped at store_bytes_max");
 }
 
 void ProposalHosts::started(LogMember& member) {

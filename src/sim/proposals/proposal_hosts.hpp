@@ -10,6 +10,7 @@
 #include "replog/client_service.hpp"
 #include "sim/log_cluster.hpp"
 #include "sim/proposals/command_history.hpp"
+#include "sim/state_thread.hpp"
 
 namespace cluster::sim {
 
@@ -17,6 +18,7 @@ struct ProposalPlan {
   bool is_durable = false;
   bool has_small_table = false;  // Sessions expire, and results are evicted.
   bool has_failing_states = false;
+  bool has_slow_states = false;  // They also hang, and their stores are small.
   Duration think_max{};
   bool has_keys = false;
   bool has_times = false;
@@ -29,8 +31,12 @@ class ProposalHosts final : public LogTenant {
   void attach(LogCluster& cluster) { cluster_ = &cluster; }
 
   ReplicatedState* make_state(LogMember&) override;
+  void configure(LogMember&, LogOptions&) override;
   void started(LogMember&) override;
   void leave(LogMember&) override;
+
+  // Makes the member's state slow, or lets it hang, until `end` at the latest.
+  void hinder_state(LogMember&, Time end);
 
   CommandHistory& history() { return history_; }
   const StateCheckpoint& checkpoint_of(const LogMember& member) const {
@@ -52,10 +58,12 @@ class ProposalHosts final : public LogTenant {
   struct Replica {
     std::size_t count = 0;                         // Of applied commands; this is the whole state.
     std::vector<Transaction> disk{Transaction{}};  // Only the first one is synced.
+    std::shared_ptr<StateThread> thread;
     std::unique_ptr<ReplicatedState> state;
     std::unique_ptr<replog::ClientService> service;
   };
 
+  void check_store(const LogMember&);
   bool injects_failure(LogMember&);
 
   ProposalPlan plan_;

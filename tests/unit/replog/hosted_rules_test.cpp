@@ -28,7 +28,6 @@ class IdleFollower final : public HostedReplica {
   void yield_to(NodeId) override {}
   bool ask_for_members(NodeId) override { return false; }
   bool compacts() const override { return false; }
-  bool is_restoring() const override { return false; }
   bool release_space(bool) override { return false; }
   void on_space_freed() override {}
 

@@ -34,6 +34,7 @@
 #include "replog/protocol/repair.hpp"
 #include "replog/protocol/request_table.hpp"
 #include "replog/protocol/snapshot_download.hpp"
+#include "replog/protocol/state_pace.hpp"
 
 namespace cluster::replog {
 
@@ -117,6 +118,7 @@ class Core {
   void on_state_lost(Time now) { ask_for_state_at_ = now + options_.heartbeat_interval * 2; }
   // While its state is behind, a member avoids leading, and a learner is not promoted.
   void set_state_behind(bool is_behind) { is_state_behind_ = is_behind; }
+  void on_state_pace(Time now, StatePace);  // A leader whose state is stalled seeks a successor.
   // Starts an election at once, whoever leads, to make this member the leader of a new term. Does
   // nothing if it may not lead.
   void on_campaign(Time now, Effects&);
@@ -132,7 +134,7 @@ class Core {
   void set_ready(bool is_ready) { is_ready_ = is_ready; }  // Reports `Health::is_ready`.
   // The disk has not finished a sync for too long, or has finished one again.
   void on_disk_stall(Time now, bool is_stalled, Effects&);
-  // Reports whether too many bytes wait for the disk.
+  // Reports whether too many bytes wait for the disk, or for the state.
   void on_disk_behind(bool is_behind, Effects&);
   // The disk failed and this member is about to stop for good. If it leads, it hands the leadership
   // over.
@@ -166,6 +168,10 @@ class Core {
   bool is_disk_stalled() const { return is_disk_stalled_; }
   bool is_disk_behind() const { return is_disk_behind_; }
   bool is_state_behind() const { return is_state_behind_; }
+  const StatePace& state_pace() const { return state_pace_; }
+  bool was_state_slow() const { return state_pace_.longest_pause != Duration::zero(); }
+  std::uint64_t chosen_data_bytes() const { return chosen_data_bytes_; }  // Cost, since the start.
+  Position needed_from(Time now) const;                                   // See `Heartbeat`.
   bool is_state_lost() const { return ask_for_state_at_ != time_never; }
   bool is_fetching_snapshot() const { return download_.is_under_way() || copy_sender_; }
   const DamagedRanges& damage() const { return repair_.damage(); }
@@ -314,6 +320,10 @@ class Core {
   bool lets_others_go_first(Time);
   void offer_entries(Effects&);
   bool has_possible_leader(const Configuration&) const;
+
+  // A stalled state (core_flow.cpp).
+  std::uint32_t stalled_ms() const;
+  bool is_as_slow_as(const CampaignNow&) const;
 
   // Operators' commands (core_commands.cpp).
   void on(Time, NodeId, const Command&, Effects&);
@@ -482,8 +492,11 @@ class Core {
   Time resign_at_ = time_never;  // Set when the priority becomes 0.
   Ballot waited_after_;          // See `lets_others_go_first`.
 
+  StatePace state_pace_;
+  std::uint64_t chosen_data_bytes_ = 0;
+  Position needed_from_;  // A leader assumes it for members that have not reported in its term.
   bool is_state_behind_ = false;
-  Time yield_at_ = time_never;  // Set if this member stood for election although it was behind.
+  Time yield_at_ = time_never;  // Set if its state is stalled, or was behind at its election.
   Time ask_for_state_at_ = time_never;
   std::uint64_t state_requests_ = 0;
 

@@ -210,6 +210,7 @@ void Core::on(Time now, NodeId from, const CampaignNow& request, Effects& effect
   // The message is from an earlier term, whose leader has been replaced.
   if (request.ballot.member != from || request.ballot != leader_ballot_) return;
   if (is_disk_stalled_ || repair_.is_needed()) return;
+  if (is_as_slow_as(request)) return;
   if (is_state_behind_ && !is_only_voter()) return;
   // The leader repeats this message until somebody takes over. A candidate that started again each
   // time would never win.
@@ -257,6 +258,7 @@ void Core::start_leading(Time now, Effects& effects) {
   counters_.terms_led += 1;
   profiles_.begin_term();
   successors_.begin_term();
+  needed_from_ = std::max(needed_from_, kept_from_);
   wants_lease_ = options_.lease_reads;
   follow(now, options_.self, ballot_, effects);
   pipeline_.emplace(options_.self, configuration_, ballot_, chosen_end_, options_.pipeline, now);

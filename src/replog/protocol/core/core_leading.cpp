@@ -128,6 +128,7 @@ void Core::send_heartbeats(Time now, Effects& effects) {
   tell_at_ = time_never;
   leader_reads_.join(sequence_, chosen_end_);
   if (wants_lease_) lease_.sent(sequence_, now);
+  const Position needed = options_.has_state_machine ? needed_from(now) : Position{};
   for_each_peer([&](NodeId peer) {
     effects.now.push_back(Send{peer, Heartbeat{.ballot = ballot_,
                                                .chosen_end = chosen_end_,
@@ -136,7 +137,8 @@ void Core::send_heartbeats(Time now, Effects& effects) {
                                                .wants_lease = wants_lease_,
                                                .may_rest = quiescence_.is_proposed(),
                                                .profiles_digest = profiles_.digest(),
-                                               .profiles = profiles_.take_news_for(peer)}});
+                                               .profiles = profiles_.take_news_for(peer),
+                                               .needed_from = needed}});
   });
 }
 

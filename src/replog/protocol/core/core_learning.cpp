@@ -41,6 +41,7 @@ void Core::on(Time now, NodeId from, const Heartbeat& beat, Effects& effects) {
   if (granted) {
     follow(now, from, beat.ballot, effects);
     profiles_.on_heartbeat(beat);
+    if (beat.needed_from) needed_from_ = beat.needed_from;
     // Everything that the disk may have lost was accepted at `promised_at_start_` or below.
     if (beat.lead_at && beat.ballot > promised_at_start_) {
       repair_.on_void(std::max(beat.lead_at, chosen_end_), beat.lead_at);
@@ -168,6 +169,7 @@ void Core::advance(Time now, Position end, Effects& effects) {
   Position members_at;
   window.scan(chosen_end_, end, [&](const EntryGroup& group, Position at, const ValueView& value) {
     settled_bytes_ += value.cost();
+    if (is_data(value.kind)) chosen_data_bytes_ += value.cost();
     if (value.kind == Kind::truncate) note_truncate(group.entry(at));
     if (value.kind == Kind::config && at > configuration_.since()) members_at = at;
     return true;

@@ -47,7 +47,7 @@ void Core::name_leader(std::uint64_t term) {
 }
 
 bool Core::can_lead() const {
-  return is_ready_ && !is_state_behind_ && !is_disk_stalled_ && can_stand();
+  return is_ready_ && !is_state_behind_ && !is_disk_stalled_ && can_stand() && !was_state_slow();
 }
 
 void Core::take_profile(Time now, NodeId from, const HeartbeatResponse& response) {

@@ -49,7 +49,7 @@ bool Core::has_nothing_to_do() const {
   return local_appends_.is_idle() && local_commands_.is_idle() && own_reads_.is_idle() &&
          !is_fetching_snapshot() && !repair_.is_needed() && !is_disk_stalled_ && !is_disk_behind_ &&
          known_chosen_end_ == chosen_end_ && acceptor_.end() <= chosen_end_ && !is_removed() &&
-         !is_state_behind_;
+         !is_state_behind_ && !was_state_slow();
 }
 
 // Returns whether everything is chosen, announced, and held by all members in reach, and whether

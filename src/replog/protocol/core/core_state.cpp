@@ -48,11 +48,13 @@ void Core::yield_leadership(Time now, Effects& effects) {
   if (!is_state_behind_ || is_changing()) return;
   std::vector<NodeId> able;
   for_each_peer([&](NodeId peer) {
+    if (pipeline_->heard_at(peer) <= now - options_.election_timeout) return;
     const bool may_lead = priority_of(peer) > 0;
     if (may_lead && lead_at_ && pipeline_->chosen_end_of(peer) > lead_at_) able.push_back(peer);
   });
   if (able.empty()) return;
-  effects.now.push_back(Send{able[random_.below(able.size())], CampaignNow{ballot_, true}});
+  effects.now.push_back(
+      Send{able[random_.below(able.size())], CampaignNow{ballot_, true, stalled_ms()}});
 }
 
 // A learner is promoted on this report, so it reports nothing until its state can serve.

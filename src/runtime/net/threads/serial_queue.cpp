@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/net/threads/scope_exit.hpp"
+#include "runtime/net/threads/worker_pool.hpp"
 
 namespace cluster::net {
 namespace {
@@ -33,6 +34,13 @@ void SerialQueue::finish() {
     }
   }
   schedule(lock);
+}
+
+void SerialQueue::replace_thread() {
+  const std::lock_guard lock(mutex_);
+  if (!is_running() || enlarged_) return;
+  enlarged_ = std::dynamic_pointer_cast<WorkerPool>(executor_);
+  if (enlarged_) enlarged_->raise_limit();
 }
 
 void SerialQueue::close() {
@@ -73,6 +81,7 @@ void SerialQueue::run_next(std::unique_lock<std::mutex>& lock) {
   // The embedding program's loop may catch an exception and continue.
   const AtScopeExit mark_done([&] {
     lock.lock();
+    if (enlarged_) std::exchange(enlarged_, nullptr)->lower_limit();
     runner_ = {};
     done_ += 1;
     changed_.notify_all();

@@ -14,6 +14,8 @@
 
 namespace cluster::net {
 
+class WorkerPool;
+
 class SerialQueue final : public runtime::WorkQueue,
                           public std::enable_shared_from_this<SerialQueue> {
  public:
@@ -26,6 +28,7 @@ class SerialQueue final : public runtime::WorkQueue,
   bool can_wait() const override { return waiting_ != nullptr; }
   // Runs the callbacks that the executor has not started. Does nothing inside one of them.
   void finish() override;
+  void replace_thread() override;
   // Finishes, releases the executor, and drops all later callbacks.
   void close();
   bool is_current() const;  // True inside a callback.
@@ -50,6 +53,7 @@ class SerialQueue final : public runtime::WorkQueue,
   std::uint64_t posted_ = 0;
   std::uint64_t done_ = 0;
   std::thread::id runner_;
+  std::shared_ptr<WorkerPool> enlarged_;  // Has a thread more until the running callback returns.
   bool is_scheduled_ = false;  // `run_slice` was given to the executor and has not started.
 };
 

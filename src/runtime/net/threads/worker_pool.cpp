@@ -1,6 +1,7 @@
 #include "runtime/net/threads/worker_pool.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <system_error>
 #include <utility>
 
@@ -10,7 +11,9 @@
 namespace cluster::net {
 
 WorkerPool::WorkerPool(const char* name, std::size_t threads_max, Duration idle_max)
-    : name_(name), threads_max_(std::max<std::size_t>(threads_max, 1)), idle_max_(idle_max) {}
+    : name_(name),
+      idle_max_(idle_max),
+      threads_max_(std::clamp<std::size_t>(threads_max, 1, SIZE_MAX / 2)) {}
 
 void WorkerPool::execute(Callback callback) {
   std::unique_lock lock(mutex_);
@@ -24,6 +27,17 @@ bool WorkerPool::is_current() const {
   return std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) {
     return slot.thread.get_id() == std::this_thread::get_id();
   });
+}
+
+void WorkerPool::raise_limit() {
+  std::unique_lock lock(mutex_);
+  threads_max_ += 1;
+  wake_one(lock);
+}
+
+void WorkerPool::lower_limit() {
+  const std::lock_guard lock(mutex_);
+  threads_max_ -= 1;
 }
 
 void WorkerPool::stop() {
@@ -54,7 +68,7 @@ void WorkerPool::wake_one(std::unique_lock<std::mutex>& lock) {
 
 void WorkerPool::start_one() {
   const std::size_t running = slots_.size() - ended_.size();
-  if (running == threads_max_) return;
+  if (running >= threads_max_) return;
   if (ended_.empty()) ended_.push_back(&slots_.emplace_back());
   Slot& slot = *ended_.back();
   if (slot.thread.joinable()) slot.thread.join();
@@ -72,7 +86,7 @@ void WorkerPool::run(Slot& slot) {
   std::unique_lock lock(mutex_);
   do {
     is_waking_ = false;
-    while (!queue_.empty()) {
+    while (!queue_.empty() && !has_surplus()) {
       Callback callback = std::move(queue_.front());
       queue_.pop_front();
       wake_one(lock);
@@ -80,9 +94,11 @@ void WorkerPool::run(Slot& slot) {
       callback = {};  // Destroys what the callback holds outside the lock.
       lock.lock();
     }
-  } while (wait_for_work(slot, lock));
+  } while (!has_surplus() && wait_for_work(slot, lock));
   ended_.push_back(&slot);
   thread_ended_.notify_all();
+  // A surplus thread may have been woken for work that an idle one must now take.
+  if (!idle_.empty()) wake_one(lock);
 }
 
 bool WorkerPool::wait_for_work(Slot& slot, std::unique_lock<std::mutex>& lock) {

@@ -23,6 +23,10 @@ class WorkerPool final : public Executor {
   void execute(Callback) override;
   bool is_current() const override;
 
+  // Allow one thread more, and take that back.
+  void raise_limit();
+  void lower_limit();
+
   // Runs the queue, and what that adds to it, and joins the threads. Must not be called on them.
   void stop();
 
@@ -35,13 +39,14 @@ class WorkerPool final : public Executor {
 
   void wake_one(std::unique_lock<std::mutex>&);
   void start_one();
+  bool has_surplus() const { return slots_.size() - ended_.size() > threads_max_; }
   void run(Slot&);
   bool wait_for_work(Slot&, std::unique_lock<std::mutex>&);
 
   const char* const name_;
-  const std::size_t threads_max_;
   const Duration idle_max_;
   mutable std::mutex mutex_;  // Guards the rest.
+  std::size_t threads_max_;
   std::condition_variable thread_ended_;
   std::deque<Callback> queue_;
   std::list<Slot> slots_;

@@ -1,0 +1,15 @@
+// What the core knows about the speed of its member's state.
+#pragma once
+
+#include "cluster/types.hpp"
+
+namespace cluster::replog {
+
+struct StatePace {
+  Duration stalled_for{};    // 0: it is not stalled.
+  Duration longest_pause{};  // The longest recent time without progress; 0: it runs smoothly.
+
+  friend bool operator==(const StatePace&, const StatePace&) = default;
+};
+
+}  // namespace cluster::replog
