@@ -38,5 +38,6 @@ struct Part {
     snapshot @2 :Data;
     entries @3 :List(Entry);
     end @4 :End;
+    proposals @5 :List(Entry);    # Release 1.0 refuses this part.
   }
 }

@@ -38,9 +38,22 @@ struct LogMember {
 }
 
 # The members of a log. This is also the data of an entry that changes them.
+# A new field must not take the place of one in StoredLogConfiguration.
 struct LogConfiguration {
   members @0 :List(LogMember);
   idsEnd @1 :UInt64;
+}
+
+# Extends LogConfiguration in a replica's store: src/replog/protocol/replica_record.hpp.
+struct StoredLogConfiguration {
+  members @0 :List(LogMember);
+  idsEnd @1 :UInt64;
+  founding @2 :UInt64;
+  joinSecret @3 :UInt64;
+  state @4 :UInt8;
+  admission @5 :UInt8;
+  wasWitness @6 :Bool;
+  isSecondLog @7 :Bool;
 }
 
 # Every message names the cluster, its sender, and the incarnation of the sender's disk, so that a
@@ -93,6 +106,10 @@ struct LogEnvelope {
   version @35 :UInt16;
   # The sender's wall clock, if it gives times to proposals.
   wallMs @36 :UInt64;
+  # The founding of the sender's log, and the incarnation that it has for the receiver; 0: none.
+  founding @38 :UInt64;
+  addressee @39 :UInt64;
+  isSecondLog @40 :Bool;
 }
 
 struct PreVote {

@@ -100,7 +100,7 @@ struct LogOptions {
   // These fields turn an empty directory into a member. A directory that already belongs to a
   // member needs none of them; if given, they must agree with it. Founders: start every one with
   // the same `cluster` and `members`; once all of them are up with empty directories, they agree on
-  // the list. Newcomer: set only `join`, a token.
+  // the list. Newcomer: set `join`, a token, and `listen`, unless a `LogHost` listens.
   ClusterUid cluster{};
   NodeId self{};
   std::vector<Peer> members{};
@@ -199,16 +199,24 @@ class Log {
 
   // Opens the replica and recovers what the disk holds. It never repairs by dropping data: it fails
   // with `corrupt` when the disk contradicts itself, `wrong_cluster` when the directory belongs to
-  // another member or cluster, or `address_in_use` when it cannot listen.
+  // another member or cluster, or `address_in_use` when it cannot listen. Without a replica,
+  // `members` or `join` it fails with `invalid_argument` and the reason "no_replica". A token that
+  // the replica did not join with gives `already_exists`.
   static Result<Log> open(Runtime&, LogOptions);
 
   // Creates a new log, together with the other `members`. Later starts call `open` without
-  // `members`, so that a lost disk is an error and never a second log.
+  // `members`, so that a lost disk is an error and never a second log. The replica exists once all
+  // founders have met. Until then the call can be repeated, and afterwards it fails with
+  // `already_exists`.
   static Result<Log> found(Runtime&, LogOptions);
   // Creates a log from a backup, in an empty directory and with this replica as its only member.
+  // It needs `listen`, or its own endpoint in `members`; `cluster` defaults to the backup's, and
+  // `self` to 1. A `DurableState` must be new, and is restored on this thread. An interrupted call
+  // can be repeated; after a complete one it fails with `already_exists`.
   static Result<Log> restore(Runtime&, const std::string& path, LogOptions);
   // Opens a log that has lost its quorum for good, with this replica as its only member. Entries
-  // that this replica lacks are lost.
+  // that this replica lacks are lost. Its ids stay, and `members` or `listen` may name a new
+  // endpoint. Fails with `not_found` without a replica, and changes nothing if that lacks its data.
   static Result<Log> recover(Runtime&, LogOptions);
 
   Log(Log&&) noexcept;
@@ -290,7 +298,8 @@ class Log {
   // Yields the position that the backup reaches. The file must not exist, and appears only when it
   // is complete. By default, only the wait for the leader has a timeout.
   Op<Position> backup(std::string path, const CallOptions& options = default_call);
-  // Like `backup`, but needs no quorum: it has what this replica knows to be chosen.
+  // Like `backup`, but needs no quorum: it has what this replica holds, including the latest
+  // entries, whose outcome it does not know. It fails if the replica lacks its data.
   Op<Position> backup_local(std::string path, const CallOptions& options = default_call);
 
   void set_priority(std::uint32_t);  // Replaces `LogOptions::priority` until the log is closed.

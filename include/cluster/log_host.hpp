@@ -75,7 +75,8 @@ class LogHost {
   // `already_exists` if the host has a replica. A `DurableState` must be new.
   Result<Log> restore_log(LogId, const std::string& path, LogOptions);
   // Opens a log that has lost its quorum for good, with this host as its only member. Entries that
-  // this replica lacks are lost. Fails with `not_found` if the host has no replica.
+  // this replica lacks are lost. `members` may name a new endpoint. Fails with `not_found` if the
+  // host has no replica.
   Result<Log> recover_log(LogId, LogOptions);
 
   // Lists the logs that the store knows, open or not.

@@ -94,6 +94,13 @@ void Applier::compact(Compaction how) {
   run();
 }
 
+void Applier::export_state(StateExport wanted, Promise<Position> promise,
+                           const runtime::CallTerms& terms) {
+  if (stopped_) return promise.complete(*stopped_);
+  compactor_.request_export(std::move(wanted), std::move(promise), terms);
+  run();
+}
+
 void Applier::wait(Position end, Promise<Position> promise, const runtime::CallTerms& terms) {
   if (stopped_) return promise.complete(*stopped_);
   waiting_.add(end, std::move(promise), terms);
@@ -141,6 +148,7 @@ void Applier::run() {
   if (runner_.core().is_state_lost()) return;
   if (is_term_unchecked_ && readable_end_ >= at_.end) check_resumed_term();
   if (!std::exchange(had_query_turn_, false)) answer_queries();
+  if (is_idle()) compactor_.begin_export(at_);
   if (is_idle()) compactor_.begin_due(at_);
   while (at_.end < readable_end_ && is_idle() && apply_next()) {
   }
@@ -173,6 +181,7 @@ bool Applier::apply_next() {
   if (found->empty()) {
     finished_end_ = at_.end;
     complete_waiting();
+    if (is_idle()) compactor_.begin_export(at_);
     return true;
   }
   // Copying the members takes time, and only a checkpoint needs them.
@@ -219,7 +228,7 @@ void Applier::begin_restore() {
   }
   auto work = [snapshot](StateCalls& state) { return state.restore(snapshot); };
   auto done = [this, snapshot](const Result<void>& restored) {
-    restored ? end_restore(snapshot) : runner_.fail(restored.error());
+    restored ? end_restore(snapshot) : on_restore_failed(snapshot, restored.error());
   };
   machine != nullptr ? threads_.call(work, done) : threads_.call_in_background(work, done);
 }
@@ -235,7 +244,7 @@ void Applier::read_in_background(const Restore& restore, runtime::BackgroundRest
         return read;
       },
       [this, snapshot = restore.snapshot](Result<Callback> put_in_place) {
-        if (!put_in_place) return runner_.fail(put_in_place.error());
+        if (!put_in_place) return on_restore_failed(snapshot, put_in_place.error());
         (*put_in_place)();
         threads_.background()->post([former = *std::move(put_in_place)] {});
         end_restore(snapshot);
@@ -256,8 +265,24 @@ void Applier::give_up_replacing(bool is_state_lost) {
   restoring_end_ = Position{};
   if (!is_state_lost) return;
   at_.end = finished_end_ = Position(1);
-  transient()->on_synced(Position{});
+  if (transient() != nullptr) transient()->on_synced(Position{});
   runner_.core().on_state_lost(runner_.host().now());
+}
+
+// If the file is at fault and not the state, another member's snapshot replaces it.
+void Applier::on_restore_failed(const SnapshotOffered& snapshot, const Error& why) {
+  if (!runner_.core().configuration().has_data_beside(runner_.identity().member))
+    return runner_.fail(why);
+  threads_.run_in_background(
+      [id = snapshot.id](StateCalls& state) { return state.is_snapshot_sound(id); },
+      [this, id = snapshot.id, why](bool is_sound) {
+        if (is_sound) return runner_.fail(why);
+        runner_.log().warning("a snapshot is damaged; asks for another", "why", why.message());
+        runner_.step([&](Core& core, Effects&) {
+          core.forget_snapshot(id);
+          give_up_replacing(!restore_);  // The state may be half restored.
+        });
+      });
 }
 
 void Applier::end_restore(const SnapshotOffered& snapshot) {

@@ -37,6 +37,7 @@ class Applier {
   void take_snapshot(Promise<Position>, const runtime::CallTerms&);
   void take_snapshot_for_member();
   void compact(Compaction);
+  void export_state(StateExport, Promise<Position>, const runtime::CallTerms&);
   // Completes once every entry before `end` is applied.
   void wait(Position end, Promise<Position>, const runtime::CallTerms&);
   // Asks the state between two of its other calls. Must follow a `wait`.
@@ -90,6 +91,7 @@ class Applier {
   void read_in_background(const Restore&, runtime::BackgroundRestore::Job);
   void end_restore(const SnapshotOffered&);
   void complete_waiting();
+  void on_restore_failed(const SnapshotOffered&, const Error&);
 
   CoreRunner& runner_;
   LogReader& reader_;

@@ -29,13 +29,15 @@ DriverLimits within_store(DriverLimits limits, const LogOptions& options) {
 }
 
 CoreOptions core_options(const LogOptions& options, const Identity& identity,
-                         const DriverLimits& limits, const SharedLogs* shared) {
+                         const DriverLimits& limits, const SharedLogs* shared, WallTime now) {
   const bool is_hosted = shared != nullptr;
   CoreOptions core;
   core.self = identity.member;
   core.incarnation = identity.incarnation;
   core.profile = profile_from(options);
   core.founding = founding_of(options);
+  core.founding.id = identity.is_successor ? FoundingId::of_successor(identity.incarnation)
+                                           : FoundingId::at(now, identity.incarnation);
   if (is_hosted && !identity.is_successor) core.founding.connect_delay = shared->connect_delay();
   core.election_timeout = options.election_timeout;
   core.heartbeat_interval = options.heartbeat_interval;
@@ -78,8 +80,8 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
       limits_(within_store(limits, options_)),
       store_(std::move(store)),
       runner_(host, options_, store_->identity(), place.log,
-              core_options(options_, store_->identity(), limits_, place.logs), std::move(recovered),
-              *this, std::move(publish)),
+              core_options(options_, store_->identity(), limits_, place.logs, host.wall_now()),
+              std::move(recovered), *this, std::move(publish)),
       alarm_(host.make_alarm([this] { on_wake(); })),
       appends_(runner_),
       next_catch_up_((host.random_seed() << 32) + 1),
@@ -203,6 +205,12 @@ void Driver::take_snapshot(Promise<Position> promise, const CallOptions& options
   on_step_end();
 }
 
+void Driver::export_state(StateExport wanted, Promise<Position> promise,
+                          const runtime::CallTerms& terms) {
+  snapshots_.applier()->export_state(std::move(wanted), std::move(promise), terms);
+  on_step_end();
+}
+
 void Driver::compact(bool is_urgent) {
   if (applier() == nullptr) return;
   snapshots_.applier()->compact(is_urgent ? Compaction::urgent : Compaction::tight);
@@ -256,6 +264,7 @@ void Driver::on_envelope(runtime::SessionId session, Envelope envelope) {
   runner_.step([&](Core& core, Effects& effects) {
     core.on(runner_.host().now(), from, envelope.message, effects);
   });
+  if (core().is_too_late()) on_role_change();
 }
 
 void Driver::on_lost(NodeId member) {
@@ -404,8 +413,12 @@ void Driver::on(LeadershipChanged&& changed) {
 void Driver::on(MembersChanged&& changed) {
   ports_->set_members(peers_of(changed.configuration));
   snapshots_.on_members(changed.configuration);
+  on_role_change();
+}
+
+void Driver::on_role_change() {
   proposals_.on_role_change();
-  if (!core().is_removed()) return;
+  if (!core().is_removed() && !core().is_too_late()) return;
   const Error removal = core().removal();
   catch_ups_.settle([&](std::uint64_t tag) {
     runner_.core().forget_catch_up(tag);

@@ -98,6 +98,13 @@ class Driver final : private HostedReplica, private ActionHandler {
   Result<std::vector<Entry>> read(Position from, Position to, std::size_t bytes_max) {
     return reader_.read(from, to, bytes_max);
   }
+  // Includes the log's own entries and proposals. Returns none if the first is damaged or
+  // truncated.
+  Result<std::vector<LogEntry>> read_chosen(Position from, Position to, std::size_t bytes_max) {
+    if (from < core().kept_from()) return std::vector<LogEntry>{};
+    return reader_.entries(from, to, bytes_max);
+  }
+  void export_state(StateExport, Promise<Position>, const runtime::CallTerms&);  // Needs a state.
   // Reads a part of a snapshot that is kept, which then stays for a while. Calls `done` on the node
   // thread.
   void read_snapshot(std::uint64_t id, std::uint64_t offset, std::size_t bytes_max,
@@ -170,6 +177,7 @@ class Driver final : private HostedReplica, private ActionHandler {
 
   void start_catch_up(Promise<LogRange>, const runtime::CallTerms&);
   void stop_as(Errc, const Error& why);
+  void on_role_change();
   void check_state_ahead();
   void continue_reading();
   void update_health();

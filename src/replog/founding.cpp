@@ -46,7 +46,27 @@ Result<void> check_founders(const LogOptions& options) {
                std::to_string(options.members.size()) + " members");
 }
 
+// A replica may be opened again with the token that it joined with.
+bool is_token_of_other_replica(const LogOptions& options, const Configuration& stored) {
+  if (options.join.empty() || options.content == LogContent::node) return false;
+  const auto token = parse_join_token(options.join);
+  if (!token) return false;
+  if (stored.record().admission != Admission::unknown)
+    return token->secret != stored.record().join_secret;
+  const Member* invited = stored.find(token->id);
+  return !stored.since() || (invited != nullptr && invited->join_secret == token->secret);
+}
+
 }  // namespace
+
+Result<void> check_can_found(const LogOptions& options) {
+  if (!options.members.empty()) return {};
+  return wrong("LogOptions::members is empty: name all founders, including this one");
+}
+
+Error already_founded_error(const std::string& what) {
+  return {Errc::already_exists, what + " has a replica already: open it instead"};
+}
 
 Result<void> complete_founding(LogOptions& options) {
   if (options.join.empty()) {
@@ -113,9 +133,14 @@ Result<void> check_membership(const LogOptions& options, const Identity& identit
                               const Configuration& configuration) {
   bool is_unformed = configuration.is_empty();
   if (is_unformed && options.members.empty() && options.join.empty()) {
-    return wrong(options.directory +
-                 " is no member yet: give LogOptions::cluster, self and members to found a log, or "
-                 "LogOptions::join to join one");
+    return no_replica_error(options.directory + " is no member yet");
+  }
+  if (!is_unformed && is_token_of_other_replica(options, configuration)) {
+    return Error{
+        Errc::already_exists,
+        options.directory +
+            " has a replica that did not join with this token. Open it without the token; to join "
+            "again, delete it and its state first (LogHost::remove_log, or an empty directory)"};
   }
   const Member* self = configuration.find(identity.member);
   // A removed replica may have learned that its host is invited again.

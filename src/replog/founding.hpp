@@ -1,6 +1,7 @@
 // Interprets the options that say how an empty directory becomes a member.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "cluster/log.hpp"
@@ -12,6 +13,9 @@ namespace cluster::replog {
 
 // Checks these options, and sets `cluster` and `self` from the join token.
 Result<void> complete_founding(LogOptions&);
+
+Result<void> check_can_found(const LogOptions&);
+Error already_founded_error(const std::string& what);
 
 Founding founding_of(const LogOptions&);
 

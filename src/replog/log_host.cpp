@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "replog/client_router.hpp"
+#include "replog/founding.hpp"
 #include "replog/hosting/member_options.hpp"
 #include "replog/hosting/stored_replica.hpp"
 #include "replog/journal/journal_store.hpp"
@@ -191,6 +192,17 @@ Result<LogHost> LogHost::open(Runtime& runtime, LogHostOptions options) {
 Result<Log> LogHost::open_log(LogId log, LogOptions options) {
   return impl_->with_closed<Log>(log, [&](replog::StoredReplica& replica) -> Result<Log> {
     auto ready = impl_->complete(replica, options);
+    if (ready) ready = replica.revive(options);
+    if (!ready) return std::move(ready).error();
+    return impl_->open(log, std::move(options));
+  });
+}
+
+Result<Log> LogHost::found_log(LogId log, LogOptions options) {
+  return impl_->with_closed<Log>(log, [&](replog::StoredReplica& replica) -> Result<Log> {
+    if (replica.exists()) return replog::already_founded_error("log " + to_field(log));
+    auto ready = replog::check_can_found(options);
+    if (ready) ready = impl_->complete(replica, options);
     if (ready) ready = replica.revive(options);
     if (!ready) return std::move(ready).error();
     return impl_->open(log, std::move(options));

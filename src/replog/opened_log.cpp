@@ -5,6 +5,8 @@
 #include "replog/founding.hpp"
 #include "replog/hosting/member_options.hpp"
 #include "replog/journal/stores.hpp"
+#include "replog/recovery/new_cluster.hpp"
+#include "replog/state/state_calls.hpp"
 #include "replog/storage/disks.hpp"
 
 namespace cluster::replog {
@@ -13,6 +15,63 @@ namespace {
 // Four segments hold the entries between two snapshots and those that are kept before them.
 constexpr std::uint64_t reserved_bytes_min = 64 << 20;
 constexpr std::uint64_t reserve_to_snapshot_ratio = 16;
+
+Result<DriverSnapshots> recover_snapshots(runtime::Host& host, const LogOptions& options,
+                                          const Identity& identity, LogId log,
+                                          const Recovered& recovered) {
+  if (!has_state(options)) return DriverSnapshots{};
+  const std::string directory = options.directory + "/snapshots";
+  Disks* disks = host.disks();
+  auto files =
+      disks != nullptr
+          ? disks->open_snapshots(directory)
+          : open_snapshot_files(directory, options.reserved_bytes / reserve_to_snapshot_ratio);
+  if (!files) return std::move(files).error();
+  return recover_state(options, identity, log, recovered, *std::move(files));
+}
+
+// Gives a directory of release 1.0 its record, and notes a change of the state's kind.
+Result<void> update_record(Store& store, const LogOptions& options, Recovered& recovered) {
+  Configuration& members = recovered.configuration;
+  if (members.is_empty()) return {};
+  ReplicaRecord record = members.record();
+  if (!record.exists()) {
+    auto has_data = check_not_witness(options.directory, store, recovered, has_state(options));
+    if (!has_data && has_data.error().code != Errc::invalid_argument) return has_data;
+    record.was_witness = !has_data;
+  }
+  // A start without the state does not make the entries complete.
+  const auto home = has_state(options) ? Result<StateHome>(state_home_of(options))
+                                       : state_home_of(options.directory, store, recovered);
+  if (!home) return home.error();
+  record.state = *home;
+  if (record == members.record()) return {};
+  members = members.with_record(record);
+  return store.commit({SetConfiguration{members}});
+}
+
+Result<OpenedLog> recover(runtime::Host& host, std::shared_ptr<Store> store, LogOptions& options,
+                          std::size_t window_bytes, LogId log) {
+  auto recovered = store->recover(window_bytes);
+  if (!recovered) return std::move(recovered).error();
+  const bool has_data = recovered->kept_from > Position(1) || !recovered->entries.empty();
+  if (has_data && recovered->configuration.is_empty()) {
+    return Error{Errc::conflict, options.directory +
+                                     " holds an unfinished restore: repeat Log::restore, or delete "
+                                     "the directory and the state"};
+  }
+  auto checked = check_membership(options, store->identity(), recovered->configuration);
+  if (!checked) return std::move(checked).error();
+  drop_stale_address(options.addresses, store->identity().member, options.listen,
+                     recovered->configuration, host.logger());
+  auto snapshots = recover_snapshots(host, options, store->identity(), log, *recovered);
+  if (!snapshots) return std::move(snapshots).error();
+  if (auto noted = update_record(*store, options, *recovered); !noted)
+    return std::move(noted).error();
+  return OpenedLog{std::move(store), *std::move(recovered), *std::move(snapshots)};
+}
+
+}  // namespace
 
 Result<void> complete_options(LogOptions& options) {
   if (auto checked = complete_founding(options); !checked) return checked;
@@ -49,25 +108,13 @@ Result<void> complete_options(LogOptions& options) {
   return {};
 }
 
-Result<DriverSnapshots> recover_snapshots(runtime::Host& host, const LogOptions& options,
-                                          const Identity& identity, LogId log,
-                                          const Recovered& recovered) {
-  if (!has_state(options)) return DriverSnapshots{};
-  const std::string directory = options.directory + "/snapshots";
-  Disks* disks = host.disks();
-  auto files =
-      disks != nullptr
-          ? disks->open_snapshots(directory)
-          : open_snapshot_files(directory, options.reserved_bytes / reserve_to_snapshot_ratio);
-  if (!files) return std::move(files).error();
-  return recover_state(options, identity, log, recovered, *std::move(files));
-}
-
-Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptions& options) {
+Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptions& options,
+                                             bool may_create) {
   Identity identity{.cluster = options.cluster,
                     .member = options.self,
                     .incarnation = host.random_seed() | 1,
                     .content = options.content};
+  if (!may_create) identity.incarnation = 0;
   if (Disks* disks = host.disks()) return disks->open_store(options.directory, identity);
   std::function<void(Callback)> prepare_on;
   if (host.lends_background()) {
@@ -77,24 +124,14 @@ Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptio
                     std::move(prepare_on), options.reserved_bytes);
 }
 
-Result<OpenedLog> recover(runtime::Host& host, std::shared_ptr<Store> store, LogOptions& options,
-                          std::size_t window_bytes, LogId log) {
-  auto recovered = store->recover(window_bytes);
-  if (!recovered) return std::move(recovered).error();
-  auto checked = check_membership(options, store->identity(), recovered->configuration);
-  if (!checked) return std::move(checked).error();
-  drop_stale_address(options.addresses, store->identity().member, options.listen,
-                     recovered->configuration, host.logger());
-  auto snapshots = recover_snapshots(host, options, store->identity(), log, *recovered);
-  if (!snapshots) return std::move(snapshots).error();
-  return OpenedLog{std::move(store), *std::move(recovered), *std::move(snapshots)};
+StateHome state_home_of(const LogOptions& options) {
+  if (durable_state(options) != nullptr) return StateHome::elsewhere;
+  return has_state(options) ? StateHome::snapshots : StateHome::none;
 }
-
-}  // namespace
 
 Result<OpenedLog> open_directory(runtime::Host& host, LogOptions& options) {
   if (auto checked = complete_options(options); !checked) return std::move(checked).error();
-  auto store = open_store_of(host, options);
+  auto store = open_store_of(host, options, !options.members.empty() || !options.join.empty());
   if (!store) return std::move(store).error();
   return recover(host, *std::move(store), options, recover_window_bytes, LogId{});
 }

@@ -22,6 +22,12 @@ struct OpenedLog {
 inline constexpr std::size_t recover_window_bytes = 4u << 20;
 inline constexpr std::size_t shared_window_bytes = 256u << 10;
 
+// Checks the options, and sets those that a join token decides.
+Result<void> complete_options(LogOptions&);
+StateHome state_home_of(const LogOptions&);
+// An empty directory gets an identity only with `may_create`.
+Result<std::unique_ptr<Store>> open_store_of(runtime::Host&, const LogOptions&, bool may_create);
+
 // Both set the options that a join token decides. They fail with `invalid_argument` if the options
 // make no sense, and otherwise like `Log::open`.
 Result<OpenedLog> open_directory(runtime::Host&, LogOptions&);

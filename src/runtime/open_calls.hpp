@@ -106,6 +106,7 @@ class CallList {
   CallList& operator=(const CallList&) = delete;
 
   bool empty() const { return list_.empty(); }
+  const What& oldest() const { return list_.front().what; }
   bool contains(const What& what) const {
     return std::any_of(list_.begin(), list_.end(),
                        [&](const One& one) { return one.what == what; });

@@ -51,10 +51,7 @@ Result<std::unique_ptr<replog::Store>> NodeDisks::open_store(const std::string& 
   replog::Identity& identity = directory.identity;
   if (identity.incarnation == 0) {
     if (!expected.cluster || !expected.member) {
-      return Error{Errc::invalid_argument,
-                   path +
-                       " is no member's directory yet: say which cluster and member it is to "
-                       "become (LogOptions::cluster and self, or a join token)"};
+      return replog::no_replica_error(path + " is no member's directory yet");
     }
     identity = expected;
   }

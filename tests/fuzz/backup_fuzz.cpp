@@ -62,6 +62,8 @@ void read_backup(std::string bytes) {
   for (;;) {
     auto part = reader.next();
     if (!part) return;
+    if (auto* proposals = std::get_if<BackupProposals>(&*part))
+      *part = std::vector(proposals->entries);
     if (const auto* piece = std::get_if<Bytes>(&*part)) {
       snapshot += piece->size();
       CLUSTER_CHECK(writer.put_snapshot(piece->view()).has_value(), "it can be written again");
@@ -114,6 +116,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
 std::vector<std::string> fuzz_corpus() {
   auto part = [](const BackupPart& one) { return '\1' + std::string(encode(one).view()); };
-  return {'\0' + backup_fuzz_whole(), part(backup_fuzz_head()), part(Bytes("state")),
-          part(std::vector<Entry>{{Position(4), Bytes("a")}}), part(BackupEnd{1, 2})};
+  return {'\0' + backup_fuzz_whole(),
+          part(backup_fuzz_head()),
+          part(Bytes("state")),
+          part(std::vector<Entry>{{Position(4), Bytes("a")}}),
+          part(BackupProposals{{{Position(4), Bytes("a")}}}),
+          part(BackupEnd{1, 2})};
 }

@@ -22,6 +22,7 @@ from port_mutants import MUTANTS as PORT_MUTANTS
 from once_mutants import MUTANTS as ONCE_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from reclaim_mutants import MUTANTS as RECLAIM_MUTANTS
+from recovery_mutants import MUTANTS as RECOVERY_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
 from shard_mutants import MUTANTS as SHARD_MUTANTS
@@ -466,6 +467,7 @@ MUTANTS += SHARD_MUTANTS
 MUTANTS += MIGRATION_MUTANTS
 MUTANTS += BACKUP_MUTANTS
 MUTANTS += RECLAIM_MUTANTS
+MUTANTS += RECOVERY_MUTANTS
 MUTANTS += LOGIN_MUTANTS
 MUTANTS += PORT_MUTANTS
 MUTANTS += STEP_MUTANTS

@@ -28,7 +28,7 @@ MUTANTS = [
     ("a recovered replica keeps its incarnation", REPLICA,
      "mark.incarnation = host_.random_seed() | 1;", "mark.incarnation = store_.identity().incarnation;",
      (), RECOVERY),
-    ("a recovery ignores the state on disk", REPLICA,
+    ("a recovery ignores the state on disk", "src/replog/replica_recovery.cpp",
      "  if (applied.end > had.chosen_end) return applied;\n", "", (), RECOVERY),
     ("a removal forgets the promise", STORE,
      "LogState{.promised = record.state.promised}", "LogState{}", (), ("shared_store_test",)),

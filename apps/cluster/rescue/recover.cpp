@@ -54,7 +54,7 @@ void describe(const std::string& path, const Inspection& found, bool has_entries
   }
   if (members.empty()) return;
   const auto& identity = found.directory.identity;
-  if (replog::is_second_log(recovered.configuration, identity.member, identity.incarnation)) {
+  if (recovered.configuration.record().is_second_log) {
     std::printf(
         "\n%s.\n%s\n", replog::second_log_error(path, identity.member).context.c_str(),
         with_called_name("To keep the second log instead, see `cluster recover --help`.").c_str());

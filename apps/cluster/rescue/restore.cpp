@@ -30,6 +30,10 @@ Result<replog::CheckedBackup> read_through(const std::string& path) {
   return Error{checked.error().code, path + ": " + checked.error().context};
 }
 
+bool is_of_masters(const replog::BackupHead& head) {
+  return head.content == LogContent::node || head.content == LogContent::unknown;
+}
+
 bool begins_late(const replog::BackupHead& head) {
   return !head.snapshot && head.first > Position(1);
 }
@@ -62,14 +66,15 @@ int describe(const RestoreOptions& options, const replog::CheckedBackup& checked
     return 0;
   }
   const replog::BackupHead& head = checked.head;
-  std::printf("%s is %s: cluster %s, taken %s from master %llu\n", options.file.c_str(),
+  std::printf("%s is %s: cluster %s, taken %s from %s %llu\n", options.file.c_str(),
               may_lack_state(head) ? "undamaged, but may be incomplete" : "sound",
               to_hex(head.cluster).c_str(), utc_text(head.taken_at).c_str(),
+              is_of_masters(head) ? "master" : "member",
               static_cast<unsigned long long>(head.member.value()));
   std::printf("  %s: %s%s\n", extent_of(head).c_str(),
               head.snapshot ? ("a snapshot to " + number(head.first) + " and ").c_str() : "",
               count_of(checked.entries, "entry").c_str());
-  remind_of_secrets_key(backup);
+  if (is_of_masters(head)) remind_of_secrets_key(backup);
   warn_of_undecided(backup);
   return 0;
 }
@@ -80,12 +85,12 @@ int cmd_restore(const RestoreOptions& options) {
   if (!checked) return fail(checked.error());
   warn_of_missing_state(options.file, checked->head);
   MasterBackup backup = calls::master_backup_of(checked->head, 0);
-  backup.secrets_keys = secrets_keys_in_backup(options.file);
+  if (is_of_masters(checked->head)) backup.secrets_keys = secrets_keys_in_backup(options.file);
   if (options.directory.empty()) return describe(options, *checked, backup);
   auto listen = parse_endpoint(options.listen);
   if (!listen) return fail(Error{Errc::invalid_argument, "--listen: " + listen.error().context});
   if (listen->port == 0) {
-    return fail(Error{Errc::invalid_argument, "--listen: a master's port cannot be 0"});
+    return fail(Error{Errc::invalid_argument, "--listen: a member's port cannot be 0"});
   }
   auto reader = replog::StreamFileReader::open(options.file);
   if (!reader) return fail(reader.error());
@@ -109,14 +114,22 @@ int cmd_restore(const RestoreOptions& options) {
   }
   std::printf(
       "%s is the only member, %llu, of the NEW cluster %s.\n"
-      "  it has: %s of cluster %s\n\n"
+      "  it has: %s of cluster %s\n\n",
+      options.directory.c_str(), static_cast<unsigned long long>(restored->identity.member.value()),
+      to_hex(restored->identity.cluster).c_str(), extent_of(restored->from).c_str(),
+      to_hex(restored->from.cluster).c_str());
+  if (!is_of_masters(restored->from)) {
+    std::puts(
+        "Open this directory in your program, with an empty state and without `cluster`,\n"
+        "`members` or `join`. Then add the other members with join tokens.");
+    return 0;
+  }
+  std::printf(
       "%s\n"
       "Do not start masters of the old cluster again: agents and clients would use them.\n"
       "If `cluster create` made the old cluster, start this one with\n"
       "`cluster create --dir DIR --secrets-key FILE` instead, and let the others join.\n",
-      options.directory.c_str(), static_cast<unsigned long long>(restored->identity.member.value()),
-      to_hex(restored->identity.cluster).c_str(), extent_of(restored->from).c_str(),
-      to_hex(restored->from.cluster).c_str(), how_to_start(options.directory).c_str());
+      how_to_start(options.directory).c_str());
   remind_of_secrets_key(backup);
   return 0;
 }

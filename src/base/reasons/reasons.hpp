@@ -38,6 +38,8 @@ inline constexpr Kind<1> session_closed{"session_closed", "{peer} closed the ses
 // An entry of the log, or a change of keys, exceeds the limit.
 inline constexpr Kind<2> entry_too_large{"entry_too_large",
                                          "an entry of {size} bytes is over the limit of {limit}"};
+// The directory or host has no replica of the log. Join the log, found it, or restore it.
+inline constexpr Name no_replica{"no_replica"};
 // A task, copy, backup or restore uses the volume `volume`.
 inline constexpr Name volume_in_use{"volume_in_use"};
 // A step of a snapshot, backup or restore has failed on `agent`.

@@ -56,8 +56,7 @@ SeenDirectory read_node_directory(const std::string& path) {
   seen.cluster = found->directory.identity.cluster;
   seen.member = found->directory.identity.member;
   // Its members and positions say nothing about the cluster.
-  if (replog::is_second_log(found->recovered.configuration, seen.member,
-                            found->directory.identity.incarnation)) {
+  if (found->recovered.configuration.record().is_second_log) {
     seen.problem = replog::second_log_error("this directory", seen.member);
     return seen;
   }

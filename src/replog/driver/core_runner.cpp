@@ -53,17 +53,19 @@ void CoreRunner::send(NodeId to, Message&& message) {
           runtime::large_message_min + (budgets_->outgoing_copies != 0
                                             ? copy_link_bytes_max + runtime::large_message_min
                                             : 0);
-  if (!is_probably_in_flight) ports_->send(to, encoded(std::move(message)));
+  if (!is_probably_in_flight) ports_->send(to, encoded(to, std::move(message)));
 }
 
 // The same Accept goes to one peer after another, so it is encoded only once.
-Bytes CoreRunner::encoded(Message&& message) {
+Bytes CoreRunner::encoded(NodeId to, Message&& message) {
   auto encode_it = [&] {
     Envelope envelope{.cluster = identity_.cluster,
                       .from = identity_.member,
                       .incarnation = identity_.incarnation,
                       .message = std::move(message),
                       .log = log_id_};
+    const bool is_for_all = std::holds_alternative<Accept>(envelope.message);
+    envelope.lineage = core_.lineage_for(is_for_all ? NodeId{} : to);
     if (log_id_) {
       const Configuration& members = core_.configuration();
       envelope.members_since = members.since();
@@ -100,7 +102,7 @@ void CoreRunner::report_damage(Position at) {
 
 std::optional<Error> CoreRunner::refusal() const {
   if (has_failed()) return status_.failure;
-  if (core_.is_removed()) return core_.removal();
+  if (core_.is_removed() || core_.is_too_late()) return core_.removal();
   return std::nullopt;
 }
 
@@ -118,6 +120,7 @@ Error CoreRunner::with_cause(Error error) const {
 Error CoreRunner::given_up(Errc why, Outcome outcome) const {
   if (why == Errc::cancelled) return runtime::cancelled_error(outcome);
   if (core_.is_too_late()) return core_.removal();
+  if (core_.is_forming()) return Error{Errc::no_leader, core_.why_forming(), outcome};
   if (status_.leadership.leader)
     return with_cause({why,
                        core_.is_disk_behind()

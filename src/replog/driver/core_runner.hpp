@@ -121,7 +121,7 @@ class CoreRunner {
   };
 
   void perform(Effects&&);
-  Bytes encoded(Message&&);
+  Bytes encoded(NodeId to, Message&&);
 
   runtime::Host& host_;
   const LogOptions& options_;

@@ -42,8 +42,9 @@ std::optional<Error> ReplicaHealth::barrier_refusal(Time deadline) const {
 
 bool ReplicaHealth::is_catching_up(const Applier* applier) const {
   const Core& core = runner_.core();
+  if (core.is_state_lost() && !core.acceptor().is_witness()) return true;
   if (runner_.options().state == nullptr || core.acceptor().is_witness()) return false;
-  if (applier->restoring_end() || core.is_state_lost()) return true;
+  if (applier->restoring_end()) return true;
   if (core.is_fetching_snapshot() && core.chosen_end() < core.known_chosen_end()) return true;
   return was_catching_up_ && !has_state(applier);
 }
@@ -76,8 +77,7 @@ std::string ReplicaHealth::reason(Condition condition) const {
     case Condition::ready: return "";
     case Condition::failed:
       return "it has stopped for good: " + runner_.status().failure->message();
-    case Condition::forming:
-      return "its directory is no member yet: it waits for the other founders, or to be let in";
+    case Condition::forming: return runner_.core().why_forming();
     case Condition::removed: return runner_.core().removal().context;
     case Condition::leaderless:
       if (runner_.core().priority() == 0) {
@@ -102,6 +102,7 @@ std::string ReplicaHealth::reason(Condition condition) const {
 
 bool ReplicaHealth::update(const Applier* applier) {
   Condition now = condition(applier);
+  if (now == Condition::forming && health_.reason != reason(now)) condition_.reset();
   const bool has_same_note = copy_note_ == runner_.copy_note();
   const bool is_replacing = now == Condition::restoring || now == Condition::stateless ||
                             (now == Condition::lagging && runner_.core().is_fetching_snapshot());

@@ -51,11 +51,11 @@ void Snapshots::start(DriverSnapshots snapshots, const Store& store, SessionLimi
     transient()->remove_other_files();
     if (snapshots.sound.empty() && shelf->files().is_state_incomplete())
       core.on_state_lost(runner_.host().now());
-    if (snapshots.sound.empty() && applied_end < core.kept_from()) {
-      runner_.log().warning("the state is older than the log; asks for a snapshot", "applied",
-                            applied_end, "first", core.kept_from());
-      core.on_state_lost(runner_.host().now());
-    }
+  }
+  if (snapshots.sound.empty() && applier_->applied_end() < core.kept_from() && !reader_.refusal()) {
+    runner_.log().warning("the state is older than the log; asks for a snapshot", "applied",
+                          applier_->applied_end(), "first", core.kept_from());
+    core.on_state_lost(runner_.host().now());
   }
   if (snapshots.sound.empty()) return applier_->advance(core.chosen_end());
   const SnapshotOffered& newest = snapshots.sound.front();
@@ -193,7 +193,7 @@ void Snapshots::send_piece(const SendSnapshot& wanted) {
       copies_->pieces.end(to);
     bool is_damaged = !bytes && bytes.error().code != Errc::not_found;
     // The member's next request then causes another snapshot.
-    if (!bytes && transient() != nullptr) runner_.core().forget_snapshot(chunk.id);
+    if (!bytes) runner_.core().forget_snapshot(chunk.id);
     if (is_damaged) {
       runner_.log().warning("cannot send a snapshot; makes another", "why",
                             bytes.error().message());

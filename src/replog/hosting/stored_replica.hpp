@@ -16,6 +16,7 @@ class StoredReplica {
   StoredReplica(runtime::Host&, SharedStore&, const std::string& host_directory, LogId);
 
   const std::string& directory() const { return directory_; }
+  bool exists() const;
 
   Result<void> remove();
   // Deletes what a crash has left of a removal or a restore.
@@ -30,12 +31,10 @@ class StoredReplica {
  private:
   LogState state() const { return store_.state_of(log_).value_or(LogState{}); }
   std::string name() const { return "log " + to_field(log_); }
-  bool exists() const;
   Result<void> begin_generation();
   Result<void> mark_present();
   Result<void> remove_files();
   Result<std::unique_ptr<SnapshotFiles>> open_snapshots();
-  Result<void> check_state_is_new(const LogOptions&) const;
   Result<void> check_space(std::uint64_t bytes) const;
 
   runtime::Host& host_;

@@ -10,6 +10,7 @@
 #include "base/check.hpp"
 #include "cluster/members.hpp"
 #include "cluster/types.hpp"
+#include "replog/protocol/replica_record.hpp"
 
 namespace cluster::replog {
 
@@ -56,6 +57,14 @@ class Configuration {
     return Configuration(Position{}, std::move(members), NodeId(last.value() + 1));
   }
 
+  // Only the members in a store have a record. It is neither sent nor compared.
+  const ReplicaRecord& record() const { return record_; }
+  Configuration with_record(const ReplicaRecord& record) const {
+    Configuration stored = *this;
+    stored.record_ = record;
+    return stored;
+  }
+
   bool is_empty() const { return all_.empty(); }
   Position since() const { return since_; }
   NodeId ids_end() const { return ids_end_; }
@@ -71,6 +80,12 @@ class Configuration {
   bool is_witness(NodeId node) const {
     const Member* member = has_witness_ ? find(node) : nullptr;
     return member != nullptr && member->role == MemberRole::witness;
+  }
+  // Returns whether another member has joined that keeps the application's data.
+  bool has_data_beside(NodeId node) const {
+    return std::ranges::any_of(all_, [&](const Member& member) {
+      return member.id != node && member.role != MemberRole::witness && member.incarnation != 0;
+    });
   }
   const Member* find(NodeId node) const {
     auto at = std::lower_bound(ids_.begin(), ids_.end(), node);
@@ -104,6 +119,7 @@ class Configuration {
   std::vector<NodeId> ids_;
   std::vector<NodeId> voters_;
   bool has_witness_ = false;
+  ReplicaRecord record_;
 };
 
 // Example: "since 12: 1 voter, 2 voter, 3 learner".

@@ -1,5 +1,7 @@
 #include "replog/protocol/configuration_codec.hpp"
 
+#include <capnp/any.h>
+
 #include <set>
 #include <utility>
 #include <vector>
@@ -7,6 +9,36 @@
 #include "replog/protocol/types.hpp"
 
 namespace cluster::replog {
+namespace {
+
+using StoredMembersWire = schema::StoredLogConfiguration;
+
+void write_stored_members(StoredMembersWire::Builder to, const Configuration& configuration) {
+  const ReplicaRecord& record = configuration.record();
+  to.setFounding(record.founding.value);
+  to.setJoinSecret(record.join_secret);
+  to.setState(static_cast<std::uint8_t>(record.state));
+  to.setAdmission(static_cast<std::uint8_t>(record.admission));
+  to.setWasWitness(record.was_witness);
+  to.setIsSecondLog(record.is_second_log);
+  write_configuration(capnp::AnyStruct::Builder(kj::cp(to)).as<schema::LogConfiguration>(),
+                      configuration);
+}
+
+ReplicaRecord read_replica_record(wire::Decoding& decoding, StoredMembersWire::Reader from) {
+  const ReplicaRecord record{.founding = {from.getFounding()},
+                             .state = static_cast<StateHome>(from.getState()),
+                             .admission = static_cast<Admission>(from.getAdmission()),
+                             .join_secret = from.getJoinSecret(),
+                             .was_witness = from.getWasWitness(),
+                             .is_second_log = from.getIsSecondLog()};
+  if (record.state > StateHome::elsewhere || record.admission > Admission::token) {
+    decoding.fail("the replica's record needs a later release of libcluster");
+  }
+  return record;
+}
+
+}  // namespace
 
 void write_configuration(schema::LogConfiguration::Builder to, const Configuration& configuration) {
   to.setIdsEnd(configuration.ids_end().value());
@@ -59,15 +91,21 @@ Configuration read_configuration(wire::Decoding& decoding, schema::LogConfigurat
 }
 
 Bytes encode(const Configuration& configuration) {
+  if (configuration.record() != ReplicaRecord{}) {
+    return wire::encode_as<StoredMembersWire>(
+        [&](StoredMembersWire::Builder to) { write_stored_members(to, configuration); });
+  }
   return wire::encode_as<schema::LogConfiguration>(
       [&](schema::LogConfiguration::Builder to) { write_configuration(to, configuration); });
 }
 
 Result<Configuration> decode_configuration(ByteView bytes, Position since) {
-  return wire::decode_as<schema::LogConfiguration>(
+  return wire::decode_as<StoredMembersWire>(
       bytes, Errc::corrupt, "the members set at position " + to_field(since),
-      [since](schema::LogConfiguration::Reader from, wire::Decoding& decoding) {
-        return read_configuration(decoding, from, since);
+      [since](StoredMembersWire::Reader from, wire::Decoding& decoding) {
+        const auto members = capnp::AnyStruct::Reader(from).as<schema::LogConfiguration>();
+        return read_configuration(decoding, members, since)
+            .with_record(read_replica_record(decoding, from));
       });
 }
 

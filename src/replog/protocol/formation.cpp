@@ -62,11 +62,35 @@ void Formation::introduce_to(NodeId founder, Effects& effects) {
 void Formation::tell_waiting(Time now) {
   tell_at_ = now + tell_interval;
   if (founding_.founders.empty()) return log_.info("waits to be let in", "member", self_.id);
+  log_.info("waits for founders", "missing", missing_founders());
+}
+
+std::string Formation::missing_founders() const {
   std::string missing;
   for (const auto& [id, founder] : heard_) {
     if (!founder.knows_us) missing += (missing.empty() ? "" : ", ") + to_field(id);
   }
-  log_.info("waits for founders", "missing", missing);
+  return missing;
+}
+
+std::string Formation::why_waiting() const {
+  const std::string start = "its directory is no member yet: ";
+  if (is_token_refused_) {
+    return start +
+           "a member does not know its join token, or knows it as used; if that lasts, add this "
+           "member again with a new token";
+  }
+  if (founding_.founders.empty()) return start + "it waits to be let in by the leader";
+  if (heard_.empty())
+    return start + "it listens for members of an earlier log before it founds one";
+  for (const auto& [id, founder] : heard_) {
+    if (!founder.has_other_list) continue;
+    return start + "founder " + to_field(id) + " has another list of founders; give all the same";
+  }
+  const std::string missing = missing_founders();
+  return start + "it waits for founder " +
+         (missing.empty() ? to_field(heard_.begin()->first) : missing) +
+         "; a log begins when all its founders have met, so start them, or found it with fewer";
 }
 
 bool Formation::is_news(const std::string& trouble) {
@@ -85,7 +109,12 @@ std::optional<Configuration> Formation::on(Time now, Sender from, const Message&
   if (auto* introduce = std::get_if<Introduce>(&message)) {
     return on_introduce(now, from, *introduce, effects);
   }
-  if (auto* form = std::get_if<Form>(&message)) return on_form(form->configuration, effects);
+  if (auto* form = std::get_if<Form>(&message))
+    return on_form(from.id, form->configuration, effects);
+  // A leader that gets no answer may rest, and would never meet the log that is founded here.
+  if (!heard_.empty() && !heard_.contains(from.id) && std::holds_alternative<Heartbeat>(message)) {
+    effects.now.push_back(Send{from.id, Introduce{}});
+  }
   return std::nullopt;
 }
 
@@ -93,12 +122,14 @@ std::optional<Configuration> Formation::on_introduce(Time now, Sender from, cons
                                                      Effects& effects) {
   auto at = heard_.find(from.id);
   if (at == heard_.end()) return std::nullopt;
+  at->second.has_other_list = said.founders != list_;
   if (said.founders != list_) {
     if (is_news("list of " + to_field(from.id))) {
       log_.warning("a founder was started with another list of founders", "founder", from.id);
     }
     return std::nullopt;
   }
+  refused_by_.erase(from.id);  // It has an empty directory now, too.
   Founder& founder = at->second;
   bool is_new = founder.incarnation != from.incarnation;
   founder.incarnation = from.incarnation;
@@ -129,10 +160,12 @@ std::optional<Configuration> Formation::form(Time now) {
   return Configuration(Position{}, std::move(members), NodeId(last.value() + 1));
 }
 
-std::optional<Configuration> Formation::on_form(const Configuration& configuration,
+std::optional<Configuration> Formation::on_form(NodeId from, const Configuration& configuration,
                                                 Effects& effects) {
   const Member* self = configuration.find(self_.id);
   if (self != nullptr && self->incarnation == self_.incarnation) return configuration;
+  if (heard_.contains(from)) refused_by_.insert(from);
+  is_token_refused_ = founding_.founders.empty() && (self == nullptr || self->incarnation != 0);
   if (self != nullptr && self->incarnation == 0) {  // These members may know the leader better.
     if (founding_.ask != configuration.ids()) effects.now.push_back(MembersChanged{configuration});
     founding_.ask = configuration.ids();

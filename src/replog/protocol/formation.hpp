@@ -13,6 +13,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ struct Founding {
   Endpoint endpoint;
   // A single founder waits this much longer, for members that have yet to connect to its process.
   Duration connect_delay{};
+  FoundingId id{};  // The log gets it if this founder makes the configuration.
 };
 
 class Formation {
@@ -41,14 +43,17 @@ class Formation {
   std::optional<Configuration> on_time(Time, Effects&);
   void on_reached(NodeId member, Effects&);  // The host is connected to `member`.
   Time deadline() const { return ask_at_; }
-  bool is_too_late() const { return is_too_late_; }
+  // The log exists without this founder's directory.
+  bool is_too_late() const { return is_too_late_ || !refused_by_.empty(); }
+  std::string why_waiting() const;
 
  private:
   std::optional<Configuration> on_introduce(Time, Sender from, const Introduce&, Effects&);
-  std::optional<Configuration> on_form(const Configuration&, Effects&);
+  std::optional<Configuration> on_form(NodeId from, const Configuration&, Effects&);
   std::optional<Configuration> form(Time);
   void introduce_to(NodeId, Effects&);
   void tell_waiting(Time);
+  std::string missing_founders() const;
   bool is_news(const std::string& trouble);
 
   Sender self_;
@@ -62,9 +67,12 @@ class Formation {
   bool is_too_late_ = false;  // unless it hears that the log already exists.
   struct Founder {
     std::uint64_t incarnation = 0;  // The latest that it sent.
-    bool knows_us = false;          // It has answered our present incarnation.
+    bool has_other_list = false;
+    bool knows_us = false;  // It has answered our present incarnation.
   };
   std::map<NodeId, Founder> heard_;
+  std::set<NodeId> refused_by_;  // Founders whose members lack this directory.
+  bool is_token_refused_ = false;
   std::string told_;  // The last problem that was logged, so that it is logged once.
 };
 

@@ -30,6 +30,7 @@ class EnvelopeReader {
     }
     envelope.version = from.getVersion();
     envelope.members_since = Position(from.getMembersSince());
+    envelope.lineage = {{from.getFounding()}, from.getAddressee(), from.getIsSecondLog()};
     envelope.incarnations.reserve(from.getIncarnations().size());
     for (std::uint64_t one : from.getIncarnations()) envelope.incarnations.push_back(one);
     envelope.wall_ms = from.getWallMs();
@@ -354,6 +355,7 @@ Sender sender_of(const Envelope& envelope, std::uint64_t receiver_incarnation) {
                 .incarnation = envelope.incarnation,
                 .members_since = envelope.members_since,
                 .version = envelope.version};
+  sender.lineage = envelope.lineage;
   if (!envelope.incarnations.empty()) sender.recognition = Sender::Recognition::no;
   for (std::uint64_t incarnation : envelope.incarnations) {
     if (incarnation == receiver_incarnation) sender.recognition = Sender::Recognition::yes;

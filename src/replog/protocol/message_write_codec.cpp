@@ -352,6 +352,9 @@ Bytes encode(const Envelope& envelope) {
   root.setCluster(envelope.cluster.value());
   root.setFrom(envelope.from.value());
   root.setIncarnation(envelope.incarnation);
+  root.setFounding(envelope.lineage.founding.value);
+  root.setAddressee(envelope.lineage.addressee);
+  root.setIsSecondLog(envelope.lineage.is_second_log);
   root.setLog(envelope.log.value());
   root.setWallMs(envelope.wall_ms);
   root.setVersion(envelope.version);

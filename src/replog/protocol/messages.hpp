@@ -309,6 +309,15 @@ std::string_view name_of(const Message&);
 // Every envelope states it. Release 1.0 has version 0.
 inline constexpr std::uint16_t log_protocol_version = 1;
 
+// Says which log of its name a message belongs to: docs/PROTOCOL.md, "A second log".
+struct Lineage {
+  FoundingId founding{};
+  // The incarnation that the sender's members have for the receiver. An `Accept` has none.
+  std::uint64_t addressee = 0;
+  bool is_second_log = false;
+  friend auto operator<=>(const Lineage&, const Lineage&) = default;
+};
+
 // The sender of a message. A member is identified by its id and incarnation.
 struct Sender {
   NodeId id;
@@ -318,10 +327,11 @@ struct Sender {
   Recognition recognition = Recognition::unstated;
   Position members_since{};  // Position of that configuration.
   std::uint16_t version = log_protocol_version;
+  Lineage lineage{};
   friend auto operator<=>(const Sender&, const Sender&) = default;
 };
 
-// An envelope does not name its receiver, so a message to all members is encoded once. A message to
+// An envelope need not name its receiver, so a message to all members is encoded once. A message to
 // the wrong member does no harm, because answers name what they answer.
 struct Envelope {
   ClusterUid cluster;
@@ -334,6 +344,7 @@ struct Envelope {
   std::vector<std::uint64_t> incarnations{};
   std::uint16_t version = log_protocol_version;
   std::uint64_t wall_ms = 0;  // The sender's wall clock, with `LogOptions::entry_times`.
+  Lineage lineage{};
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/bytes/crc32c.hpp"
 #include "base/check.hpp"
+#include "replog/protocol/only_data.hpp"
 #include "replog/recovery/new_cluster.hpp"
 
 namespace cluster::replog {
@@ -28,24 +29,60 @@ std::uint32_t number_at(ByteView bytes, std::size_t at) {
   return value;
 }
 
+std::string frame_head_of(ByteView body) {
+  std::string head;
+  put_number(head, static_cast<std::uint32_t>(body.size()));
+  put_number(head, crc32c(body));
+  return head;
+}
+
+// Multiplies two polynomials modulo that of CRC-32C. The highest bit stands for x^0.
+std::uint32_t crc_product(std::uint32_t a, std::uint32_t b) {
+  std::uint32_t product = 0;
+  for (; a != 0; a <<= 1) {
+    if ((a >> 31) != 0) product ^= b;
+    b = (b >> 1) ^ ((b & 1) != 0 ? 0x82f6'3b78u : 0);
+  }
+  return product;
+}
+
+// Returns how two checksums differ once the same `bytes` more bytes are added to both.
+std::uint32_t crc_difference_after(std::uint32_t difference, std::uint64_t bytes) {
+  for (std::uint32_t power = 1u << 23; bytes != 0; bytes >>= 1) {  // A byte multiplies by x^8.
+    if ((bytes & 1) != 0) difference = crc_product(difference, power);
+    power = crc_product(power, power);
+  }
+  return difference;
+}
+
 }  // namespace
 
 Result<void> BackupWriter::put(const BackupPart& part) {
   Bytes body = encode(part);
   checksum_ = crc32c(body.view(), checksum_);
-  std::string head;
-  put_number(head, static_cast<std::uint32_t>(body.size()));
-  put_number(head, crc32c(body.view()));
-  if (auto written = out_.write(head); !written) return written;
+  bytes_after_head_ += body.size();
+  if (auto written = out_.write(frame_head_of(body.view())); !written) return written;
   return out_.write(body.view());
 }
 
 Result<void> BackupWriter::begin(const BackupHead& head) {
   if (auto written = out_.write(magic); !written) return written;
-  return put(head);
+  auto written = put(head);
+  head_checksum_ = checksum_;
+  bytes_after_head_ = 0;
+  return written;
+}
+
+// All heads have the same size.
+std::string BackupWriter::amend_head(BackupHead head) {
+  head.snapshot = snapshot_;
+  const Bytes body = encode(BackupPart(head));
+  checksum_ ^= crc_difference_after(head_checksum_ ^ crc32c(body.view()), bytes_after_head_);
+  return std::string(magic) + frame_head_of(body.view()) + std::string(body.view());
 }
 
 Result<void> BackupWriter::put_snapshot(ByteView bytes) {
+  snapshot_ = {snapshot_.size + bytes.size(), crc32c(bytes, snapshot_.checksum)};
   while (!bytes.empty()) {
     ByteView part = bytes.substr(0, frame_size);
     if (auto written = put(Bytes(part)); !written) return written;
@@ -54,19 +91,45 @@ Result<void> BackupWriter::put_snapshot(ByteView bytes) {
   return {};
 }
 
-Result<void> BackupWriter::put_entries(const std::vector<Entry>& entries) {
+template <class Part>
+Result<void> BackupWriter::put_in_frames(const std::vector<Entry>& entries) {
   std::vector<Entry> part;
   std::size_t size = 0;
   for (const Entry& entry : entries) {
     if (!part.empty() && size + entry.data.size() > frame_size) {
-      if (auto written = put(std::exchange(part, {})); !written) return written;
+      if (auto written = put(Part{std::exchange(part, {})}); !written) return written;
       size = 0;
     }
     part.push_back(entry);
     size += entry.data.size() + 32;
   }
   entries_ += entries.size();
-  return part.empty() ? Result<void>{} : put(part);
+  return part.empty() ? Result<void>{} : put(Part{std::move(part)});
+}
+
+Result<void> BackupWriter::put_entries(const std::vector<Entry>& entries) {
+  return put_in_frames<std::vector<Entry>>(entries);
+}
+
+Result<void> BackupWriter::put_log_entries(std::vector<LogEntry> entries) {
+  std::vector<Entry> run;
+  bool are_proposals = false;
+  const auto put_run = [&] {
+    return are_proposals ? put_in_frames<BackupProposals>(run) : put_entries(run);
+  };
+  for (LogEntry& entry : entries) {
+    if (!is_data(entry.value.kind)) continue;
+    if (auto whole = check_has_payload(entry); !whole) return whole;
+    if (are_proposals != (entry.value.kind == Kind::proposal)) {
+      if (auto written = put_run(); !written) return written;
+      run.clear();
+      are_proposals = !are_proposals;
+    }
+    auto data = appended_data(std::move(entry.value));
+    if (!data) return std::move(data).error();
+    run.push_back({entry.position, *std::move(data)});
+  }
+  return put_run();
 }
 
 Result<void> BackupWriter::finish() {
@@ -129,6 +192,7 @@ Result<BackupPart> BackupReader::next() {
   auto sound = Result<void>(Error{Errc::corrupt, "it has a second head"});
   if (auto* snapshot = std::get_if<Bytes>(&*part)) sound = check(*snapshot);
   if (auto* entries = std::get_if<std::vector<Entry>>(&*part)) sound = check(*entries);
+  if (auto* proposals = std::get_if<BackupProposals>(&*part)) sound = check(proposals->entries);
   if (auto* end = std::get_if<BackupEnd>(&*part)) sound = check(*end);
   if (sound) return part;
   return Error{sound.error().code, "the backup is damaged at byte " + std::to_string(at) + ": " +
@@ -193,13 +257,15 @@ Result<CheckedBackup> check_backup(SnapshotReader& in) {
   BackupReader reader(in);
   auto head = reader.begin();
   if (!head) return std::move(head).error();
+  bool has_proposals = false;
   for (;;) {
     auto part = reader.next();
     if (!part) return std::move(part).error();
+    has_proposals = has_proposals || std::holds_alternative<BackupProposals>(*part);
     const auto* end = std::get_if<BackupEnd>(&*part);
     if (end == nullptr) continue;
     if (auto whole = check_has_data(*head, end->entries); !whole) return std::move(whole).error();
-    return CheckedBackup{*head, end->entries};
+    return CheckedBackup{*head, end->entries, has_proposals};
   }
 }
 

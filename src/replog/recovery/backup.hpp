@@ -17,6 +17,7 @@
 #include "cluster/log.hpp"
 #include "cluster/state_machine.hpp"
 #include "cluster/types.hpp"
+#include "replog/protocol/types.hpp"
 
 namespace cluster::replog {
 
@@ -50,8 +51,14 @@ struct BackupEnd {
   friend bool operator==(const BackupEnd&, const BackupEnd&) = default;
 };
 
+// Entries of `Log::propose`, with the headers by which duplicates are recognized.
+struct BackupProposals {
+  std::vector<Entry> entries;
+  friend bool operator==(const BackupProposals&, const BackupProposals&) = default;
+};
+
 // `Bytes` is the next piece of the snapshot.
-using BackupPart = std::variant<BackupHead, Bytes, std::vector<Entry>, BackupEnd>;
+using BackupPart = std::variant<BackupHead, Bytes, std::vector<Entry>, BackupEnd, BackupProposals>;
 
 Bytes encode(const BackupPart&);
 Result<BackupPart> decode_backup_part(ByteView);
@@ -63,14 +70,23 @@ class BackupWriter {
 
   Result<void> begin(const BackupHead&);
   Result<void> put_snapshot(ByteView);
+  // Ends a snapshot whose size and checksum the head could not know. Returns the bytes that must
+  // replace the beginning of the stream.
+  std::string amend_head(BackupHead);
   // Entries must be in order and in [first, end).
   Result<void> put_entries(const std::vector<Entry>&);
+  Result<void> put_log_entries(std::vector<LogEntry>);  // Leaves out the log's own.
   Result<void> finish();
 
  private:
   Result<void> put(const BackupPart&);
+  template <class Part>
+  Result<void> put_in_frames(const std::vector<Entry>&);
 
   SnapshotWriter& out_;
+  BackupHead::Snapshot snapshot_;
+  std::uint32_t head_checksum_ = 0;
+  std::uint64_t bytes_after_head_ = 0;  // Counts the bodies only.
   std::uint64_t entries_ = 0;
   std::uint32_t checksum_ = 0;
 };
@@ -115,6 +131,7 @@ Result<void> check_has_data(const BackupHead&, std::uint64_t entries);
 struct CheckedBackup {
   BackupHead head;
   std::uint64_t entries = 0;
+  bool has_proposals = false;
 };
 Result<CheckedBackup> check_backup(SnapshotReader&);
 

@@ -33,12 +33,20 @@ void write_part(backup::Part::Builder out, const Bytes& snapshot) {
   out.setSnapshot(wire::to_data(snapshot.view()));
 }
 
-void write_part(backup::Part::Builder out, const std::vector<Entry>& entries) {
-  auto to = out.initEntries(wire::list_size(entries));
+void write_backup_entries(capnp::List<backup::Entry>::Builder to,
+                          const std::vector<Entry>& entries) {
   for (unsigned i = 0; i < to.size(); ++i) {
     to[i].setPosition(entries[i].position.value());
     to[i].setData(wire::to_data(entries[i].data.view()));
   }
+}
+
+void write_part(backup::Part::Builder out, const std::vector<Entry>& entries) {
+  write_backup_entries(out.initEntries(wire::list_size(entries)), entries);
+}
+
+void write_part(backup::Part::Builder out, const BackupProposals& proposals) {
+  write_backup_entries(out.initProposals(wire::list_size(proposals.entries)), proposals.entries);
 }
 
 void write_part(backup::Part::Builder out, const BackupEnd& end) {
@@ -89,6 +97,7 @@ BackupPart read_part(backup::Part::Reader in, Decoding& decoding) {
     case backup::Part::HEAD: return read_head(decoding, in.getHead());
     case backup::Part::SNAPSHOT: return wire::from_data(in.getSnapshot());
     case backup::Part::ENTRIES: return read_entries(decoding, in.getEntries());
+    case backup::Part::PROPOSALS: return BackupProposals{read_entries(decoding, in.getProposals())};
     case backup::Part::END:
       return BackupEnd{.entries = in.getEnd().getEntries(), .checksum = in.getEnd().getChecksum()};
   }

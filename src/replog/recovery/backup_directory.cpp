@@ -1,7 +1,6 @@
 // Backs up a member that is not running.
 #include <algorithm>
 
-#include "replog/protocol/only_data.hpp"
 #include "replog/protocol/second_log.hpp"
 #include "replog/recovery/backup.hpp"
 #include "replog/recovery/inspection.hpp"
@@ -19,17 +18,17 @@ Result<void> check(const std::string& directory, const Inspection& found) {
   }
   if (found.fatal) return *found.fatal;
   const Identity& identity = found.directory.identity;
-  if (is_second_log(found.recovered.configuration, identity.member, identity.incarnation)) {
+  if (found.recovered.configuration.record().is_second_log) {
     return second_log_error(directory, identity.member);
   }
   if (auto sound = check_source(directory, *found.store, found.recovered); !sound) return sound;
   auto is_elsewhere = has_state_elsewhere(directory, *found.store, found.recovered);
   if (!is_elsewhere) return std::move(is_elsewhere).error();
   if (!*is_elsewhere) return {};
-  return Error{Errc::unsupported,
-               directory + " lacks the data before position " +
-                   to_field(found.recovered.kept_from) +
-                   ", which is in a DurableState or a lost snapshot; use Log::backup"};
+  return Error{
+      Errc::unsupported,
+      directory + " lacks the data before position " + to_field(found.recovered.kept_from) +
+          ", which is in a DurableState; open the log with it, and call Log::backup_local"};
 }
 
 Result<void> put_snapshot(const std::string& directory, const SnapshotOffered& about,
@@ -42,21 +41,6 @@ Result<void> put_snapshot(const std::string& directory, const SnapshotOffered& a
     if (part->empty()) return {};
     if (auto put = out.put_snapshot(part->view()); !put) return put;
   }
-}
-
-Result<void> put_data(std::vector<LogEntry> entries, BackupWriter& out) {
-  for (const LogEntry& entry : entries) {
-    if (entry.value.is_payload_omitted) {
-      return Error{Errc::corrupt,
-                   "log entry " + to_field(entry.position) + " has no data; use another member"};
-    }
-    if (entry.value.kind != Kind::proposal) continue;
-    return Error{Errc::unsupported,
-                 "log entry " + to_field(entry.position) +
-                     " is a proposal, which only its state can apply; use Log::backup"};
-  }
-  auto data = only_data(std::move(entries));
-  return data ? out.put_entries(*data) : std::move(data).error();
 }
 
 }  // namespace
@@ -90,10 +74,10 @@ Result<BackupHead> back_up_directory(const std::string& directory, WallTime now,
   if (put && *snapshot) put = put_snapshot(directory, **snapshot, out);
   if (put) {
     put = read_chosen(*found->store, head.first, decided, [&](std::vector<LogEntry> entries) {
-      return put_data(std::move(entries), out);
+      return out.put_log_entries(std::move(entries));
     });
   }
-  if (put) put = put_data(std::move(open->entries), out);
+  if (put) put = out.put_log_entries(std::move(open->entries));
   if (put) put = out.finish();
   if (!put) return std::move(put).error();
   return head;

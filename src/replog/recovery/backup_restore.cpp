@@ -1,6 +1,7 @@
 #include "replog/recovery/backup_restore.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace cluster::replog {
@@ -8,49 +9,17 @@ namespace {
 
 constexpr std::size_t group_entries = 4096;  // Entries written in one group.
 
-// Reads the snapshot's bytes from a backup, and stores the part that follows them in `next`.
-class SnapshotPart final : public SnapshotReader {
- public:
-  SnapshotPart(BackupReader& in, std::uint64_t size, BackupPart& next)
-      : in_(in), left_(size), next_(next) {}
-  Result<Bytes> read(std::size_t bytes_max) override {
-    while (here_.empty() && left_ > 0) {
-      auto part = in_.next();
-      if (!part) return std::move(part).error();
-      auto* bytes = std::get_if<Bytes>(&*part);
-      if (bytes == nullptr) return Error{Errc::corrupt, "the backup's snapshot ends early"};
-      left_ -= bytes->size();
-      here_ = std::move(*bytes);
-    }
-    Bytes taken = here_.slice(0, std::min(bytes_max, here_.size()));
-    here_ = here_.slice(taken.size(), here_.size() - taken.size());
-    if (!taken.empty() || is_over_) return taken;
-    // The following part tells whether the whole snapshot was sound.
-    is_over_ = true;
-    auto part = in_.next();
-    if (!part) return std::move(part).error();
-    next_ = *std::move(part);
-    return taken;
-  }
-
- private:
-  BackupReader& in_;
-  std::uint64_t left_;
-  Bytes here_;
-  BackupPart& next_;
-  bool is_over_ = false;
-};
-
 // Converts a backup's entries to log entries, and fills the positions between them.
 class Filler {
  public:
   Filler(NewCluster& to, const Ballot& ballot, std::uint64_t term, Position next)
       : to_(to), ballot_(ballot), term_(term), next_(next) {}
 
-  Result<void> put(std::vector<Entry> entries) {
+  Result<void> put(std::vector<Entry> entries, Kind kind) {
     for (Entry& entry : entries) {
       if (auto filled = fill(entry.position); !filled) return filled;
-      if (auto added = add(Value{.data = std::move(entry.data), .term = term_}); !added) {
+      if (auto added = add(Value{.kind = kind, .data = std::move(entry.data), .term = term_});
+          !added) {
         return added;
       }
     }
@@ -85,6 +54,24 @@ class Filler {
 
 }  // namespace
 
+Result<Bytes> BackupSnapshotReader::read(std::size_t bytes_max) {
+  std::string taken;
+  while (taken.size() < bytes_max && (!here_.empty() || left_ > 0)) {
+    if (here_.empty()) {
+      auto part = in_.next();
+      if (!part) return std::move(part).error();
+      auto* bytes = std::get_if<Bytes>(&*part);
+      if (bytes == nullptr) return Error{Errc::corrupt, "the backup's snapshot ends early"};
+      left_ -= bytes->size();
+      here_ = std::move(*bytes);
+    }
+    const std::size_t size = std::min(bytes_max - taken.size(), here_.size());
+    taken += here_.view().substr(0, size);
+    here_ = here_.slice(size, here_.size() - size);
+  }
+  return Bytes(std::move(taken));
+}
+
 Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options) {
   BackupReader in(backup);
   auto head = in.begin();
@@ -93,17 +80,18 @@ Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterO
   to.content = head->content;
   auto made = NewCluster::begin(to, head->cluster);
   if (!made) return std::move(made).error();
+  if (head->snapshot || always_has_state(head->content)) made->set_state_home(StateHome::snapshots);
   return restore_parts(in, *head, *made, Ballot{}, options.seed);
 }
 
 Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, NewCluster& made,
-                                      const Ballot& promised, std::uint64_t seed) {
+                                      const Ballot& promised, std::uint64_t seed,
+                                      const RestoreSnapshot& restore_snapshot) {
   const NodeId member = made.identity().member;
   const Ballot ballot = ballot_beyond(std::max(ballot_of(head.term), promised).round, member);
   const NodeId ids_end(member.value() + 1);
   if (auto set = made.set_base(head.first, head.term); !set) return std::move(set).error();
 
-  BackupPart part = std::vector<Entry>{};
   if (head.snapshot) {
     SnapshotOffered about{.end = head.first,
                           .term = head.term,
@@ -111,18 +99,23 @@ Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, 
                           .id = seed | 1,
                           .size = head.snapshot->size,
                           .checksum = head.snapshot->checksum};
-    SnapshotPart bytes(in, head.snapshot->size, part);
-    if (auto put = made.put_snapshot(about, bytes); !put) return std::move(put).error();
+    BackupSnapshotReader bytes(in, head.snapshot->size);
+    auto put = restore_snapshot ? restore_snapshot(about, bytes) : made.put_snapshot(about, bytes);
+    if (!put) return std::move(put).error();
   }
   Filler filler(made, ballot, head.term, head.first);
   RestoredCluster restored{.identity = made.identity(), .from = head};
-  while (!std::holds_alternative<BackupEnd>(part)) {
-    auto& entries = std::get<std::vector<Entry>>(part);
-    restored.entries += entries.size();
-    if (auto put = filler.put(std::move(entries)); !put) return std::move(put).error();
-    auto more = in.next();
-    if (!more) return std::move(more).error();
-    part = *std::move(more);
+  for (;;) {
+    auto part = in.next();
+    if (!part) return std::move(part).error();
+    if (std::holds_alternative<BackupEnd>(*part)) break;
+    auto* proposals = std::get_if<BackupProposals>(&*part);
+    auto* entries =
+        proposals != nullptr ? &proposals->entries : std::get_if<std::vector<Entry>>(&*part);
+    if (entries == nullptr) continue;  // A state need not read its snapshot to the end.
+    restored.entries += entries->size();
+    auto put = filler.put(std::move(*entries), proposals != nullptr ? Kind::proposal : Kind::data);
+    if (!put) return std::move(put).error();
   }
   if (auto whole = check_has_data(head, restored.entries); !whole) return std::move(whole).error();
   // The first entry of the new cluster sets its only member.

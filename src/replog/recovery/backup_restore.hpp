@@ -1,6 +1,9 @@
 // Makes a new cluster from a backup. It has one member; others are added as usual.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+
 #include "cluster/state_machine.hpp"
 #include "replog/recovery/backup.hpp"
 #include "replog/recovery/new_cluster.hpp"
@@ -18,8 +21,24 @@ struct RestoredCluster {
 // cannot be used, so check the backup with `check_backup` first. Other errors: see `NewCluster`.
 Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options);
 
-// Restores what follows the head, with a ballot beyond `promised`.
+// Reads the snapshot that follows a backup's head. It returns fewer bytes only at the end.
+class BackupSnapshotReader final : public SnapshotReader {
+ public:
+  BackupSnapshotReader(BackupReader& in, std::uint64_t size) : in_(in), left_(size) {}
+  Result<Bytes> read(std::size_t bytes_max) override;
+
+ private:
+  BackupReader& in_;
+  std::uint64_t left_;
+  Bytes here_;
+};
+
+using RestoreSnapshot = std::function<Result<void>(const SnapshotOffered&, SnapshotReader&)>;
+
+// Restores what follows the head, with a ballot beyond `promised`. The snapshot becomes a file of
+// the replica, unless a function takes it.
 Result<RestoredCluster> restore_parts(BackupReader&, const BackupHead&, NewCluster&,
-                                      const Ballot& promised, std::uint64_t seed);
+                                      const Ballot& promised, std::uint64_t seed,
+                                      const RestoreSnapshot& = {});
 
 }  // namespace cluster::replog

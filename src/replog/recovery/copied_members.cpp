@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "replog/protocol/second_log.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/new_cluster.hpp"
 
@@ -36,8 +35,7 @@ Copies inspect(const std::vector<CopiedMember>& members) {
                 " is damaged";
     } else if (found->recovered.configuration.is_empty()) {
       problem = member.from + " has not joined the cluster yet";
-    } else if (const Identity& identity = found->directory.identity; is_second_log(
-                   found->recovered.configuration, identity.member, identity.incarnation)) {
+    } else if (found->recovered.configuration.record().is_second_log) {
       problem = member.from + " holds a second log, not the cluster's data";
     } else {
       copies.sound.emplace(member.id, *std::move(found));

@@ -40,9 +40,7 @@ Result<ForcedCluster> force_new_cluster(const std::string& from, const std::stri
                           recovered->chosen_term, ballot);
   if (!open) return std::move(open).error();
 
-  // The folder shows that the new directory lacks the state too.
-  auto copied = *needs_state ? make_directory(to + "/snapshots") : Result<void>{};
-  if (copied) copied = made->copy(from, **old, *recovered, *open, {made->self()});
+  auto copied = made->copy(from, **old, *recovered, *open, {made->self()});
   if (!copied) return std::move(copied).error();
   return ForcedCluster{made->identity(), recovered->chosen_end, open->end, *needs_state};
 }

@@ -24,7 +24,8 @@ Result<void> move_members(const std::string& directory, const std::vector<Peer>&
     if (at != moved.end()) member.endpoint = at->endpoint;
   }
   return (*store)->commit(
-      {SetConfiguration{Configuration(known.since(), std::move(members), known.ids_end())}});
+      {SetConfiguration{Configuration(known.since(), std::move(members), known.ids_end())
+                            .with_record(known.record())}});
 }
 
 }  // namespace cluster::replog

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t read_at_once = 8u << 20;
 
-// The kept entries show these facts about a replica.
+// The kept entries show these facts about a replica of release 1.0, which has no record.
 struct Traces {
   bool of_witness = false;
   bool of_data = false;        // It has data, or a role that keeps data.
@@ -117,6 +117,8 @@ Result<void> check_not_witness(const std::string& directory, const Store& store,
   const Error of_witness{Errc::invalid_argument, directory + " is a witness's: it has no entries"};
   const auto is_omitted = [](const LogEntry& entry) { return entry.value.is_payload_omitted; };
   if (std::ranges::any_of(recovered.entries, is_omitted)) return of_witness;
+  const ReplicaRecord& record = recovered.configuration.record();
+  if (record.exists()) return record.was_witness ? of_witness : Result<void>{};
   const Member* self = recovered.configuration.find(identity.member);
   if (self != nullptr && self->incarnation == identity.incarnation) {
     return self->role == MemberRole::witness ? of_witness : Result<void>{};
@@ -144,16 +146,27 @@ Result<bool> has_state_elsewhere(const std::string& directory, const Store& stor
   auto snapshots = list_snapshots(folder);
   if (!snapshots) return std::move(snapshots).error();
   if (!snapshots->empty() && snapshots->front().end >= recovered.kept_from) return false;
-  if (always_has_state(store.identity().content)) {
+  const auto home = state_home_of(directory, store, recovered);
+  if (!home) return home.error();
+  if (*home == StateHome::snapshots) {
     return Error{Errc::corrupt, folder +
                                     " has no sound snapshot that reaches the first kept entry, " +
                                     to_field(recovered.kept_from) + "; use another member"};
   }
+  return *home == StateHome::elsewhere;
+}
+
+Result<StateHome> state_home_of(const std::string& directory, const Store& store,
+                                const Recovered& recovered) {
+  if (recovered.configuration.record().exists()) return recovered.configuration.record().state;
+  if (always_has_state(store.identity().content)) return StateHome::snapshots;
   // Only a log that is opened with a state makes this folder.
-  if (!has_directory(folder)) return false;
+  if (!has_directory(directory + "/snapshots")) return StateHome::none;
   auto traces = traces_in(store, recovered);
   if (!traces) return std::move(traces).error();
-  return !traces->of_truncation;
+  if (traces->of_truncation) return StateHome::none;
+  const auto snapshot = newest_snapshot(directory, recovered.kept_from);
+  return snapshot && *snapshot ? StateHome::snapshots : StateHome::elsewhere;
 }
 
 Result<void> check_source(const std::string& directory, const Store& store,
@@ -202,6 +215,12 @@ Result<void> read_chosen(const Store& store, Position first, Position end,
   return {};
 }
 
+Result<void> check_has_payload(const LogEntry& entry) {
+  if (!entry.value.is_payload_omitted) return {};
+  return Error{Errc::corrupt,
+               "log entry " + to_field(entry.position) + " has no data; use another member"};
+}
+
 Result<NewCluster> NewCluster::begin(const NewClusterOptions& options, ClusterUid old) {
   if (auto other = read_directory(options.directory)) {
     return Error{Errc::already_exists,
@@ -225,6 +244,7 @@ NewCluster NewCluster::in_store(std::shared_ptr<Store> store, std::shared_ptr<Sn
                                 std::function<Result<void>(std::uint64_t)> check_space) {
   const Identity identity = store->identity();
   NewCluster made({.endpoint = endpoint}, identity, std::move(store));
+  made.record_.founding = FoundingId::of_successor(identity.incarnation);
   made.files_ = std::move(files);
   made.check_space_ = std::move(check_space);
   return made;
@@ -242,7 +262,10 @@ Result<void> NewCluster::set_base(Position first, std::uint64_t term) {
 
 Result<void> NewCluster::put(std::vector<LogEntry> entries) {
   std::uint64_t bytes = 0;
-  for (const LogEntry& entry : entries) bytes += entry.value.cost();
+  for (const LogEntry& entry : entries) {
+    if (auto whole = check_has_payload(entry); !whole) return whole;
+    bytes += entry.value.cost();
+  }
   if (auto fits = check_space_ ? check_space_(bytes) : Result<void>{}; !fits) return fits;
   std::vector<Change> changes;
   changes.reserve(entries.size());
@@ -270,6 +293,9 @@ Result<void> NewCluster::put_snapshot(const SnapshotOffered& about, SnapshotRead
 
 Result<void> NewCluster::copy(const std::string& directory, const Store& from, const Recovered& had,
                               const Settled& open, std::vector<Member> members) {
+  const auto home = state_home_of(directory, from, had);
+  if (!home) return home.error();
+  set_state_home(*home);
   auto copied = set_base(had.kept_from, 0);
   if (copied) {
     copied = read_chosen(from, had.kept_from, had.chosen_end,
@@ -293,9 +319,10 @@ Result<void> NewCluster::copy(const std::string& directory, const Store& from, c
 
 Result<void> NewCluster::finish(const Ballot& ballot, Position since, std::vector<Member> members,
                                 NodeId ids_end, Position end, std::uint64_t term) {
-  return store_->commit({SetPromise{ballot},
-                         SetConfiguration{Configuration(since, std::move(members), ids_end)},
-                         SetChosenEnd{end, term}});
+  return store_->commit(
+      {SetPromise{ballot},
+       SetConfiguration{Configuration(since, std::move(members), ids_end).with_record(record_)},
+       SetChosenEnd{end, term}});
 }
 
 }  // namespace cluster::replog

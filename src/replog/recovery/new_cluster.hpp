@@ -66,8 +66,11 @@ inline bool always_has_state(LogContent content) {
   return content == LogContent::registry || content == LogContent::node;
 }
 // Returns whether the entries before `kept_from` went into a state that is not in the directory: a
-// `DurableState`. Fails with `corrupt` if the log cannot have one, and so has lost its snapshots.
+// `DurableState`. Fails with `corrupt` if the log has lost its snapshots instead.
 Result<bool> has_state_elsewhere(const std::string& directory, const Store&, const Recovered&);
+// Returns what the record says, or else what the directory shows.
+Result<StateHome> state_home_of(const std::string& directory, const Store&, const Recovered&);
+Result<void> check_has_payload(const LogEntry&);
 // Returns the newest snapshot of a member's directory, if there is one. Fails if entries are
 // missing between it and `kept_from`.
 Result<std::optional<SnapshotOffered>> newest_snapshot(const std::string& directory,
@@ -93,6 +96,7 @@ class NewCluster {
   const Identity& identity() const { return identity_; }
   Member self() const;
 
+  void set_state_home(StateHome home) { record_.state = home; }
   // Nothing before `first` is kept; `term` is the term of the last entry there that has one.
   Result<void> set_base(Position first, std::uint64_t term);
   Result<void> put(std::vector<LogEntry> entries);
@@ -112,6 +116,8 @@ class NewCluster {
 
   NewClusterOptions options_;
   Identity identity_;
+  // The first log of a new cluster precedes all others of its name.
+  ReplicaRecord record_{.founding = FoundingId::at(WallTime{}, 0), .state = StateHome::none};
   std::shared_ptr<Store> store_;
   std::shared_ptr<SnapshotFiles> files_;  // Null: those of the directory, not opened yet.
   std::function<Result<void>(std::uint64_t)> check_space_;

@@ -56,6 +56,11 @@ Result<void> StreamFile::write(ByteView bytes) {
   return {};
 }
 
+Result<void> StreamFile::overwrite_start(ByteView bytes) {
+  if (::pwrite(fd_, bytes.data(), bytes.size(), 0) == static_cast<ssize_t>(bytes.size())) return {};
+  return stream_file_error("write", writing_);
+}
+
 Result<void> StreamFile::finish() {
   if (::fsync(fd_) != 0) return stream_file_error("sync", writing_);
   if (::rename(writing_.c_str(), path_.c_str()) != 0) return stream_file_error("rename", writing_);

@@ -22,8 +22,10 @@ class StreamFile final : public SnapshotWriter {
   ~StreamFile() override;
 
   Result<void> write(ByteView) override;
+  Result<void> overwrite_start(ByteView);
   Result<void> finish();
   std::uint64_t size() const { return size_; }
+  const std::string& draft_path() const { return writing_; }
 
  private:
   std::string path_;

@@ -36,6 +36,9 @@ class Compactor {
   void on_restored(const SnapshotOffered&);
   void on_resumed(const StatePlace&);
 
+  void request_export(StateExport, Promise<Position>, const runtime::CallTerms&);
+  void begin_export(const StatePlace& place);  // Like `begin_due`, for these requests.
+
   // Requests, which `begin_due` carries out.
   void request(Compaction);
   void request_snapshot(Promise<Position>, const runtime::CallTerms&);
@@ -44,7 +47,8 @@ class Compactor {
   void begin_due(const StatePlace& place);
   // A state has one snapshot job at a time. Returns false if another one is running or requested.
   bool borrow_job() {
-    return !is_asked_ && snapshot_calls_.empty() && !std::exchange(is_writing_, true);
+    return !is_asked_ && snapshot_calls_.empty() && exports_.empty() &&
+           !std::exchange(is_writing_, true);
   }
   void return_job() { is_writing_ = false; }
 
@@ -52,7 +56,10 @@ class Compactor {
   std::uint64_t snapshots() const { return snapshots_; }
   SpacePressure pressure() const { return space_.measure(transient_ ? 0 : snapshot_bytes_); }
   bool is_failing() const { return is_failing_; }  // The last compaction got no snapshot.
-  void stop(const Error& why) { snapshot_calls_.fail(why); }
+  void stop(const Error& why) {
+    snapshot_calls_.fail(why);
+    exports_.fail(why);
+  }
 
  private:
   using Mark = CompactionPolicy::Mark;
@@ -90,6 +97,10 @@ class Compactor {
   std::uint64_t snapshots_ = 0;
   // Callers that wait for a snapshot, with the attempt that will answer them.
   runtime::CallList<Position, std::uint64_t> snapshot_calls_;
+  using SharedExport = std::shared_ptr<const StateExport>;
+  runtime::CallList<Position, SharedExport> exports_{
+      runner_.calls(),
+      [](const SharedExport&, Errc why) { return state_call_given_up(why, Outcome::not_applied); }};
 };
 
 }  // namespace cluster::replog

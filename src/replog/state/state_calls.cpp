@@ -202,6 +202,22 @@ Result<void> StateCalls::restore_state(Position end, const SnapshotHead& head,
                                   "when begin_snapshot was called"};
 }
 
+Result<void> StateCalls::export_snapshot(const StateExport& wanted, const StatePlace& place) {
+  if (is_cancelled_) return was_closed();
+  auto used = wanted.use(place, [this](SnapshotWriter& out) { return write_copy(out); });
+  job_ = nullptr;
+  return used;
+}
+
+bool StateCalls::is_snapshot_sound(std::uint64_t id) const {
+  auto file = shelf_->files().open(id);
+  while (file && !is_cancelled_) {
+    const auto part = (*file)->read(1u << 20);
+    if (!part || part->empty()) return part.has_value();
+  }
+  return false;
+}
+
 Result<Callback> StateCalls::read_snapshot(std::uint64_t id,
                                            const runtime::BackgroundRestore::Job& job) {
   Result<Callback> install = was_closed();

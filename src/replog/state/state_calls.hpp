@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -23,6 +24,13 @@ namespace cluster::replog {
 inline DurableState* durable_state(const LogOptions& options) {
   return dynamic_cast<DurableState*>(options.state);
 }
+
+// Asks for a snapshot that becomes no file of the replica.
+struct StateExport {
+  Position end_min;
+  // Runs in the background. The job writes the snapshot with its head, in small parts.
+  std::function<Result<void>(const StatePlace&, const SnapshotJob&)> use;
+};
 
 class StateCalls {
  public:
@@ -63,6 +71,8 @@ class StateCalls {
 
   // Background thread, outside `enter`.
   Result<SnapshotOffered> write_snapshot(const SnapshotOffered& about, Time now);
+  Result<void> export_snapshot(const StateExport&, const StatePlace&);  // Instead of writing it.
+  bool is_snapshot_sound(std::uint64_t id) const;
   Result<Callback> read_snapshot(std::uint64_t id, const runtime::BackgroundRestore::Job&);
 
   // The rest may be called at any time.

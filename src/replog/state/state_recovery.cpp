@@ -27,12 +27,21 @@ struct StateRecovery {
   Result<void> in_memory() {
     if (auto listed = take(found.files->recover()); !listed) return listed;
     if (snapshot_end() >= recovered.kept_from) return {};
-    return Error{Errc::corrupt,
-                 "the log is kept from position " + to_field(recovered.kept_from) +
-                     " on, and the newest sound snapshot in " + options.directory +
-                     "/snapshots reaches only to " + to_field(snapshot_end()) +
-                     "; unless the log belongs to a DurableState, remove this member and add a new "
-                     "one with an empty directory"};
+    // The files stay until a fetched snapshot replaces them.
+    const ReplicaRecord& record = recovered.configuration.record();
+    if (has_other_copy() && (!record.exists() || record.state == StateHome::snapshots)) {
+      found.sound.clear();
+      return {};
+    }
+    return Error{
+        Errc::corrupt,
+        "the log is kept from position " + to_field(recovered.kept_from) +
+            " on, and the newest sound snapshot in " + options.directory +
+            "/snapshots reaches only to " + to_field(snapshot_end()) +
+            (record.state == StateHome::snapshots
+                 ? "; no other member has a copy, so put the snapshot back, or restore a backup"
+                 : "; open the log with the kind of state that it had, such as a DurableState, or "
+                   "replace this member")};
   }
 
   Result<void> on_disk(DurableState& state) {
@@ -118,13 +127,7 @@ struct StateRecovery {
            recovered.promised >= ballot_beyond(ballot_of(place.term).round, identity.member);
   }
 
-  bool has_other_copy() const {
-    const std::vector<Member>& members = recovered.configuration.all();
-    return std::any_of(members.begin(), members.end(), [&](const Member& member) {
-      return member.id != identity.member && member.role != MemberRole::witness &&
-             member.incarnation != 0;
-    });
-  }
+  bool has_other_copy() const { return recovered.configuration.has_data_beside(identity.member); }
 
   Result<void> take(Result<std::vector<SnapshotOffered>> listed) {
     if (!listed) return std::move(listed).error();
@@ -144,6 +147,7 @@ Result<DriverSnapshots> recover_state(const LogOptions& options, const Identity&
                                       std::shared_ptr<SnapshotFiles> files) {
   DriverSnapshots found{.files = std::move(files)};
   if (recovered.configuration.is_witness(identity.member)) return found;  // It has no state.
+  if (recovered.configuration.record().was_witness) return found;
   // A removed witness is in no configuration, but its entries still lack their payloads.
   const auto is_omitted = [](const LogEntry& entry) { return entry.value.is_payload_omitted; };
   if (std::ranges::any_of(recovered.entries, is_omitted)) return found;

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/bytes/crc32c.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/text.hpp"
 #include "replog/storage/disk_error.hpp"
@@ -262,10 +263,7 @@ Result<void> Directory::check(const Identity& expected) {
   if (!found && found.error().code != Errc::not_found) return std::move(found).error();
   if (!found) {
     if (!expected.cluster || !expected.member || expected.incarnation == 0) {
-      return Error{Errc::invalid_argument,
-                   path_ +
-                       " is no member's directory yet: say which cluster and member it is to "
-                       "become (LogOptions::cluster and self, or a join token)"};
+      return no_replica_error(path_ + " is no member's directory yet");
     }
     identity_ = expected;
     is_new_ = true;
@@ -321,6 +319,14 @@ Result<DirectoryInfo> read_directory(const std::string& path) {
                        .is_copy = found->is_copy};
 }
 
+Error no_replica_error(const std::string& what) {
+  return reasons::no_replica
+      .of(what +
+          ". If its log exists, as after the loss of a disk, add a member and give its join token "
+          "as LogOptions::join. To found a new log, give LogOptions::cluster, self and members")
+      .as(Errc::invalid_argument);
+}
+
 Result<void> check_content(const std::string& what, LogContent is, LogContent wanted) {
   if (is == wanted || is == LogContent::unknown || wanted == LogContent::unknown) return {};
   return Error{
@@ -334,7 +340,7 @@ Result<void> check_one_log(const std::string& path, StoreKind kind) {
   return Error{Errc::unsupported,
                path +
                    " holds the logs of a LogHost; only directories of a single "
-                   "log can be looked at, backed up or recovered offline: use Log::backup or "
+                   "log can be looked at, backed up or recovered offline: use Log::backup_local or "
                    "LogHost::recover_log"};
 }
 

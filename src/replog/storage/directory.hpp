@@ -72,6 +72,9 @@ struct DirectoryInfo {
 // has none.
 Result<DirectoryInfo> read_directory(const std::string& path);
 
+// Says how to get a replica, after `what` has said that there is none.
+Error no_replica_error(const std::string& what);
+
 // Fails with `wrong_cluster` if `what`, a directory or a token, belongs to a log with other
 // content.
 Result<void> check_content(const std::string& what, LogContent is, LogContent wanted);

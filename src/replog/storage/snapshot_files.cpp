@@ -323,7 +323,7 @@ class DirectoryFiles final : public SnapshotFiles {
     reserve_.fill();
   }
 
-  std::vector<SnapshotOffered> list(bool verifies = true) const {
+  std::vector<SnapshotOffered> list(bool verifies = true) {
     std::vector<SnapshotOffered> found;
     std::error_code ignored;
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
@@ -334,6 +334,7 @@ class DirectoryFiles final : public SnapshotFiles {
       if (!reader.open()) continue;
       Result<Bytes> part = verifies ? reader.read(block_size) : Bytes{};
       while (part && !part->empty()) part = reader.read(block_size);
+      if (!part) damaged_.push_back(reader.about().id);
       if (part && path_of(reader.about().id) == entry.path().string()) {
         found.push_back(reader.about());
       }
@@ -344,6 +345,7 @@ class DirectoryFiles final : public SnapshotFiles {
   }
 
   Result<std::unique_ptr<SnapshotSink>> create(const SnapshotOffered& about) override {
+    std::erase(damaged_, about.id);
     auto sink = std::make_unique<Sink>(directory_, path_of(about.id), about, reserve_);
     if (!sink->is_open()) return failed("create", sink->writing());
     return std::unique_ptr<SnapshotSink>(std::move(sink));
@@ -385,7 +387,9 @@ class DirectoryFiles final : public SnapshotFiles {
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
       if (entry.path().extension() != ".snapshot") continue;
       FileReader reader(entry.path().string());
-      Position end = reader.open() ? reader.about().end : Position{};
+      Position end = reader.open() && std::ranges::count(damaged_, reader.about().id) == 0
+                         ? reader.about().end
+                         : Position{};
       all.emplace_back(end, fs::last_write_time(entry.path(), ignored), entry.path().string());
     }
     std::sort(all.rbegin(), all.rend());
@@ -406,6 +410,7 @@ class DirectoryFiles final : public SnapshotFiles {
 
   std::string directory_;
   SnapshotReserve reserve_;
+  std::vector<std::uint64_t> damaged_;  // They must not displace an older, sound snapshot.
 };
 
 }  // namespace

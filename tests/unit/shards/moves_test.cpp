@@ -156,7 +156,8 @@ TEST_CASE("a removed replica opens after its host was invited again", "[shards]"
   const JoinToken token = must(hosts.invite(1, 3));
   hosts.sim().run_for(5s);
 
-  REQUIRE(hosts.open(3, {.join = to_string(token)}) == Errc::ok);
+  CHECK(hosts.open(3, {.join = to_string(token)}) == Errc::already_exists);
+  REQUIRE(hosts.open(3, {}) == Errc::ok);
 
   CHECK_THAT(hosts.log(3).health().reason, Catch::Contains("remove_log"));
 }

@@ -8,7 +8,8 @@ namespace cluster::replog {
 
 Core::Core(CoreOptions options, Recovered recovered, std::uint64_t seed, Logger log, Time now)
     : options_(options),
-      configuration_(recovered.configuration),
+      configuration_(recovered.configuration.with_record({})),
+      record_(recovered.configuration.record()),
       random_(seed),
       log_(std::move(log)),
       acceptor_(options.self, recovered, options.answer_bytes_max),
@@ -45,12 +46,13 @@ Core::Core(CoreOptions options, Recovered recovered, std::uint64_t seed, Logger 
   if (configuration_.is_empty()) {
     formation_.emplace(self(), options_.founding, options_.heartbeat_interval * 2, log_, now);
   }
-  // A removed member is in no configuration, but its entries show whether it was a witness.
+  // A removed member is in no configuration, and may have got entries without data before its role.
   bool was_witness =
+      record_.was_witness ||
       std::any_of(recovered.entries.begin(), recovered.entries.end(),
                   [](const LogEntry& entry) { return entry.value.is_payload_omitted; });
   acceptor_.become_witness(configuration_.is_witness(options_.self) || was_witness);
-  is_superseded_ = is_marked_as_second_log();
+  is_superseded_ = record_.is_second_log;
   promised_at_start_ = acceptor_.promised();
   repair_.start(recovered.damaged, kept_from_);
   postpone_election(now);
@@ -63,8 +65,11 @@ Core::Core(CoreOptions options, Recovered recovered, std::uint64_t seed, Logger 
 void Core::on(Time now, Sender from, const Message& message, Effects& effects) {
   if (log_.is_on(LogLevel::debug))
     log_.debug("received", "from", from.id, "message", name_of(message));
+  if (!formation_ && !is_of_this_log(from, message, effects)) {
+    if (is_reconfigured_) follow_configuration(now, effects);
+    return finish(effects);
+  }
   if (is_resting() && disturbs(message)) wake(now);
-  if (!formation_) look_for_first_log(from, message, effects);
   if (formation_) {
     on_unformed(now, from, message, effects);
   } else if (auto* join = std::get_if<Join>(&message)) {
@@ -86,7 +91,7 @@ void Core::on(Time now, Sender from, const Message& message, Effects& effects) {
 
 void Core::on_time(Time now, Effects& effects) {
   if (formation_) {
-    on_formed(now, formation_->on_time(now, effects), effects);
+    on_formed(now, formation_->on_time(now, effects), options_.founding.id, effects);
     return finish(effects);
   }
   if (quiescence_.is_wake_requested()) wake(now);
@@ -154,7 +159,7 @@ void Core::on_append(std::vector<Proposal> proposals, Effects& effects) {
     if (is_fenced) {
       effects.now.push_back(
           AppendFailed{proposal.tag, Error{Errc::fenced, "another term has begun"}});
-    } else if (is_removed()) {
+    } else if (is_removed() || is_too_late()) {
       effects.now.push_back(AppendFailed{proposal.tag, removal()});
     } else if (role_ == Role::leader) {
       enqueue(std::move(proposal), effects);

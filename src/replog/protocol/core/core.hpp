@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "base/random.hpp"
@@ -88,7 +89,10 @@ class Core {
   // Asks a peer that has written to this replica's id for the members of its log. Returns false,
   // and sends nothing, unless this replica may have founded that log a second time.
   bool ask_for_members(NodeId peer, Effects&) const;
-  // This single founder has heard that its log exists, and so does not found it.
+  const ReplicaRecord& record() const { return record_; }
+  Lineage lineage_for(NodeId receiver) const;
+  std::string why_forming() const { return formation_->why_waiting(); }  // Requires `is_forming`.
+  // This founder has heard that its log exists, and so does not found it.
   bool is_too_late() const { return formation_ && formation_->is_too_late(); }
   void on_append(std::vector<Proposal>, Effects&);
   // A leader passes each new entry of `Kind::proposal` to `admit`, which may change it. If that
@@ -181,6 +185,7 @@ class Core {
   // End of the entries that are chosen anywhere, as far as this member knows.
   Position known_chosen_end() const { return known_chosen_end_; }
   Position kept_from() const { return kept_from_; }  // Older entries are not kept.
+  std::uint64_t settled_term() const { return settled_term_; }
   std::uint64_t kept_term() const { return kept_term_; }
   const Acceptor& acceptor() const { return acceptor_; }
   const Configuration& configuration() const { return configuration_; }
@@ -337,9 +342,23 @@ class Core {
   void refuse(Origin, Error why, Effects&);
   void answer_command(Origin, CommandResponse, Effects&);
 
+  // The replica's record, and other logs of the same name (core_founding.cpp).
+  void record_admission(FoundingId);
+  void store_members(Effects&);
+  bool is_of_this_log(const Sender&, const Message&, Effects&);
+  bool is_acquainted(const Sender&) const;
+  bool has_other_founding(const Sender&) const;
+  void meet_other_log(const Sender&, const Message&, Effects&);
+  bool may_be_second_log() const;
+  bool has_founded_alone() const;
+  void look_for_first_log(const Sender&, const Message&, Effects&);
+  void stop_as_second_log(NodeId from, Effects&);
+  void note_other_log(NodeId from, Effects&);
+  bool is_first_refusal(const Sender&);
+
   // Members (core_members.cpp).
   void on_unformed(Time, Sender, const Message&, Effects&);
-  void on_formed(Time, std::optional<Configuration>, Effects&);
+  void on_formed(Time, std::optional<Configuration>, FoundingId, Effects&);
   bool is_heeded(Sender, const Message&, Effects&);
   bool is_heeded_by_id(Sender, const Message&, Effects&);
   void on_introduce(Sender, Effects&);
@@ -349,10 +368,6 @@ class Core {
   bool can_stand() const;
   bool is_only_voter() const;
   bool is_alone() const;
-  bool may_be_second_log() const;
-  bool is_marked_as_second_log() const;
-  void look_for_first_log(Sender, const Message&, Effects&);
-  void note_other_log(NodeId from, Effects&);
   template <class F>
   std::optional<Error> problem_of(const Configuration& next, F is_heard) const;
   std::optional<Error> lack_of_snapshot(const Configuration& next) const;
@@ -391,6 +406,7 @@ class Core {
   // yet, this is a later configuration, which the members sent when they let this one join. Empty:
   // this directory has not joined a log yet.
   Configuration configuration_;
+  ReplicaRecord record_;
   bool is_reconfigured_ = false;  // The configuration changed during this input.
   Random random_;
   Logger log_;
@@ -483,7 +499,6 @@ class Core {
   bool wants_to_lead_ = false;
   std::set<Sender> refused_;    // Senders that a warning was logged about.
   bool is_superseded_ = false;  // Another log of this cluster was founded.
-  bool has_formed_ = false;     // This run has stored the founders' configuration.
 
   Quiescence quiescence_;
   ProfileTable profiles_{self(), options_.profile};

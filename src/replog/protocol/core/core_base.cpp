@@ -16,6 +16,11 @@ void Core::on_base(Position first, std::uint64_t term, Effects& effects) {
   log_.info("forgets", "before", first);
   repair_.forget(first);
   effects.changes.push_back(TruncatePrefix{first, term});
+  // The application has given up its state, and the entries that only the state had.
+  if (!options_.has_state_machine && record_.has_state()) {
+    record_.state = StateHome::none;
+    store_members(effects);
+  }
   effects.now.push_back(LogBegins{first});
   let_go(first, effects);
   finish(effects);
@@ -39,6 +44,7 @@ void Core::offer(NodeId to, Effects& effects) {
   } else if (options_.has_state_machine) {
     if (offer_copy(to, kept_from_, effects)) return;
     if (snapshot_ && uses_snapshots()) effects.now.push_back(Send{to, *snapshot_});
+    if (!snapshot_) offer_snapshot(to, kept_from_, effects);  // Its file was lost or damaged.
     return;
   }
   offer_position(to, effects);
@@ -78,6 +84,11 @@ void Core::begin_at(Time now, const SnapshotOffered& offered, Effects& effects) 
   // A newcomer knows the members as of its joining, which may be later.
   if (offered.configuration.since() > configuration_.since()) {
     adopt(now, offered.configuration, effects);
+  }
+  // Only the other members have the state that replaces these entries.
+  if (offered.id != 0 && record_.state == StateHome::none) {
+    record_.state = StateHome::elsewhere;
+    store_members(effects);
   }
   counters_.chosen += distance(chosen_end_, offered.end);
   kept_from_ = chosen_end_ = offered.end;

@@ -5,12 +5,9 @@
 
 #include "replog/protocol/change.hpp"
 #include "replog/protocol/core/core.hpp"
-#include "replog/protocol/second_log.hpp"
 
 namespace cluster::replog {
 namespace {
-
-constexpr std::size_t refused_max = 256;
 
 // A learner that lacks more entries than this is not promoted. As a voter it would have to fetch
 // them first, and the others would wait.
@@ -33,23 +30,20 @@ bool changes_log(const Message& message) {
          std::holds_alternative<SnapshotOffered>(message);
 }
 
-const char* remedy_for_founder(bool is_hosted) {
-  return is_hosted
-             ? "call remove_log here, remove this host from the members, and add it again "
-               "with a join token"
-             : "remove it, and add a new member with another empty directory and a join token";
-}
-
 }  // namespace
 
 void Core::on_unformed(Time now, Sender from, const Message& message, Effects& effects) {
-  on_formed(now, formation_->on(now, from, message, effects), effects);
+  const bool is_told = std::holds_alternative<Form>(message);
+  on_formed(now, formation_->on(now, from, message, effects),
+            is_told ? from.lineage.founding : options_.founding.id, effects);
+  if (is_too_late()) fail_as_removed(effects);
 }
 
-void Core::on_formed(Time now, std::optional<Configuration> formed, Effects& effects) {
+void Core::on_formed(Time now, std::optional<Configuration> formed, FoundingId founding,
+                     Effects& effects) {
   if (!formed) return;
   formation_.reset();
-  has_formed_ = !formed->since();
+  record_admission(founding);
   adopt(now, *std::move(formed), effects);
   is_reconfigured_ = false;
   // The configuration is durable here before others hear of it, so this directory never makes a
@@ -102,10 +96,14 @@ bool Core::is_heeded_by_id(Sender from, const Message& message, Effects& effects
   const bool is_leaving = std::max(leader_ballot_, acceptor_.promised()).member == from.id;
   if (is_removed && !is_leaving && changes_log(message)) return false;
   if (!is_known) {
-    if (from.id >= configuration_.ids_end() && is_alone()) note_other_log(from.id, effects);
+    if (from.id >= configuration_.ids_end() && is_alone()) {
+      // The only voter knows all ids of its log. Where no foundings can be compared, it yields.
+      if (!from.lineage.founding && may_be_second_log()) note_other_log(from.id, effects);
+      return false;
+    }
     return !is_vote(message) && !is_superseded_;
   }
-  if (refused_.size() < refused_max && refused_.insert({from.id, from.incarnation}).second) {
+  if (is_first_refusal(from)) {
     log_.warning("refused one that is not the member it claims to be", "member", from.id, "why",
                  "its directory is another than the member's: add it as a new member");
   }
@@ -141,68 +139,14 @@ void Core::on_join(Sender from, const Join& request, Effects& effects) {
   on_introduce(from, effects);
 }
 
-// Returns whether this replica has founded its log alone, or is about to, and still decides alone.
-// A successor knows that an earlier log may live on.
-bool Core::may_be_second_log() const {
-  const bool is_single_founder = options_.founding.founders.size() == 1;
-  if (options_.is_successor || is_marked_as_second_log()) return false;
-  if (formation_) return is_single_founder;
-  return (is_single_founder || !configuration_.since()) && is_only_voter() &&
-         (is_superseded_ || !is_removed());
-}
-
-bool Core::is_marked_as_second_log() const {
-  return is_second_log(configuration_, options_.self, options_.incarnation);
-}
-
-bool Core::ask_for_members(NodeId peer, Effects& effects) const {
-  if (!may_be_second_log()) return false;
-  effects.now.push_back(Send{peer, Introduce{}});
-  return true;
-}
-
-// Asks a stranger for its members. If they have this id with another directory, this founder has
-// lost its disk since it belonged to them: docs/PROTOCOL.md, "A second log".
-void Core::look_for_first_log(Sender from, const Message& message, Effects& effects) {
-  const Member* known = configuration_.find(from.id);
-  const bool is_ours = from.recognition == Sender::Recognition::yes ||
-                       (known != nullptr && known->incarnation == from.incarnation);
-  const bool is_forming =
-      std::holds_alternative<Introduce>(message) || std::holds_alternative<Join>(message);
-  if (is_ours || is_forming || from.incarnation == 0 || !may_be_second_log()) return;
-  const auto* answer = std::get_if<Form>(&message);
-  if (answer == nullptr) return static_cast<void>(ask_for_members(from.id, effects));
-  const Member* earlier = answer->configuration.find(options_.self);
-  if (earlier == nullptr || earlier->incarnation == 0) return;
-  if (earlier->incarnation == options_.incarnation) return;
-  // An older configuration may be this log's own, from before this directory joined it.
-  if (!has_formed_ && answer->configuration.since() < configuration_.since()) return;
-  std::vector<Member> members = configuration_.all();
-  std::ranges::find(members, options_.self, &Member::id)->join_secret = second_log_mark;
-  configuration_ =
-      Configuration(configuration_.since(), std::move(members), configuration_.ids_end());
-  effects.changes.push_back(SetConfiguration{configuration_});
-  note_other_log(from.id, effects);
-}
-
-// The only voter knows every member that its log ever had. An id that was never assigned here
-// belongs to another log of the same cluster: this founder lost its disk and was started again with
-// the founders' options. Two logs for one cluster are worse than none, so this one stops.
-void Core::note_other_log(NodeId from, Effects& effects) {
-  if (std::exchange(is_superseded_, true)) return;
-  log_.error("is not the cluster's log", "heard", from, "why", "this directory founded another",
-             "remedy", remedy_for_founder(options_.is_hosted));
-  effects.now.push_back(MembersChanged{configuration_});
-  is_reconfigured_ = true;
-}
-
 void Core::adopt(Time now, Configuration next, Effects& effects) {
   configuration_ = std::move(next);
   // A removed witness still has entries without payload.
   bool was_witness = acceptor_.is_witness() && is_removed();
   acceptor_.become_witness(configuration_.is_witness(options_.self) || was_witness);
   log_.info("members", "are", configuration_);
-  effects.changes.push_back(SetConfiguration{configuration_});
+  record_.was_witness = record_.was_witness || acceptor_.is_witness();
+  store_members(effects);
   effects.now.push_back(MembersChanged{configuration_});
   if (pipeline_) pipeline_->follow_configuration(now);
   is_reconfigured_ = true;
@@ -246,18 +190,6 @@ bool Core::is_removed() const {
   if (is_superseded_) return true;
   const Member* member = configuration_.find(options_.self);
   return member == nullptr || member->incarnation != options_.incarnation;
-}
-
-Error Core::removal() const {
-  if (is_superseded_ || is_too_late()) {
-    const std::string what = is_superseded_
-                                 ? "this directory founded a log of its own beside the cluster's; "
-                                 : "this directory is new, and its log has other members already; ";
-    return Error{Errc::wrong_cluster, what + remedy_for_founder(options_.is_hosted)};
-  }
-  const char* remedy = options_.is_hosted ? "; call remove_log before this host joins again" : "";
-  return Error{Errc::closed, "this member was removed at position " +
-                                 std::to_string(configuration_.since().value()) + remedy};
 }
 
 // A member may only stand if it has everything up to its configuration, because other members

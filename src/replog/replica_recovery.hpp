@@ -1,0 +1,21 @@
+// Makes a surviving replica the only member of its log, for `Log` and `LogHost`.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "replog/opened_log.hpp"
+
+namespace cluster::replog {
+
+// Returns the endpoint at which newcomers will look for a restored or recovered replica. `former`
+// is the one that its old members knew, if any.
+Result<Endpoint> advertised_endpoint(const LogOptions&, const Endpoint& listen,
+                                     const Endpoint& former = {});
+
+// The caller must commit the changes together. Fails if the replica lacks data.
+Result<std::vector<Change>> changes_to_recover(const OpenedLog&, const LogOptions&,
+                                               const Endpoint& listen, std::uint64_t incarnation,
+                                               FoundingId);
+
+}  // namespace cluster::replog
