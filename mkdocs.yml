@@ -43,6 +43,7 @@ nav:
       - Sharding work: concepts/sharding-work.md
       - Allocator: concepts/allocator.md
       - Membership: concepts/membership.md
+      - Priorities, labels and addresses: concepts/members.md
       - Recovery: concepts/recovery.md
   - Guides:
       - Applications:

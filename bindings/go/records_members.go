@@ -25,4 +25,8 @@ type MemberInfo struct {
 	IsHeard bool `json:"is_heard"`
 	// It has all entries before this position; 0: unknown.
 	ChosenEnd uint64 `json:"chosen_end"`
+	// The label that it last announced; empty if that is not known.
+	Label string `json:"label"`
+	// Its priority for the leadership; 1 if that is not known.
+	Priority int `json:"priority"`
 }

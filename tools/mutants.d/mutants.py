@@ -20,6 +20,7 @@ from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
 from once_mutants import MUTANTS as ONCE_MUTANTS
+from profile_mutants import MUTANTS as PROFILE_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from reclaim_mutants import MUTANTS as RECLAIM_MUTANTS
 from recovery_mutants import MUTANTS as RECOVERY_MUTANTS
@@ -469,6 +470,7 @@ MUTANTS += BACKUP_MUTANTS
 MUTANTS += RECLAIM_MUTANTS
 MUTANTS += RECOVERY_MUTANTS
 MUTANTS += LOGIN_MUTANTS
+MUTANTS += PROFILE_MUTANTS
 MUTANTS += PORT_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS

@@ -110,8 +110,11 @@ void CommandCalls::transfer_leadership(NodeId to, Promise<Leadership> promise,
   const Leadership& leadership = runner_.status().leadership;
   if (leadership.leader == to) {
     promise.complete(leadership);
-    // The leader must know that it is wanted, or balancing may move the leadership.
-    if (runner_.log_id())
+    // The leader must know that it is wanted, or balancing and priorities may move the leadership.
+    const bool has_priorities =
+        std::ranges::any_of(runner_.core().members(runner_.host().now()).members,
+                            [](const MemberInfo& member) { return member.priority != 1; });
+    if (runner_.log_id() || has_priorities)
       command(TransferLeadership{to}, Promise<CommandResponse>(), runner_.terms_of(options));
     return;
   }

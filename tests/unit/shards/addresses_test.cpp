@@ -89,6 +89,22 @@ TEST_CASE("a stale option does not undo a later move", "[addresses]") {
   CHECK(members.log(1).members().since == changed.since);
 }
 
+TEST_CASE("a recovered shard has its host's new address", "[addresses]") {
+  SteeredMembers members(true, {1, 1, 1});
+  const Peer moved{NodeId(1), {"new", 1}};
+  members.options[1].listen = moved.endpoint;
+  members.options[1].addresses = {moved};
+  members.crash(2);
+  members.crash(3);
+  members.restart({1});
+  members.close(1);
+
+  const Log log = must(members.host(1).recover_log(shard, {}));
+  members.sim.run_for(1s);
+
+  CHECK(recorded_addresses(log) == std::vector{moved});
+}
+
 TEST_CASE("wrong and contradicting addresses change nothing", "[addresses]") {
   SteeredMembers members(GENERATE(false, true), {1, 1, 1});
   const std::vector<Peer> first = recorded_addresses(members.log(1));

@@ -1,4 +1,5 @@
 // Tests which member leads if priorities differ.
+#include "tests/unit/replog/replica.hpp"
 #include "tests/unit/shards/steered_members.hpp"
 
 using namespace cluster;
@@ -103,6 +104,20 @@ TEST_CASE("a preferred member is not asked to lead while its disk stalls", "[pri
   }
 
   CHECK(members.sim.run_until([&] { return members.leader(3) == 1; }, 15s));
+}
+
+TEST_CASE("a member offers to lead only while it is ready and its state keeps up", "[priority]") {
+  using replog::test::Replica;
+  const bool is_ready = GENERATE(false, true);
+  const bool is_behind = GENERATE(false, true);
+  Replica member;
+  member.core.set_ready(is_ready);
+  member.core.set_state_behind(is_behind);
+
+  const auto effects = member.hear(NodeId(2), Replica::beat({1, NodeId(2)}, 1));
+
+  const auto responses = replog::test::sent<replog::HeartbeatResponse>(effects.now);
+  CHECK(responses.at(0).second.can_lead == (is_ready && !is_behind));
 }
 
 TEST_CASE("a preferred member that keeps crashing rarely gets the leadership", "[priority]") {

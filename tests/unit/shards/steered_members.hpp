@@ -39,6 +39,7 @@ class SteeredMembers {
   std::uint64_t leader(std::size_t at) { return log(at).leadership().leader.value(); }
   MemberInfo info(std::size_t at, std::size_t of) { return log(at).members().members.at(of - 1); }
   void write(std::size_t via) { must(sim.wait(log(via).append(Bytes(ByteView("x"))))); }
+  void close(std::size_t id) { program(id).log.reset(); }
   void crash(std::size_t id) { sim.crash(id - 1); }
   void restart(const std::vector<std::size_t>& ids) {
     for (std::size_t id : ids) crash(id);

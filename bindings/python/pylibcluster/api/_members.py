@@ -28,3 +28,7 @@ class MemberInfo:
     is_heard: bool = False
     #: It has all entries before this position; 0: unknown.
     chosen_end: int = 0
+    #: The label that it last announced; empty if that is not known.
+    label: str = ""
+    #: Its priority for the leadership; 1 if that is not known.
+    priority: int = 1

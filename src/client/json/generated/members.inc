@@ -19,4 +19,6 @@ static void describe(Type& type, const MemberInfo& plain) {
       "The next two fields are as the leader knows them; other members know less. It "
       "responded within the last election timeout.");
   add(type, plain.chosen_end, "chosen_end", "It has all entries before this position; 0: unknown.");
+  add(type, plain.label, "label", "The label that it last announced; empty if that is not known.");
+  add(type, plain.priority, "priority", "Its priority for the leadership; 1 if that is not known.");
 }
