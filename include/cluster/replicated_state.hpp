@@ -32,7 +32,8 @@ class ReplicatedState {
   // data, share immutable data, or open a read transaction.
   virtual Result<SnapshotJob> begin_snapshot() = 0;
 
-  // Replaces the state with the snapshot's. The replica is not ready meanwhile.
+  // Replaces the state with the snapshot's. The replica is not ready meanwhile. If the reader
+  // of a `DurableState` fails, return its error: the replica goes on, and fetches another copy.
   virtual Result<void> restore(SnapshotReader&) = 0;
 
   // Answers `Log::query` without changing the state. An error goes to the caller and stops nothing.
@@ -57,10 +58,13 @@ class StateFiles {
   virtual ~StateFiles() = default;
 
   // Names a directory on the state's file system that the log may create, fill and empty.
+  // Called when the log opens.
   virtual std::string transfer_directory() = 0;
   // Creates `directory` with the files of the state after the last `commit`, mostly as hard links.
+  // A file that may still change must be copied. An error fails only this copy.
   virtual Result<void> link_files(const std::string& directory) = 0;
   // Replaces the state with these files, atomically and durably. It may rename `directory`.
+  // The files are synced, and may be links of its own. Called like `restore`.
   virtual Result<void> adopt_files(const std::string& directory) = 0;
 };
 
@@ -106,10 +110,10 @@ class DurableState : public ReplicatedState {
   // The rest is optional, and matters for a large state.
 
   // Estimates the size of a copy; 0: unknown. It decides how many entries an absent member is
-  // worth. It is called after each `sync`, so it must be quick.
+  // worth, and whether a copy can be staged. It is called after each `sync`, so it must be quick.
   virtual std::uint64_t estimate_state_bytes() { return 0; }
   // Makes the state new and empty, atomically and durably. It is called only for an outdated state
-  // that leaves no room for its replacement.
+  // that leaves no room for its replacement, on the thread of `restore`.
   virtual Result<void> discard_outdated_state() {
     return Error{Errc::unsupported, "this log's state does not implement discard_outdated_state"};
   }

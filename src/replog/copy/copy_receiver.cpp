@@ -65,8 +65,11 @@ void CopyReceiver::on(NodeId from, std::uint64_t id, const CopyStatus& status) {
 }
 
 void CopyReceiver::on(NodeId from, std::uint64_t id, const CopyAborted& aborted) {
-  if (Incoming* in = hear(from, id))
-    in->installer->abort({Errc::failed, aborted.why.substr(0, 1000)});
+  Incoming* in = hear(from, id);
+  if (in == nullptr) return;
+  in->stays_with_sender = aborted.why.empty() && context_.directory && in->next > 1;
+  in->installer->abort(
+      {Errc::failed, aborted.why.empty() ? "it was restarted" : aborted.why.substr(0, 1000)});
 }
 
 void CopyReceiver::advance() {
@@ -130,8 +133,9 @@ void CopyReceiver::check_sender() {
   const Time now = context_.now();
   const Time resumed_at = runner_.host().resumed_at();
   if (in.next >= in.told.end) in.moved_at = now;  // The sender waits for this member.
-  // Another member can continue with the files, so little is lost.
-  const Duration invested = (in.heard_at - in.began_at) / (context_.directory ? 8 : 1);
+  // Another member may have other files, so their sender gets the time for a restart.
+  const Duration invested =
+      in.heard_at - in.began_at + context_.timeouts(context_.directory && in.next > 1 ? 14 : 0);
   if (now - std::max(in.heard_at, resumed_at) > context_.silence_max(invested))
     return in.installer->abort({Errc::unreachable, "it does not answer"});
   if (now - std::max(in.moved_at, resumed_at) <=
@@ -146,13 +150,14 @@ void CopyReceiver::check_sender() {
 
 void CopyReceiver::finish(Result<void> result) {
   const NodeId from = in_->from;
+  const bool asks_next = !in_->stays_with_sender;
   if (in_->is_requested) send(CopyAborted{result ? "it is installed" : result.error().context});
   in_.reset();
   runner_.core().on_copy_ended(context_.now());
   if (result) {
     runner_.log().info("fetched a copy", "from", from);
     on_needless();
-  } else if (result.error().code != Errc::cancelled) {
+  } else if (asks_next && result.error().code != Errc::cancelled) {
     on_failure(from, result.error());
   }
   explain();

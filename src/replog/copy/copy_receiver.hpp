@@ -42,6 +42,7 @@ class CopyReceiver {
     std::uint64_t own_work = 0;
     bool is_requested = false;
     bool is_answered = false;
+    bool stays_with_sender = false;
     Time began_at{}, heard_at{}, moved_at{}, repeat_at{};
   };
 

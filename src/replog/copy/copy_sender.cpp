@@ -65,7 +65,7 @@ std::string CopySender::refusal(NodeId to, const CopyRequest& request) const {
 void CopySender::on(NodeId from, std::uint64_t id, const CopyFetch& fetch) {
   const auto known = served_.find(from);
   if (known == served_.end() || known->second.id != id)
-    return runner_.send(from, CopyMessage{id, CopyAborted{"it was restarted"}});
+    return runner_.send(from, CopyMessage{id, CopyAborted{}});
   const Served& served = known->second;
   if (!served.failure.empty())
     return runner_.send(from, CopyMessage{id, CopyAborted{served.failure}});
@@ -234,7 +234,7 @@ void CopySender::abort(const std::string& why) {
   if (!out_) return;
   runner_.log().warning("gives up sending a copy", "to", out_->to, "why", why);
   served_[out_->to].failure = why.empty() ? "its state failed" : why;
-  runner_.send(out_->to, CopyMessage{out_->id, CopyAborted{why}});
+  runner_.send(out_->to, CopyMessage{out_->id, CopyAborted{served_[out_->to].failure}});
   release();
 }
 

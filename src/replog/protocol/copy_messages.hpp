@@ -45,7 +45,7 @@ struct CopyStatus {
 };
 // Either end refuses the copy, or gives it up.
 struct CopyAborted {
-  std::string why;
+  std::string why;  // Empty: the sender does not know the copy, because it was restarted.
   friend bool operator==(const CopyAborted&, const CopyAborted&) = default;
 };
 

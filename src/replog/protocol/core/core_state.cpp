@@ -26,7 +26,7 @@ void Core::ask_for_state(Time now, Effects& effects) {
   // The leader comes first, because it is known to be up.
   std::rotate(peers.begin(), std::find(peers.begin(), peers.end(), leader_), peers.end());
   NodeId to = peers[state_requests_++ / state_requests_per_member % peers.size()];
-  if (failed_sender_ && now < fetch_at_ + options_.election_timeout && source_) to = source_;
+  if (source_ && now < source_until_) to = source_;
   effects.now.push_back(Send{to, SnapshotFetch{.id = 0, .offset = kept_from_.value()}});
 }
 
