@@ -37,6 +37,7 @@ nav:
       - Confined tasks: concepts/confined-tasks.md
       - Replicated log: concepts/replicated-log.md
       - State machines: concepts/state-machines.md
+      - Copying a state: concepts/copying-a-state.md
       - Proposals: concepts/proposals.md
       - Shards: concepts/shards.md
       - Key-value store: concepts/key-value-store.md

@@ -13,6 +13,7 @@ another suite, sim/NAME for tests/sim), one of which must fail.
 from backup_mutants import MUTANTS as BACKUP_MUTANTS
 from batch_mutants import MUTANTS as BATCH_MUTANTS
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
+from copy_mutants import MUTANTS as COPY_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from flow_mutants import MUTANTS as FLOW_MUTANTS
@@ -477,3 +478,4 @@ MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS
 MUTANTS += TROUBLE_MUTANTS
 MUTANTS += ONCE_MUTANTS
+MUTANTS += COPY_MUTANTS
