@@ -162,8 +162,11 @@ Result<FrameReader::Header> FrameReader::read_header(ByteView bytes) const {
 }
 
 void FrameReader::take_part(const Header& header, ByteView payload, std::vector<Bytes>& payloads) {
+  // The chunks of a copy have one size, and growing would copy each of them twice more.
+  if (parts_.empty()) parts_.reserve(std::min<std::size_t>(last_parts_size_, 1u << 20));
   append_growing(parts_, payload, payload_size_max_);
   if (header.kind == FrameKind::last_part) {
+    last_parts_size_ = parts_.size();
     payloads.push_back(Bytes(std::exchange(parts_, {})));
   }
 }

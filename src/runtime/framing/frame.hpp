@@ -88,6 +88,7 @@ class FrameReader {
   std::size_t payload_size_max_;
   std::string partial_;  // The start of an incomplete frame.
   std::string parts_;    // The parts of a large message that have arrived.
+  std::size_t last_parts_size_ = 0;
 };
 
 }  // namespace cluster::wire
