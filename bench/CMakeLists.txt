@@ -44,6 +44,7 @@ cluster_bench(registry_bench SOURCES registry/beside_etcd.cpp registry/through_l
 cluster_bench(log_bench LINK bench_log cluster::replog cluster::net)
 cluster_bench(journal_bench LINK cluster::replog)
 cluster_bench(restart_bench SOURCES restart/state_size.cpp LINK bench_log cluster::replog cluster::net lmdb)
+cluster_bench(copy_bench SOURCES copy/copy_cluster.cpp copy/file_state.cpp LINK bench_log cluster::replog cluster::net)
 cluster_bench(group_bench LINK bench_log cluster::replog cluster::net)
 cluster_bench(client_bench LINK cluster::node)
 cluster_bench(embed_bench SOURCES embed/node.cpp embed/work.cpp LINK bench_log cluster::node)

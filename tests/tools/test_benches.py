@@ -15,6 +15,7 @@ PROGRAMS = pathlib.Path(sys.argv[1])
 SHORT_RUNS = ("journal_bench DIR 1",
               "restart_bench DIR 10x10",
               "restart_bench DIR --state 1",
+              "copy_bench --mib 1 --dir DIR",
               "state_bench --tasks 10 --entries 1 --dir DIR",
               "service_bench --launches 0 --instances 0 --array 0 --graph 0 --tasks 0 --dir DIR",
               "shape_bench DIR fill 10 1",

@@ -68,6 +68,10 @@ def state(setup: Setup) -> list[Record]:
     return setup.run(programs.path_of(setup.build, "restart_bench"), "DIR", "--state", 8 if setup.quick else 1024)
 
 
+def copy(setup: Setup) -> list[Record]:
+    return setup.run(programs.path_of(setup.build, "copy_bench"), "--dir", "DIR", "--mib", 8 if setup.quick else 4096)
+
+
 def keys(setup: Setup) -> list[Record]:
     etcd = programs.etcd()
     version = subprocess.check_output([etcd, "--version"], text=True).split()[2]
@@ -153,7 +157,7 @@ class Part:
 
 
 PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
-         "state": Part("restart_bench", state), "keys": Part("registry_bench", keys),
+         "state": Part("restart_bench", state), "copy": Part("copy_bench", copy), "keys": Part("registry_bench", keys),
          "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),

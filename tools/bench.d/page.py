@@ -91,6 +91,24 @@ def state(records: list[Record]) -> Section:
         [f"snapshots while loading {loaded['mib']:,} MiB into memory (MiB)", loaded["snapshot_mib"]]]))
 
 
+def copy(records: list[Record]) -> Section:
+    runs = [find(records, "copy", kind=kind) for kind in ("stream", "files")]
+    columns = [{
+        "a new member (s)": run["copy_s"],
+        "a plain copy with sync (s)": run["plain_s"],
+        "speed relative to the plain copy": run["plain_s"] / run["copy_s"],
+        "extra disk space at the sender (MiB)": run["sender_disk_mib"],
+        "extra memory at the sender (MiB)": run["sender_memory_mib"],
+        "peak memory of the receiver's process (MiB)": run["receiver_memory_mib"],
+        "a new member under writes (s)": run["busy_copy_s"],
+        "writes per second meanwhile": run["writes_meanwhile_per_s"],
+        "relative to their rate before": run["writes_meanwhile_per_s"] / max(run["writes_alone_per_s"], 1),
+        "a member that returns after 1 % of the files changed (s)": run["return_s"],
+        "what it receives (% of the state)": 100 * run["return_received_mib"] / run["mib"]} for run in runs]
+    return Section("", [], [], details=table([f"{runs[0]['mib']:,} MiB", "stream", "`StateFiles`"],
+                                             [[label, *(one[label] for one in columns)] for label in columns[0]]))
+
+
 def keys(records: list[Record]) -> Section:
     return loads(records, ("registry", "etcd"), f"etcd {find(records, 'etcd', callers=1)['version']}", "key-value puts")
 
@@ -220,7 +238,7 @@ def migration(records: list[Record]) -> Section:
 
 
 SECTIONS = {section.__name__: section
-            for section in (log, propose, state, keys, allocator, launches, arrays, failover, growth, shape,
+            for section in (log, propose, state, copy, keys, allocator, launches, arrays, failover, growth, shape,
                             kubernetes, backups, migration, mixed)}
 
 
