@@ -91,6 +91,7 @@ nav:
           - Pure Python and Go clients: library/http-clients.md
           - State machines in Python, Go and C: library/state-machine-bindings.md
           - Sharing the host's port: library/own-port.md
+          - Replicating a large database: library/databases.md
           - Simulation testing: library/simulation.md
           - Custom executors: library/executors.md
           - Example programs: library/examples.md
