@@ -1,6 +1,7 @@
 """Installs clients with their own package managers into a cache outside of the source tree."""
 from __future__ import annotations
 
+import hashlib
 import os
 import pathlib
 import re
@@ -172,3 +173,11 @@ class Cache:
         for program in programs:
             self._run(go, "build", "-o", f"bin/{pathlib.Path(program).name}", program, cwd=folder, env=environment)
         return folder / "bin"
+
+    def go_program(self, source: pathlib.Path) -> pathlib.Path:
+        """Returns the program of a folder of this tree, built with the modules that its go.sum pins."""
+        digest = hashlib.sha256(b"".join(file.read_bytes() for file in sorted(source.iterdir()))).hexdigest()
+        program = self.path.resolve() / f"{source.name}-{digest[:12]}"
+        if not program.exists():
+            self._run(shutil.which("go") or "/usr/local/go/bin/go", "build", "-buildvcs=false", "-o", str(program), cwd=source)
+        return program

@@ -49,12 +49,9 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
     print(*(one.stem for one in asio.glob("conda-meta/asio-*")))
     with tempfile.TemporaryDirectory(prefix="cluster-sqlite-") as directory, limited_cgroups() as cgroups:
         work = pathlib.Path(directory)
-        steps.run("installing the library", "cmake", "--install", build, "--prefix", work / "prefix")
         shutil.copy(steps.ROOT / "examples/sqlite_shards.cpp", work)
         (work / "CMakeLists.txt").write_text(PROJECT)
-        steps.run("configuring the example", "cmake", "-S", work, "-B", work / "build", "-G", "Ninja",
-                  f"-DCMAKE_PREFIX_PATH={work}/prefix", f"-DASIO={asio}/include")
-        steps.run("building it", "cmake", "--build", work / "build")
+        steps.build_outside(build, work, f"-DASIO={asio}/include")
         print(steps.run(f"moving {STATE_MIB} MiB between hosts with {MEMORY_MIB} MiB of memory", "env",
                         f"SQLITE_STATE_MIB={STATE_MIB}", f"SQLITE_CGROUPS={cgroups}", "PYTHONPATH=tests/system",
                         sys.executable, "-B", "tests/examples/test_sqlite_shards.py", work / "build/sqlite_shards"))

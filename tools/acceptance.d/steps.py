@@ -39,6 +39,14 @@ def run(what: str, *command: str | pathlib.Path) -> str:
     return output
 
 
+def build_outside(build: pathlib.Path, project: pathlib.Path, *options: str) -> None:
+    """Installs the library of `build`, and builds a CMake project with it in the project's folder "build"."""
+    run("installing the library", "cmake", "--install", build, "--prefix", project / "prefix")
+    run("configuring the example", "cmake", "-S", project, "-B", project / "build", "-G", "Ninja",
+        f"-DCMAKE_PREFIX_PATH={project}/prefix", *options)
+    run("building it", "cmake", "--build", project / "build")
+
+
 def unit_programs(targets: str) -> list[str]:
     """Returns the programs with unit tests in the output of `ninja -t targets all`."""
     return [line.split(":")[0] for line in targets.splitlines() if line.startswith("unit_")]
