@@ -6,6 +6,7 @@ namespace cluster::c {
 namespace {
 
 thread_local std::string last_error;
+thread_local std::string last_reason;
 
 Error in_field(const char* name, Error error) {
   error.context = std::string(name) + ": " + error.context;
@@ -15,6 +16,7 @@ Error in_field(const char* name, Error error) {
 }  // namespace
 
 std::int32_t refuse(Error error) {
+  last_reason = error.reason.empty() ? "" : record_to_json(error.reason);
   last_error = std::move(error.context);
   return static_cast<std::int32_t>(error.code);
 }
@@ -24,6 +26,7 @@ std::int32_t refuse(Errc code, std::string context) {
 }
 
 const std::string& error_text() { return last_error; }
+const std::string& error_reason() { return last_reason; }
 
 Result<KeyCallOptions> taken_call(const cluster_call* given) {
   auto call = taken(given, cluster_call CLUSTER_CALL_INIT, "cluster_call");

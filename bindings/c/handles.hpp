@@ -36,6 +36,7 @@ class StateFunctions;
 // Stores the error for this thread's cluster_error_text and returns its code.
 std::int32_t refuse(Error);
 const std::string& error_text();
+const std::string& error_reason();  // As JSON; empty if there is none.
 std::int32_t refuse(Errc code, std::string context);
 
 inline ByteView view(cluster_slice slice) {

@@ -17,6 +17,7 @@ Pending members_event(std::uint64_t tag, Members members) {
   struct Kept {
     Members members;
     std::vector<cluster_member> rows;
+    std::vector<cluster_member_details> details;
   };
   auto kept = std::make_shared<Kept>();
   kept->members = std::move(members);
@@ -30,9 +31,11 @@ Pending members_event(std::uint64_t tag, Members members) {
     row.is_heard = member.is_heard;
     row.chosen_end = member.chosen_end.value();
     kept->rows.push_back(row);
+    kept->details.push_back({member.label.c_str(), member.priority, 0});
   }
   Pending pending = event_of(tag, CLUSTER_EVENT_MEMBERS, kept->members.since.value());
   set_items(pending, kept, kept->rows);
+  pending.event.handle = kept->details.data();
   return pending;
 }
 
@@ -234,14 +237,6 @@ int32_t cluster_log_read_barrier(cluster_log* log, const cluster_call* given, ui
                 });
 }
 
-int32_t cluster_log_backup(cluster_log* log, const char* path, const cluster_call* given,
-                           uint64_t tag) {
-  if (auto code = refusal_of(log)) return code;
-  auto call = taken_call(given);
-  if (!call) return refuse(call.error());
-  return answer_number(log->queue, tag, log->log->backup(text(path), call->call));
-}
-
 int32_t cluster_log_members(cluster_log* log, uint64_t tag) {
   if (auto code = refusal_of(log)) return code;
   log->queue->push(members_event(tag, log->log->members()));
@@ -289,6 +284,18 @@ int32_t cluster_log_remove_member(cluster_log* log, uint64_t member, const clust
                                   uint64_t tag) {
   if (auto code = refusal_of(log)) return code;
   return change(log, RemoveMember{NodeId(member)}, given, tag);
+}
+
+int32_t cluster_log_set_address(cluster_log* log, uint64_t member, const char* host, uint16_t port,
+                                const cluster_call* given, uint64_t tag) {
+  if (auto code = refusal_of(log)) return code;
+  return change(log, SetMemberEndpoint{NodeId(member), {text(host), port}}, given, tag);
+}
+
+int32_t cluster_log_set_priority(cluster_log* log, uint32_t priority) {
+  if (auto code = refusal_of(log)) return code;
+  log->log->set_priority(priority);
+  return CLUSTER_OK;
 }
 
 int32_t cluster_log_transfer(cluster_log* log, uint64_t member, const cluster_call* given,

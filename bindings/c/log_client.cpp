@@ -44,6 +44,25 @@ int32_t cluster_log_client_propose(cluster_log_client* client, cluster_slice com
   return answer_bytes(client->queue, tag, client->client.propose(Bytes(view(command)), call->call));
 }
 
+int32_t cluster_log_client_propose_once(cluster_log_client* client, cluster_slice key,
+                                        cluster_slice command, const cluster_call* given,
+                                        uint64_t tag) {
+  if (auto code = refusal_of(client)) return code;
+  auto call = taken_call(given);
+  if (!call) return refuse(call.error());
+  return answer_bytes(
+      client->queue, tag,
+      client->client.propose_once(std::string(view(key)), Bytes(view(command)), call->call));
+}
+
+int32_t cluster_log_client_query(cluster_log_client* client, cluster_slice request,
+                                 const cluster_call* given, uint64_t tag) {
+  if (auto code = refusal_of(client)) return code;
+  auto call = taken_call(given);
+  if (!call) return refuse(call.error());
+  return answer_bytes(client->queue, tag, client->client.query(Bytes(view(request)), call->call));
+}
+
 int32_t cluster_log_client_append(cluster_log_client* client, cluster_slice data,
                                   const cluster_call* given, uint64_t tag) {
   if (auto code = refusal_of(client)) return code;

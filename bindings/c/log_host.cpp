@@ -34,6 +34,12 @@ int32_t cluster_log_host_open(cluster_runtime* runtime, const cluster_log_host_o
   set_given(options.silence_max, known->silence_max_ms);
   set_given(options.beat_interval, known->beat_interval_ms);
   set_given(options.store_bytes_max, known->store_bytes_max);
+  set_given_or_off(options.transfers_max, known->transfers_max);
+  set_given_or_off(options.transfer_bytes_per_second, known->transfer_bytes_per_second);
+  auto addresses =
+      taken_peers(known->addresses, known->address_count, "cluster_log_host_options.addresses");
+  if (!addresses) return refuse(addresses.error());
+  options.addresses = *std::move(addresses);
   auto host = LogHost::open(*runtime->runtime, std::move(options));
   if (!host) return refuse(host.error());
   *out = new cluster_log_host{runtime->queue,
@@ -51,6 +57,14 @@ int32_t cluster_log_host_open_log(cluster_log_host* host, uint64_t log,
   if (auto code = refusal_of(host)) return code;
   return open_log(host->runtime, given, LogOwner::log_host, out, [&](LogOptions options) {
     return host->host.open_log(LogId(log), std::move(options));
+  });
+}
+
+int32_t cluster_log_host_found_log(cluster_log_host* host, uint64_t log,
+                                   const cluster_log_options* given, cluster_log** out) {
+  if (auto code = refusal_of(host)) return code;
+  return open_log(host->runtime, given, LogOwner::log_host, out, [&](LogOptions options) {
+    return host->host.found_log(LogId(log), std::move(options));
   });
 }
 

@@ -1,6 +1,10 @@
 // Converts cluster_log_options to the library's options.
 #pragma once
 
+#include <algorithm>
+#include <limits>
+#include <vector>
+
 #include "bindings/c/handles.hpp"
 
 namespace cluster::c {
@@ -13,6 +17,15 @@ template <std::integral Number>
 void set_given(Number& to, std::uint64_t given) {
   if (given > 0) to = static_cast<Number>(given);
 }
+// Does the same for an option that 0 turns off in C++.
+template <std::unsigned_integral Number>
+void set_given_or_off(Number& to, std::uint64_t given) {
+  set_given(to, std::min<std::uint64_t>(given, std::numeric_limits<Number>::max()));
+  if (given == CLUSTER_OFF) to = 0;
+}
+
+// `name` is the field's name for errors.
+Result<std::vector<Peer>> taken_peers(const cluster_member*, std::size_t count, const char* name);
 
 enum class LogOwner : std::uint8_t { program, log_host, registry };
 

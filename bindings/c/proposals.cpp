@@ -1,4 +1,4 @@
-// Proposals, alone and in groups that share one event.
+// Queries, and proposals alone and in groups that share one event.
 #include "bindings/c/log.hpp"
 
 using namespace cluster;
@@ -53,6 +53,24 @@ int32_t cluster_log_propose(cluster_log* log, cluster_slice command, const clust
   auto call = taken_call(given);
   if (!call) return refuse(call.error());
   return answer_bytes(log->queue, tag, log->log->propose(Bytes(view(command)), call->call));
+}
+
+int32_t cluster_log_propose_once(cluster_log* log, cluster_slice key, cluster_slice command,
+                                 const cluster_call* given, uint64_t tag) {
+  if (auto code = refusal_of(log)) return code;
+  auto call = taken_call(given);
+  if (!call) return refuse(call.error());
+  return answer_bytes(
+      log->queue, tag,
+      log->log->propose_once(std::string(view(key)), Bytes(view(command)), call->call));
+}
+
+int32_t cluster_log_query(cluster_log* log, cluster_slice request, const cluster_call* given,
+                          uint64_t tag) {
+  if (auto code = refusal_of(log)) return code;
+  auto call = taken_call(given);
+  if (!call) return refuse(call.error());
+  return answer_bytes(log->queue, tag, log->log->query(Bytes(view(request)), call->call));
 }
 
 int32_t cluster_log_propose_all(cluster_log* log, const cluster_slice* commands, size_t count,

@@ -57,6 +57,10 @@ const char* cluster_error_name(int32_t error) {
 
 const char* cluster_error_text(void) { return error_text().c_str(); }
 
+const char* cluster_error_reason(void) {
+  return error_reason().empty() ? nullptr : error_reason().c_str();
+}
+
 const char* cluster_event_reason(const cluster_event* event) {
   if (event == nullptr || event->error == CLUSTER_OK || event->items == nullptr) return nullptr;
   const char* reason = static_cast<const char*>(event->items) + event->item_count + 1;

@@ -30,29 +30,32 @@ type Entry struct {
 
 // OpenLog opens the replica in the options' directory. A directory belongs to one member of one
 // cluster.
-func (r *Runtime) OpenLog(options Options) (*Log, error) {
-	return r.openLog(options, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+func (r *Runtime) OpenLog(options Options) (*Log, error) { return r.OpenLogWith(options) }
+
+// OpenLogWith is OpenLog with further settings.
+func (r *Runtime) OpenLogWith(options Options, settings ...LogSetting) (*Log, error) {
+	return r.openLog(options, settings, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
 		return C.shim_log_open(r.runtime, given, out)
 	})
 }
 
 type logOpener func(given *C.cluster_log_options, out **C.cluster_log) C.told
 
-func (r *Runtime) openLog(options Options, opener logOpener) (*Log, error) {
+func (r *Runtime) openLog(options Options, settings []LogSetting, opener logOpener) (*Log, error) {
 	log := &Log{proposals: gatherer{proposes: true}}
 	log.init(r)
-	if err := r.add(log, func() error { return log.open(options, opener) }); err != nil {
+	if err := r.add(log, func() error { return log.open(options, settings, opener) }); err != nil {
 		log.state.free()
 		return nil, err
 	}
 	return log, nil
 }
 
-func (l *Log) open(options Options, opener logOpener) error {
+func (l *Log) open(options Options, settings []LogSetting, opener logOpener) error {
 	var memory arena
 	defer memory.free()
 	given := (*C.cluster_log_options)(memory.take(C.sizeof_cluster_log_options))
-	if err := options.fill(&memory, given); err != nil {
+	if err := options.fill(&memory, given, settings); err != nil {
 		return err
 	}
 	if options.Machine != nil {
@@ -63,7 +66,7 @@ func (l *Log) open(options Options, opener logOpener) error {
 	if options.State != nil {
 		given.state = (*C.cluster_state)(memory.take(C.sizeof_cluster_state))
 		var err error
-		if l.state, err = newStateBridge(options.State, given.state); err != nil {
+		if l.state, err = newStateBridge(options.State, &memory, given.state); err != nil {
 			l.endStreams()
 			return err
 		}
@@ -118,6 +121,23 @@ func (l *Log) Propose(ctx context.Context, command []byte) ([]byte, error) {
 	}
 	return valueOf(&l.part, ctx, write, bytesOf, func(tag C.uint64_t) C.told {
 		return C.shim_log_propose(l.log, startOf(command), C.size_t(len(command)), askedWith(ctx), tag)
+	})
+}
+
+// ProposeOnce proposes under the caller's own key. A repetition with that key, from any process
+// and also after a crash, is not applied again and returns the first result.
+func (l *Log) ProposeOnce(ctx context.Context, key string, command []byte) ([]byte, error) {
+	return valueOf(&l.part, ctx, write, bytesOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_propose_once(l.log, startOfText(key), C.size_t(len(key)),
+			startOf(command), C.size_t(len(command)), askedWith(ctx), tag)
+	})
+}
+
+// Query returns what QueryableState.AnswerQuery returns after a ReadBarrier.
+func (l *Log) Query(ctx context.Context, request []byte) ([]byte, error) {
+	return valueOf(&l.part, ctx, read, bytesOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_query(l.log, startOf(request), C.size_t(len(request)),
+			askedWith(ctx), tag)
 	})
 }
 
@@ -238,16 +258,6 @@ func (l *Log) ReadBarrier(ctx context.Context) (uint64, error) {
 		}
 	}
 	return end, err
-}
-
-// Backup writes everything that was chosen when the call was made to a new file, for
-// LogHost.RestoreLog. It returns the position that the backup reaches.
-func (l *Log) Backup(ctx context.Context, path string) (uint64, error) {
-	var memory arena
-	defer memory.free()
-	return l.number(ctx, write, func(tag C.uint64_t) C.told {
-		return C.shim_log_backup(l.log, memory.chars(path), askedWith(ctx), tag)
-	})
 }
 
 // AddHost is AddMember for a log of a LogHost. `id` is the new host's Self.

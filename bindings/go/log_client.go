@@ -65,6 +65,22 @@ func (c *LogClient) Propose(ctx context.Context, command []byte) ([]byte, error)
 	})
 }
 
+// ProposeOnce works like Log.ProposeOnce.
+func (c *LogClient) ProposeOnce(ctx context.Context, key string, command []byte) ([]byte, error) {
+	return valueOf(&c.part, ctx, write, bytesOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_client_propose_once(c.client, startOfText(key), C.size_t(len(key)),
+			startOf(command), C.size_t(len(command)), askedWith(ctx), tag)
+	})
+}
+
+// Query works like Log.Query at the connected member, or at another if that one is lost.
+func (c *LogClient) Query(ctx context.Context, request []byte) ([]byte, error) {
+	return valueOf(&c.part, ctx, read, bytesOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_client_query(c.client, startOf(request), C.size_t(len(request)),
+			askedWith(ctx), tag)
+	})
+}
+
 // Append works like Log.Append.
 func (c *LogClient) Append(ctx context.Context, data []byte) (uint64, error) {
 	return c.number(ctx, write, func(tag C.uint64_t) C.told {

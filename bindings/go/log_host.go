@@ -36,6 +36,11 @@ type LogHost struct {
 
 // OpenLogHost opens the host in the options' directory.
 func (r *Runtime) OpenLogHost(options LogHostOptions) (*LogHost, error) {
+	return r.OpenLogHostWith(options)
+}
+
+// OpenLogHostWith is OpenLogHost with further settings.
+func (r *Runtime) OpenLogHostWith(options LogHostOptions, settings ...HostSetting) (*LogHost, error) {
 	var memory arena
 	defer memory.free()
 	given := C.cluster_log_host_options{size: C.sizeof_cluster_log_host_options,
@@ -44,6 +49,11 @@ func (r *Runtime) OpenLogHost(options LogHostOptions) (*LogHost, error) {
 		keep_leaders: flag(options.KeepLeaders), silence_max_ms: milliseconds(options.SilenceMax),
 		beat_interval_ms: milliseconds(options.BeatInterval),
 		store_bytes_max:  C.uint64_t(options.StoreBytesMax)}
+	for _, setting := range settings {
+		if err := setting(&memory, &given); err != nil {
+			return nil, err
+		}
+	}
 	h := &LogHost{}
 	h.init(r)
 	open := func() (unsafe.Pointer, error) {
@@ -69,29 +79,52 @@ func (h *LogHost) Close() error {
 // OpenLog opens the log that has this id at all its members. A new one needs Members or Join.
 // Directory, Cluster, Self and Listen come from the host.
 func (h *LogHost) OpenLog(id uint64, options Options) (*Log, error) {
-	return h.openLog(options, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+	return h.OpenLogWith(id, options)
+}
+
+// OpenLogWith is OpenLog with further settings.
+func (h *LogHost) OpenLogWith(id uint64, options Options, settings ...LogSetting) (*Log, error) {
+	return h.openLog(options, settings, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
 		return C.shim_log_host_open_log(h.host, C.uint64_t(id), given, out)
+	})
+}
+
+// FoundLog creates a new log, like Runtime.FoundLog.
+func (h *LogHost) FoundLog(id uint64, options Options, settings ...LogSetting) (*Log, error) {
+	return h.openLog(options, settings, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+		return C.shim_log_host_found_log(h.host, C.uint64_t(id), given, out)
 	})
 }
 
 // RestoreLog creates a log from a file of Log.Backup, with this host as its only member.
 func (h *LogHost) RestoreLog(id uint64, path string, options Options) (*Log, error) {
+	return h.RestoreLogWith(id, path, options)
+}
+
+// RestoreLogWith is RestoreLog with further settings.
+func (h *LogHost) RestoreLogWith(id uint64, path string, options Options,
+	settings ...LogSetting) (*Log, error) {
 	var memory arena
 	defer memory.free()
-	return h.openLog(options, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+	return h.openLog(options, settings, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
 		return C.shim_log_host_restore_log(h.host, C.uint64_t(id), memory.chars(path), given, out)
 	})
 }
 
 // RecoverLog opens a log that has lost its quorum for good, with this host as its only member.
 func (h *LogHost) RecoverLog(id uint64, options Options) (*Log, error) {
-	return h.openLog(options, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+	return h.RecoverLogWith(id, options)
+}
+
+// RecoverLogWith is RecoverLog with further settings.
+func (h *LogHost) RecoverLogWith(id uint64, options Options, settings ...LogSetting) (*Log, error) {
+	return h.openLog(options, settings, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
 		return C.shim_log_host_recover_log(h.host, C.uint64_t(id), given, out)
 	})
 }
 
-func (h *LogHost) openLog(options Options, opener logOpener) (*Log, error) {
-	return h.runtime.openLog(options, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+func (h *LogHost) openLog(options Options, settings []LogSetting, opener logOpener) (*Log, error) {
+	return h.runtime.openLog(options, settings, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
 		return h.with(func() C.told { return opener(given, out) })
 	})
 }

@@ -48,6 +48,9 @@ func (d *machineDriver) onEvent(e *event) {
 		entries := entriesOf(e)
 		d.runOrHold(func() error { return d.machine.Apply(entries) })
 	case C.CLUSTER_EVENT_RESTORE:
+		if e.flags&C.CLUSTER_FLAG_FIRST != 0 { // The previous snapshot may have broken off.
+			d.restored = nil
+		}
 		if e.item_count > 0 {
 			part := unsafe.Slice((*byte)(unsafe.Pointer(e.items)), int(e.item_count))
 			d.restored = append(d.restored, part...)

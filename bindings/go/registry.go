@@ -99,13 +99,18 @@ type RangeResult struct {
 
 // OpenRegistry opens the replica of shared keys in the options' directory.
 func (r *Runtime) OpenRegistry(options Options) (*Registry, error) {
+	return r.OpenRegistryWith(options)
+}
+
+// OpenRegistryWith is OpenRegistry with further settings.
+func (r *Runtime) OpenRegistryWith(options Options, settings ...LogSetting) (*Registry, error) {
 	if options.Machine != nil {
 		return nil, &Error{Code: ErrInvalidArgument, Message: "a registry is its own state machine: " +
 			"leave Options.Machine nil, or open a log"}
 	}
 	return r.addRegistry(func(memory *arena, out **C.cluster_registry) error {
 		given := (*C.cluster_log_options)(memory.take(C.sizeof_cluster_log_options))
-		if err := options.fill(memory, given); err != nil {
+		if err := options.fill(memory, given, settings); err != nil {
 			return err
 		}
 		return refusal(C.shim_registry_open(r.runtime, given, out))

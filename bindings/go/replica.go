@@ -17,7 +17,7 @@ import (
 //
 // All founders use the same Cluster (any number) and Members (their numbers and addresses,
 // "host:port") and their own number. A new member gives Join, the token from AddMember. A restart
-// needs only the Directory, which takes precedence over the other settings.
+// needs only the Directory, which takes precedence over the other settings. See also LogSetting.
 type Options struct {
 	Directory string
 	Cluster   uint64
@@ -62,6 +62,13 @@ type Member struct {
 	HasJoined bool
 	IsHeard   bool
 	ChosenEnd uint64 // The member has all entries before this position. 0: not known.
+}
+
+// MemberDetails is a member with what it announces.
+type MemberDetails struct {
+	Member
+	Label    string // Empty until the member has been heard.
+	Priority uint32
 }
 
 // Status is the status of this replica.
@@ -109,27 +116,31 @@ func splitAddress(address string) (string, uint16, error) {
 	return host, uint16(number), nil
 }
 
-func (o *Options) fill(memory *arena, to *C.cluster_log_options) error {
+func (a *arena) peers(given map[uint64]string) (*C.cluster_member, C.size_t, error) {
+	if len(given) == 0 {
+		return nil, 0, nil
+	}
+	start := (*C.cluster_member)(a.take(uintptr(len(given)) * C.sizeof_cluster_member))
+	rows := unsafe.Slice(start, len(given))
+	for id, address := range given {
+		host, port, err := splitAddress(address)
+		if err != nil {
+			return nil, 0, err
+		}
+		rows[0].id, rows[0].host, rows[0].port = C.uint64_t(id), a.chars(host), C.uint16_t(port)
+		rows = rows[1:]
+	}
+	return start, C.size_t(len(given)), nil
+}
+
+func (o *Options) fill(memory *arena, to *C.cluster_log_options, settings []LogSetting) error {
 	C.shim_log_options_init(to)
 	to.directory = memory.chars(o.Directory)
 	to.cluster = C.uint64_t(o.Cluster)
 	to.self = C.uint64_t(o.Self)
-	if len(o.Members) > 0 {
-		rows := memory.take(uintptr(len(o.Members)) * C.sizeof_cluster_member)
-		to.members = (*C.cluster_member)(rows)
-		to.member_count = C.size_t(len(o.Members))
-		members := unsafe.Slice((*C.cluster_member)(rows), len(o.Members))
-		at := 0
-		for id, address := range o.Members {
-			host, port, err := splitAddress(address)
-			if err != nil {
-				return err
-			}
-			members[at].id = C.uint64_t(id)
-			members[at].host = memory.chars(host)
-			members[at].port = C.uint16_t(port)
-			at++
-		}
+	var err error
+	if to.members, to.member_count, err = memory.peers(o.Members); err != nil {
+		return err
 	}
 	to.join = memory.chars(o.Join)
 	if o.Listen != "" {
@@ -141,6 +152,11 @@ func (o *Options) fill(memory *arena, to *C.cluster_log_options) error {
 	}
 	to.serve_clients = flag(o.ServeClients)
 	o.fillLimits(to)
+	for _, setting := range settings {
+		if err := setting(memory, to); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -193,6 +209,28 @@ func (r *replica) Members(ctx context.Context) ([]Member, error) {
 		func(tag C.uint64_t) C.told { return C.shim_log_members(r.log, tag) })
 }
 
+func memberDetailsOf(e *event) []MemberDetails {
+	rows := unsafe.Slice((*C.cluster_member_details)(e.handle), int(e.item_count))
+	details := make([]MemberDetails, len(rows))
+	for i, member := range membersOf(e) {
+		details[i] = MemberDetails{member, C.GoString(rows[i].label), uint32(rows[i].priority)}
+	}
+	return details
+}
+
+// MemberDetails returns the members with their labels and priorities.
+func (r *replica) MemberDetails(ctx context.Context) ([]MemberDetails, error) {
+	return valueOf(&r.part, ctx, read, memberDetailsOf,
+		func(tag C.uint64_t) C.told { return C.shim_log_members(r.log, tag) })
+}
+
+// SetPriority replaces this member's priority until it is closed. 0: it never leads.
+func (r *replica) SetPriority(priority uint32) error {
+	return r.explain(refusal(r.with(func() C.told {
+		return C.shim_log_set_priority(r.log, C.uint32_t(priority))
+	})))
+}
+
 // AddMember adds a learner or witness and returns the token with which it is opened.
 func (r *replica) AddMember(ctx context.Context, address string, role Role) (string, error) {
 	return r.addMember(ctx, 0, address, role)
@@ -227,6 +265,20 @@ func (r *replica) ReplaceMember(ctx context.Context, from, to uint64) ([]Member,
 func (r *replica) SetRole(ctx context.Context, member uint64, role Role) ([]Member, error) {
 	return valueOf(&r.part, ctx, write, membersOf, func(tag C.uint64_t) C.told {
 		return C.shim_log_set_role(r.log, C.uint64_t(member), C.int32_t(role), askedWith(ctx), tag)
+	})
+}
+
+// SetAddress records a member's new address. Without a quorum, use WithAddresses.
+func (r *replica) SetAddress(ctx context.Context, member uint64, address string) ([]Member, error) {
+	host, port, err := splitAddress(address)
+	if err != nil {
+		return nil, err
+	}
+	var memory arena
+	defer memory.free()
+	return valueOf(&r.part, ctx, write, membersOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_set_address(r.log, C.uint64_t(member), memory.chars(host), C.uint16_t(port),
+			askedWith(ctx), tag)
 	})
 }
 

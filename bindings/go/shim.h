@@ -9,7 +9,8 @@
 
 typedef struct told {
   int32_t code;
-  char* text;  // The error's text. The caller frees it.
+  char* text;    // The error's text. The caller frees it.
+  char* reason;  // Its typed reason as JSON, or NULL. The caller frees it.
 } told;
 
 typedef struct asked {
@@ -20,8 +21,9 @@ typedef struct asked {
 } asked;
 
 static inline told tell(int32_t code) {
-  told result = {code, NULL};
+  told result = {code, NULL, NULL};
   if (code != CLUSTER_OK) result.text = strdup(cluster_error_text());
+  if (code != CLUSTER_OK && cluster_error_reason()) result.reason = strdup(cluster_error_reason());
   return result;
 }
 

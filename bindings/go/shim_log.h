@@ -35,6 +35,42 @@ static inline told shim_log_replace_member(cluster_log* log, uint64_t from, uint
   const cluster_call call = call_of(how);
   return tell(cluster_log_replace_member(log, from, to, &call, tag));
 }
+static inline told shim_log_propose_once(cluster_log* log, const void* key, size_t key_size,
+                                         const void* data, size_t size, asked how, uint64_t tag) {
+  const cluster_call call = call_of(how);
+  return tell(
+      cluster_log_propose_once(log, slice_of(key, key_size), slice_of(data, size), &call, tag));
+}
+static inline told shim_log_query(cluster_log* log, const void* data, size_t size, asked how,
+                                  uint64_t tag) {
+  const cluster_call call = call_of(how);
+  return tell(cluster_log_query(log, slice_of(data, size), &call, tag));
+}
+static inline told shim_log_backup_local(cluster_log* log, const char* path, asked how,
+                                         uint64_t tag) {
+  const cluster_call call = call_of(how);
+  return tell(cluster_log_backup_local(log, path, &call, tag));
+}
+static inline told shim_log_set_address(cluster_log* log, uint64_t id, const char* host,
+                                        uint16_t port, asked how, uint64_t tag) {
+  const cluster_call call = call_of(how);
+  return tell(cluster_log_set_address(log, id, host, port, &call, tag));
+}
+static inline told shim_log_set_priority(cluster_log* log, uint32_t priority) {
+  return tell(cluster_log_set_priority(log, priority));
+}
+static inline told shim_log_found(cluster_runtime* runtime, const cluster_log_options* options,
+                                  cluster_log** out) {
+  return tell(cluster_log_found(runtime, options, out));
+}
+static inline told shim_log_restore(cluster_runtime* runtime, const char* path,
+                                    const cluster_log_options* options, cluster_log** out) {
+  return tell(cluster_log_restore(runtime, path, options, out));
+}
+static inline told shim_log_recover(cluster_runtime* runtime, const cluster_log_options* options,
+                                    cluster_log** out) {
+  return tell(cluster_log_recover(runtime, options, out));
+}
 
 // ---- Hosts and clients ----
 
@@ -46,6 +82,10 @@ static inline told shim_log_host_open(cluster_runtime* runtime,
 static inline told shim_log_host_open_log(cluster_log_host* host, uint64_t log,
                                           const cluster_log_options* options, cluster_log** out) {
   return tell(cluster_log_host_open_log(host, log, options, out));
+}
+static inline told shim_log_host_found_log(cluster_log_host* host, uint64_t log,
+                                           const cluster_log_options* options, cluster_log** out) {
+  return tell(cluster_log_host_found_log(host, log, options, out));
 }
 static inline told shim_log_host_restore_log(cluster_log_host* host, uint64_t log, const char* path,
                                              const cluster_log_options* options,
@@ -73,6 +113,18 @@ static inline told shim_log_client_propose(cluster_log_client* client, const voi
   const cluster_call call = call_of(how);
   return tell(cluster_log_client_propose(client, slice_of(data, size), &call, tag));
 }
+static inline told shim_log_client_propose_once(cluster_log_client* client, const void* key,
+                                                size_t key_size, const void* data, size_t size,
+                                                asked how, uint64_t tag) {
+  const cluster_call call = call_of(how);
+  return tell(cluster_log_client_propose_once(client, slice_of(key, key_size), slice_of(data, size),
+                                              &call, tag));
+}
+static inline told shim_log_client_query(cluster_log_client* client, const void* data, size_t size,
+                                         asked how, uint64_t tag) {
+  const cluster_call call = call_of(how);
+  return tell(cluster_log_client_query(client, slice_of(data, size), &call, tag));
+}
 static inline told shim_log_client_append(cluster_log_client* client, const void* data, size_t size,
                                           asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
@@ -97,11 +149,16 @@ static inline told shim_state_read(cluster_state_reader* reader, void* to, size_
                                    size_t* count) {
   return tell(cluster_state_read(reader, to, capacity, count));
 }
+static inline told shim_session_list_add(cluster_session_list* list, const void* key,
+                                         size_t key_size, const void* value, size_t size) {
+  return tell(cluster_session_list_add(list, slice_of(key, key_size), slice_of(value, size)));
+}
 
 // state_bridge.go defines these. Go has no `const`, but accepts it behind a typedef.
 typedef const cluster_entry given_entry;
 typedef const cluster_checkpoint given_checkpoint;
-int32_t libclusterApply(void*, given_entry*, cluster_slice*);
+typedef const char given_char;
+int32_t libclusterApply(void*, given_entry*, int64_t, cluster_slice*);
 int32_t libclusterBeginSnapshot(void*, void**);
 int32_t libclusterWriteSnapshot(void*, void*, cluster_state_writer*);
 void libclusterReleaseSnapshot(void*, void*);
@@ -109,11 +166,18 @@ int32_t libclusterRestore(void*, cluster_state_reader*);
 int32_t libclusterCheckpoint(void*, cluster_checkpoint*);
 int32_t libclusterCommit(void*, given_checkpoint*);
 int32_t libclusterSync(void*);
+int32_t libclusterAnswerQuery(void*, cluster_slice, cluster_slice*);
+int32_t libclusterEstimateStateBytes(void*, uint64_t*);
+int32_t libclusterDiscardOutdatedState(void*);
+int32_t libclusterLinkFiles(void*, given_char*);
+int32_t libclusterAdoptFiles(void*, given_char*);
+int32_t libclusterPutSession(void*, cluster_slice, cluster_slice);
+int32_t libclusterLoadSessions(void*, cluster_session_list*);
 
 static inline void shim_state_init(cluster_state* state, void* context, int32_t is_durable) {
   state->size = sizeof *state;
   state->context = context;
-  state->apply = libclusterApply;
+  state->apply_timed = libclusterApply;
   state->begin_snapshot = libclusterBeginSnapshot;
   state->write_snapshot = libclusterWriteSnapshot;
   state->release_snapshot = libclusterReleaseSnapshot;

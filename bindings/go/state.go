@@ -2,7 +2,10 @@
 
 package cluster
 
-import "io"
+import (
+	"io"
+	"time"
+)
 
 // ReplicatedState is state in memory that answers Log.Propose. Each start restores the newest
 // snapshot and applies the entries after it.
@@ -18,7 +21,8 @@ type ReplicatedState interface {
 	// transaction. Its WriteTo runs at most once, in parallel with Apply. If it is an io.Closer, it
 	// is always closed.
 	BeginSnapshot() (io.WriterTo, error)
-	// Restore replaces the state with the snapshot's.
+	// Restore replaces the state with the snapshot's. A read fails if the sender is lost; a
+	// DurableState must then stay as it was, and gets another snapshot.
 	Restore(snapshot io.Reader) error
 }
 
@@ -39,6 +43,72 @@ type DurableState interface {
 	Commit(checkpoint StateCheckpoint) error
 	// Sync makes all committed transactions durable.
 	Sync() error
+}
+
+// Query is the request of Log.Query or LogClient.Query.
+type Query []byte
+
+// QueryableState is a state that answers queries.
+type QueryableState interface {
+	ReplicatedState
+	// AnswerQuery must not change the state. An error goes to the caller and stops nothing; it keeps
+	// its Code if it has one.
+	AnswerQuery(request Query) ([]byte, error)
+}
+
+// TimedState is a state that uses the leader's clock: see WithEntryTimes.
+type TimedState interface {
+	ReplicatedState
+	// ObserveEntryTime is called before each Apply. The time is in UTC, the same at all members and
+	// never decreasing. It is the zero Time if the entry has none.
+	ObserveEntryTime(at time.Time)
+}
+
+// SizedState is a state on disk that knows its size.
+type SizedState interface {
+	DurableState
+	// EstimateStateBytes estimates the size of a copy; 0: unknown. It decides how many entries are
+	// kept for an absent member.
+	EstimateStateBytes() uint64
+}
+
+// DiscardableState is a state that may not fit on its disk twice.
+type DiscardableState interface {
+	DurableState
+	// DiscardOutdatedState makes the state new and empty, atomically and durably. It is called only
+	// for an outdated state that leaves no room for its replacement.
+	DiscardOutdatedState() error
+}
+
+// StateFiles is a state whose files never change once they are written. Members then fetch only the
+// files that they lack, and resume after a restart.
+type StateFiles interface {
+	DurableState
+	// TransferDirectory names a directory on the state's file system that the log may create, fill
+	// and empty. It is called once, when the log is opened.
+	TransferDirectory() string
+	// LinkFiles creates the directory with the files after the last Commit, mostly as hard links.
+	LinkFiles(directory string) error
+	// AdoptFiles replaces the state with these files, atomically and durably. It may rename the
+	// directory.
+	AdoptFiles(directory string) error
+}
+
+// SessionRecord is a row of a SessionStore. Both fields are opaque.
+type SessionRecord struct {
+	Key   []byte
+	Value []byte
+}
+
+// SessionStore is a state with a table for the log's sessions and keys, so that a commit stores
+// only those that changed. Snapshots include the table. Once one member has it, all need it.
+type SessionStore interface {
+	DurableState
+	// PutSession belongs to the transaction that the next Commit ends. An empty value deletes the
+	// record.
+	PutSession(key, value []byte) error
+	// LoadSessions returns all committed records, in any order.
+	LoadSessions() ([]SessionRecord, error)
 }
 
 // isDurable refuses a state that is almost a DurableState. As state in memory, it would get its

@@ -7,11 +7,13 @@ import "C"
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"runtime/cgo"
 	"runtime/debug"
 	"sync"
+	"time"
 	"unsafe"
 )
 
@@ -20,11 +22,13 @@ const snapshotBufferSize = 64 << 10
 // stateBridge lets the library call a ReplicatedState.
 type stateBridge struct {
 	state   ReplicatedState
+	timed   TimedState      // The same state, or nil.
 	context unsafe.Pointer  // A reference to this bridge.
 	room    C.cluster_slice // C memory for the latest result or checkpoint.
 }
 
-func newStateBridge(state ReplicatedState, table *C.cluster_state) (*stateBridge, error) {
+func newStateBridge(state ReplicatedState, memory *arena,
+	table *C.cluster_state) (*stateBridge, error) {
 	durable, err := isDurable(state)
 	if err != nil {
 		return nil, err
@@ -32,7 +36,31 @@ func newStateBridge(state ReplicatedState, table *C.cluster_state) (*stateBridge
 	bridge := &stateBridge{state: state}
 	bridge.context = newReference(bridge)
 	C.shim_state_init(table, bridge.context, flag(durable))
+	bridge.timed, _ = state.(TimedState)
+	setOptionalFunctions(state, memory, table)
 	return bridge, nil
+}
+
+func setOptionalFunctions(state ReplicatedState, memory *arena, table *C.cluster_state) {
+	type function = *[0]byte // This is cgo's type for all pointers to functions.
+	if _, is := state.(QueryableState); is {
+		table.answer_query = function(C.libclusterAnswerQuery)
+	}
+	if _, is := state.(SizedState); is {
+		table.estimate_state_bytes = function(C.libclusterEstimateStateBytes)
+	}
+	if _, is := state.(DiscardableState); is {
+		table.discard_outdated_state = function(C.libclusterDiscardOutdatedState)
+	}
+	if files, is := state.(StateFiles); is {
+		table.transfer_directory = memory.chars(files.TransferDirectory())
+		table.link_files = function(C.libclusterLinkFiles)
+		table.adopt_files = function(C.libclusterAdoptFiles)
+	}
+	if _, is := state.(SessionStore); is {
+		table.put_session = function(C.libclusterPutSession)
+		table.load_sessions = function(C.libclusterLoadSessions)
+	}
 }
 
 func (b *stateBridge) free() {
@@ -89,8 +117,16 @@ func failState(why string) C.int32_t {
 }
 
 //export libclusterApply
-func libclusterApply(context unsafe.Pointer, entry *C.given_entry, out *C.cluster_slice) C.int32_t {
+func libclusterApply(context unsafe.Pointer, entry *C.given_entry, timeMs C.int64_t,
+	out *C.cluster_slice) C.int32_t {
 	return callState(context, func(b *stateBridge) error {
+		if b.timed != nil {
+			var at time.Time
+			if timeMs != 0 {
+				at = time.UnixMilli(int64(timeMs)).UTC()
+			}
+			b.timed.ObserveEntryTime(at)
+		}
 		data := bytesAt(entry.data.data, entry.data.size)
 		result, err := b.state.Apply(Entry{uint64(entry.position), data})
 		*out = b.lend(result)
@@ -159,6 +195,75 @@ func libclusterCommit(context unsafe.Pointer, at *C.given_checkpoint) C.int32_t 
 //export libclusterSync
 func libclusterSync(context unsafe.Pointer) C.int32_t {
 	return callState(context, func(b *stateBridge) error { return b.state.(DurableState).Sync() })
+}
+
+//export libclusterAnswerQuery
+func libclusterAnswerQuery(context unsafe.Pointer, request C.cluster_slice,
+	out *C.cluster_slice) C.int32_t {
+	var own Code
+	code := callState(context, func(b *stateBridge) error {
+		response, err := b.state.(QueryableState).AnswerQuery(bytesAt(request.data, request.size))
+		*out = b.lend(response)
+		var failure *Error
+		if !errors.As(err, &own) && errors.As(err, &failure) {
+			own = failure.Code
+		}
+		return err
+	})
+	if own != 0 {
+		return C.int32_t(own)
+	}
+	return code
+}
+
+//export libclusterEstimateStateBytes
+func libclusterEstimateStateBytes(context unsafe.Pointer, out *C.uint64_t) C.int32_t {
+	return callState(context, func(b *stateBridge) error {
+		*out = C.uint64_t(b.state.(SizedState).EstimateStateBytes())
+		return nil
+	})
+}
+
+//export libclusterDiscardOutdatedState
+func libclusterDiscardOutdatedState(context unsafe.Pointer) C.int32_t {
+	return callState(context, func(b *stateBridge) error {
+		return b.state.(DiscardableState).DiscardOutdatedState()
+	})
+}
+
+//export libclusterLinkFiles
+func libclusterLinkFiles(context unsafe.Pointer, directory *C.given_char) C.int32_t {
+	return callState(context, func(b *stateBridge) error {
+		return b.state.(StateFiles).LinkFiles(C.GoString((*C.char)(directory)))
+	})
+}
+
+//export libclusterAdoptFiles
+func libclusterAdoptFiles(context unsafe.Pointer, directory *C.given_char) C.int32_t {
+	return callState(context, func(b *stateBridge) error {
+		return b.state.(StateFiles).AdoptFiles(C.GoString((*C.char)(directory)))
+	})
+}
+
+//export libclusterPutSession
+func libclusterPutSession(context unsafe.Pointer, key, value C.cluster_slice) C.int32_t {
+	return callState(context, func(b *stateBridge) error {
+		store := b.state.(SessionStore)
+		return store.PutSession(bytesAt(key.data, key.size), bytesAt(value.data, value.size))
+	})
+}
+
+//export libclusterLoadSessions
+func libclusterLoadSessions(context unsafe.Pointer, list *C.cluster_session_list) C.int32_t {
+	return callState(context, func(b *stateBridge) error {
+		records, err := b.state.(SessionStore).LoadSessions()
+		for i := 0; err == nil && i < len(records); i++ {
+			key, value := records[i].Key, records[i].Value
+			err = refusal(C.shim_session_list_add(list, startOf(key), C.size_t(len(key)),
+				startOf(value), C.size_t(len(value))))
+		}
+		return err
+	})
 }
 
 // snapshotStream writes or reads a snapshot. It fails after `end`, in case the state has kept it.

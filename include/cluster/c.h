@@ -54,7 +54,7 @@ extern "C" {
 #endif
 
 /* Grows by one with each addition. A binding compares it with the version that it was made for. */
-#define CLUSTER_ABI_VERSION 8
+#define CLUSTER_ABI_VERSION 9
 CLUSTER_API uint32_t cluster_abi_version(void);
 
 /* ---- Errors: the codes of cluster::Errc; never renumbered ---- */
@@ -94,6 +94,8 @@ CLUSTER_API const char* cluster_error_name(int32_t error);
 /* Describes the error of this thread's last failed call: what was wrong, and what would be right.
  */
 CLUSTER_API const char* cluster_error_text(void);
+/* Returns the typed reason of that error, as cluster_event_reason does, or NULL. */
+CLUSTER_API const char* cluster_error_reason(void);
 
 /* ---- Bytes ---- */
 
@@ -129,7 +131,7 @@ enum {
   CLUSTER_EVENT_POSITIONS = 2,  /* items: uint64_t, in the order of the entries */
   CLUSTER_EVENT_ENTRIES = 3,    /* items: cluster_entry; from a read or a follower */
   CLUSTER_EVENT_RANGE = 4,      /* a, b: the range's first position and its end */
-  CLUSTER_EVENT_MEMBERS = 5,    /* items: cluster_member */
+  CLUSTER_EVENT_MEMBERS = 5,    /* items: cluster_member; handle: as many cluster_member_details */
   CLUSTER_EVENT_TOKEN = 6,      /* items: text with item_count bytes */
   CLUSTER_EVENT_WRITER = 7,     /* handle: cluster_writer; a: its term */
   CLUSTER_EVENT_LEADERSHIP = 8, /* a: the term, b: the leader or 0, flags: CLUSTER_FLAG_SELF */
@@ -363,6 +365,13 @@ typedef struct cluster_member {
 } cluster_member;
 enum { CLUSTER_VOTER = 0, CLUSTER_WITNESS = 1, CLUSTER_LEARNER = 2 };
 
+/* What a member announces. The array belongs to its event, as the items do. */
+typedef struct cluster_member_details {
+  const char* label; /* "" until the member has been heard. */
+  uint32_t priority;
+  uint32_t reserved;
+} cluster_member_details;
+
 typedef struct cluster_entry {
   uint64_t position;
   cluster_slice data;
@@ -370,6 +379,7 @@ typedef struct cluster_entry {
 
 typedef struct cluster_state_writer cluster_state_writer;
 typedef struct cluster_state_reader cluster_state_reader;
+typedef struct cluster_session_list cluster_session_list;
 
 typedef struct cluster_checkpoint {
   uint64_t applied_end;    /* All entries before this one are applied; 0: the state is new. */
@@ -380,11 +390,12 @@ typedef struct cluster_checkpoint {
  *
  * Threads of the library call the functions from the log's open until its close returns, one at a
  * time. Only `write_snapshot` and `release_snapshot` run in parallel with the others. They must not
- * wait for their log or close it. Bytes that they yield must stay valid until the next `apply` or
- * `checkpoint`.
+ * wait for their log or close it. Bytes that they yield must stay valid until the next `apply`,
+ * `answer_query` or `checkpoint`.
  *
  * They return 0, or an error from cluster_state_fail or another function of the library. A failed
- * snapshot is discarded; every other error stops this replica. */
+ * snapshot is discarded, an interrupted copy is repeated, and the error of a query goes to its
+ * caller; every other error stops this replica. */
 typedef struct cluster_state {
   size_t size;
   void* context;
@@ -398,23 +409,49 @@ typedef struct cluster_state {
   int32_t (*checkpoint)(void* context, cluster_checkpoint* stored);
   int32_t (*commit)(void* context, const cluster_checkpoint*);
   int32_t (*sync)(void* context);
+
+  /* The rest is optional. This one replaces `apply`, and also gets the leader's clock in
+   * milliseconds since 1970, which is 0 without `entry_times`. */
+  int32_t (*apply_timed)(void* context, const cluster_entry*, int64_t time_ms,
+                         cluster_slice* result);
+  int32_t (*answer_query)(void* context, cluster_slice request, cluster_slice* response);
+  /* Only state on disk may have those below. A failed estimate counts as unknown. */
+  int32_t (*estimate_state_bytes)(void* context, uint64_t* bytes);
+  int32_t (*discard_outdated_state)(void* context);
+  /* A state of immutable files has all three of these: see StateFiles. */
+  const char* transfer_directory;
+  int32_t (*link_files)(void* context, const char* directory);
+  int32_t (*adopt_files)(void* context, const char* directory);
+  /* A state with a table for sessions has both of these: see SessionStore. */
+  int32_t (*put_session)(void* context, cluster_slice key, cluster_slice value);
+  int32_t (*load_sessions)(void* context, cluster_session_list*);
 } cluster_state;
-#define CLUSTER_STATE_INIT \
-  { sizeof(cluster_state), NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
+#define CLUSTER_STATE_INIT                                                                         \
+  {                                                                                                \
+    sizeof(cluster_state), NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, \
+        NULL, NULL, NULL, NULL, NULL, NULL                                                         \
+  }
 
 /* Sets this thread's error text and returns CLUSTER_E_FAILED. */
 CLUSTER_API int32_t cluster_state_fail(const char* why);
-/* Write and read a snapshot's next bytes, and wait for the disk. `*count` is 0 at the end. One
+/* Write and read a snapshot's next bytes, and wait for the disk or the other member. `*count` is 0
+ * at the end and after an error; `restore` must not keep what it has read before an error. One
  * thread at a time may use the handle, until the function that received it returns. */
 CLUSTER_API int32_t cluster_state_write(cluster_state_writer*, cluster_slice data);
 CLUSTER_API int32_t cluster_state_read(cluster_state_reader*, void* to, size_t capacity,
                                        size_t* count);
+/* Copies a record to the list; `load_sessions` calls it for each one. */
+CLUSTER_API int32_t cluster_session_list_add(cluster_session_list*, cluster_slice key,
+                                             cluster_slice value);
 
 typedef struct cluster_result {
   int32_t error;      /* 0 or CLUSTER_E_* */
   int32_t outcome;    /* for errors: CLUSTER_MAYBE or CLUSTER_NOT_APPLIED */
   cluster_slice data; /* The result of `apply`, or the error's text. */
 } cluster_result;
+
+/* Turns an option off whose 0 selects the default. Only the options that name it take it. */
+#define CLUSTER_OFF UINT64_MAX
 
 typedef struct cluster_log_options {
   size_t size;
@@ -445,18 +482,46 @@ typedef struct cluster_log_options {
   int32_t reserved_too;
   const cluster_state* state;   /* Logs only, in place of `has_state_machine`. */
   uint64_t snapshot_keep_bytes; /* Entries kept before a snapshot, for members that are behind. */
+  int64_t state_stall_timeout_ms;
+  int64_t disk_stall_timeout_ms;
+  uint64_t catch_up_bytes_per_second; /* CLUSTER_OFF: no limit. */
+  uint64_t scrub_bytes_per_second;    /* CLUSTER_OFF: never. */
+  uint64_t clock_drift_permille_max;  /* CLUSTER_OFF: no drift. */
+  uint64_t compress_min;
+  uint64_t reserved_bytes;
+  uint64_t free_bytes_min;
+  uint32_t priority;          /* The ready voter with the highest one leads. */
+  uint8_t has_priority;       /* 1: a `priority` of 0 means that this member never leads. */
+  uint8_t has_free_bytes_min; /* 1: a `free_bytes_min` of 0 means that the disk may be filled. */
+  uint8_t entry_times;        /* 1: `apply_timed` gets a time. All members must set it. */
+  uint8_t reserved_byte;
+  const char* label;
+  const cluster_member* addresses; /* The id, host and port of members that have moved. */
+  size_t address_count;
 } cluster_log_options;
 #define CLUSTER_LOG_OPTIONS_INIT                                                                  \
   {                                                                                               \
     sizeof(cluster_log_options), NULL, 0, 0, NULL, 0, NULL, NULL, 0, 0, 0, {0, 0, 0, 0}, 0, 0, 0, \
-        0, 0, 0, 0, 0, 0, 0, 0, NULL, 0                                                           \
+        0, 0, 0, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, 0     \
   }
 
 CLUSTER_API int32_t cluster_log_open(cluster_runtime*, const cluster_log_options*,
                                      cluster_log** out);
+/* Creates a new log, together with the other `members`. Later starts call cluster_log_open without
+ * `members`, so that a lost disk is an error and never a second log. */
+CLUSTER_API int32_t cluster_log_found(cluster_runtime*, const cluster_log_options*,
+                                      cluster_log** out);
+/* Creates a log from a backup, in an empty directory and with this replica as its only member.
+ * State on disk must be new, and is restored on this thread. */
+CLUSTER_API int32_t cluster_log_restore(cluster_runtime*, const char* path,
+                                        const cluster_log_options*, cluster_log** out);
+/* Opens a log that has lost its quorum for good, with this replica as its only member. */
+CLUSTER_API int32_t cluster_log_recover(cluster_runtime*, const cluster_log_options*,
+                                        cluster_log** out);
 CLUSTER_API void cluster_log_close(cluster_log*);
 /* Waits for the running functions of the log's cluster_state and calls none afterwards, so the
- * replica stops when it needs one. For an interpreter that exits while the log is open. */
+ * replica stops when it needs one. For an interpreter that exits while the log is open. Unlike
+ * closing, it also waits while another member holds up a copy. */
 CLUSTER_API void cluster_log_detach_state(cluster_log*);
 
 /* Has each member's cluster_state apply the command exactly once. Yields CLUSTER_EVENT_DONE, whose
@@ -466,9 +531,19 @@ CLUSTER_API int32_t cluster_log_propose(cluster_log*, cluster_slice command, con
 /* Proposes independent commands; yields CLUSTER_EVENT_RESULTS once each has succeeded or failed. */
 CLUSTER_API int32_t cluster_log_propose_all(cluster_log*, const cluster_slice* commands,
                                             size_t count, const cluster_call*, uint64_t tag);
-/* Writes a file for cluster_log_host_restore_log; yields CLUSTER_EVENT_DONE with its position. */
+/* Proposes under your own key. A repetition with that key, from any process and also after a crash,
+ * is not applied again and yields the first result. */
+CLUSTER_API int32_t cluster_log_propose_once(cluster_log*, cluster_slice key, cluster_slice command,
+                                             const cluster_call*, uint64_t tag);
+/* Calls `answer_query` after a barrier. Yields CLUSTER_EVENT_DONE, whose items are the response. */
+CLUSTER_API int32_t cluster_log_query(cluster_log*, cluster_slice request, const cluster_call*,
+                                      uint64_t tag);
+/* Writes a file from which a log can be restored; yields CLUSTER_EVENT_DONE with its position. */
 CLUSTER_API int32_t cluster_log_backup(cluster_log*, const char* path, const cluster_call*,
                                        uint64_t tag);
+/* Does the same without a quorum: the file has what this replica holds. */
+CLUSTER_API int32_t cluster_log_backup_local(cluster_log*, const char* path, const cluster_call*,
+                                             uint64_t tag);
 
 /* Appends an entry; yields CLUSTER_EVENT_DONE with the position. */
 CLUSTER_API int32_t cluster_log_append(cluster_log*, cluster_slice data, const cluster_call*,
@@ -507,14 +582,18 @@ CLUSTER_API int32_t cluster_log_add_member(cluster_log*, const char* host, uint1
 /* Does the same for a log of a cluster_log_host; `id` is the new host's `self`. */
 CLUSTER_API int32_t cluster_log_add_host(cluster_log*, uint64_t id, const char* host, uint16_t port,
                                          int32_t role, const cluster_call*, uint64_t tag);
-/* Makes the learner `to` a voter once it has caught up, and removes `from`. This and the next two
- * yield CLUSTER_EVENT_MEMBERS. */
+/* Makes the learner `to` a voter once it has caught up, and removes `from`. This and the next
+ * three yield CLUSTER_EVENT_MEMBERS. */
 CLUSTER_API int32_t cluster_log_replace_member(cluster_log*, uint64_t from, uint64_t to,
                                                const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_set_role(cluster_log*, uint64_t member, int32_t role,
                                          const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_remove_member(cluster_log*, uint64_t member, const cluster_call*,
                                               uint64_t tag);
+CLUSTER_API int32_t cluster_log_set_address(cluster_log*, uint64_t member, const char* host,
+                                            uint16_t port, const cluster_call*, uint64_t tag);
+/* Replaces this member's priority until the log is closed; 0: it never leads. */
+CLUSTER_API int32_t cluster_log_set_priority(cluster_log*, uint32_t priority);
 /* Makes the member the leader; yields CLUSTER_EVENT_LEADERSHIP. */
 CLUSTER_API int32_t cluster_log_transfer(cluster_log*, uint64_t member, const cluster_call*,
                                          uint64_t tag);
@@ -569,16 +648,24 @@ typedef struct cluster_log_host_options {
   uint64_t store_bytes_max;
   int32_t keep_leaders; /* 1: does not spread the leaders over the hosts. */
   int32_t reserved;
+  /* These two limit the copies of all logs' states, in each direction. CLUSTER_OFF: no limit. */
+  uint64_t transfers_max;
+  uint64_t transfer_bytes_per_second;
+  const cluster_member* addresses; /* The id, host and port of hosts that have moved. */
+  size_t address_count;
 } cluster_log_host_options;
 #define CLUSTER_LOG_HOST_OPTIONS_INIT \
-  { sizeof(cluster_log_host_options), NULL, 0, 0, NULL, 0, 0, 0, 0, 0 }
+  { sizeof(cluster_log_host_options), NULL, 0, 0, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, 0 }
 
 CLUSTER_API int32_t cluster_log_host_open(cluster_runtime*, const cluster_log_host_options*,
                                           cluster_log_host** out);
 CLUSTER_API void cluster_log_host_close(cluster_log_host*); /* Its open logs keep working. */
-/* The next four wait for the disk. The options need no directory, identity or endpoint. */
+/* The next five wait for the disk. The options need no directory, identity or endpoint. */
 CLUSTER_API int32_t cluster_log_host_open_log(cluster_log_host*, uint64_t log,
                                               const cluster_log_options*, cluster_log** out);
+/* Creates a new log, like cluster_log_found. */
+CLUSTER_API int32_t cluster_log_host_found_log(cluster_log_host*, uint64_t log,
+                                               const cluster_log_options*, cluster_log** out);
 /* Creates a log from a file of cluster_log_backup, with this host as its only member. */
 CLUSTER_API int32_t cluster_log_host_restore_log(cluster_log_host*, uint64_t log, const char* path,
                                                  const cluster_log_options*, cluster_log** out);
@@ -617,6 +704,11 @@ CLUSTER_API void cluster_log_client_close(cluster_log_client*);
 /* These work like the functions of a cluster_log. */
 CLUSTER_API int32_t cluster_log_client_propose(cluster_log_client*, cluster_slice command,
                                                const cluster_call*, uint64_t tag);
+CLUSTER_API int32_t cluster_log_client_propose_once(cluster_log_client*, cluster_slice key,
+                                                    cluster_slice command, const cluster_call*,
+                                                    uint64_t tag);
+CLUSTER_API int32_t cluster_log_client_query(cluster_log_client*, cluster_slice request,
+                                             const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_client_append(cluster_log_client*, cluster_slice data,
                                               const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_client_read(cluster_log_client*, uint64_t from, uint64_t to,

@@ -147,6 +147,92 @@ TEST_CASE_METHOD(StateHost, "a hosted log is restored from its backup", "[c]") {
   CHECK(propose("c").text == "ac");
 }
 
+TEST_CASE_METHOD(StateHost, "a log is founded once, restored and recovered", "[c]") {
+  const std::string backup = directory / "backup";
+  options.member_count = 0;
+  REQUIRE(open() == CLUSTER_E_INVALID_ARGUMENT);
+  REQUIRE(cluster_error_reason() != nullptr);
+  CHECK_THAT(cluster_error_reason(), Catch::Contains("no_replica"));
+  options.member_count = 1;
+  REQUIRE(cluster_log_found(runtime, &options, &log) == CLUSTER_OK);
+  propose("a");
+  done(cluster_log_backup_local(log, backup.c_str(), nullptr, 2), 2);
+  propose("b");
+  close();
+  CHECK(cluster_log_found(runtime, &options, &log) == CLUSTER_E_ALREADY_EXISTS);
+
+  state.text.clear();
+  REQUIRE(cluster_log_recover(runtime, &options, &log) == CLUSTER_OK);
+  CHECK(propose("c").text == "abc");
+  close();
+  state.text.clear();
+  options.directory = alone("restored").directory;
+  REQUIRE(cluster_log_restore(runtime, backup.c_str(), &options, &log) == CLUSTER_OK);
+  CHECK(propose("d").text == "ad");
+}
+
+TEST_CASE_METHOD(StateHost, "a key is applied once with a time, and a query sees it", "[c]") {
+  functions.apply = nullptr;
+  functions.apply_timed = [](void* self, const cluster_entry*, std::int64_t time_ms,
+                             cluster_slice* result) -> std::int32_t {
+    *result = slice(JoinedText::of(self).text += time_ms > 0 ? "timed" : "untimed");
+    return CLUSTER_OK;
+  };
+  functions.answer_query = [](void* self, cluster_slice request,
+                              cluster_slice* response) -> std::int32_t {
+    *response = slice(JoinedText::of(self).text);
+    return request.size == 0 ? CLUSTER_OK : CLUSTER_E_NOT_FOUND;
+  };
+  options.entry_times = 1;
+  REQUIRE(open() == CLUSTER_OK);
+  for (int i = 0; i < 2; ++i) {
+    done(cluster_log_propose_once(log, {"key", 3}, {"x", 1}, nullptr, 1), 1);
+  }
+
+  REQUIRE(cluster_log_query(log, {"?", 1}, nullptr, 2) == CLUSTER_OK);
+  CHECK(next(2).event.error == CLUSTER_E_NOT_FOUND);
+  REQUIRE(cluster_log_query(log, {}, nullptr, 3) == CLUSTER_OK);
+  CHECK(next(3).text == "timed");
+}
+
+TEST_CASE_METHOD(StateHost, "a program of release 1.0 has no later options or functions", "[c]") {
+  const bool is_old = GENERATE(false, true);
+  options.label = "v2";
+  options.priority = 5;
+  functions.answer_query = [](void*, cluster_slice, cluster_slice*) { return 0; };
+  if (is_old) {
+    options.size = offsetof(cluster_log_options, state_stall_timeout_ms);
+    functions.size = offsetof(cluster_state, apply_timed);
+  }
+  REQUIRE(open() == CLUSTER_OK);
+  CHECK(propose("a").text == "a");
+  REQUIRE(cluster_log_query(log, {}, nullptr, 2) == CLUSTER_OK);
+  CHECK(next(2).event.error == (is_old ? CLUSTER_E_UNSUPPORTED : CLUSTER_OK));
+
+  REQUIRE(cluster_log_members(log, 3) == CLUSTER_OK);
+  const cluster_event event = next(3).event;
+  REQUIRE(event.item_count == 1);
+  CHECK(event.item_size == sizeof(cluster_member));
+  const auto* details = static_cast<const cluster_member_details*>(event.handle);
+  CHECK(std::string(details->label) == (is_old ? "" : "v2"));
+  CHECK(details->priority == (is_old ? 1U : 5U));
+}
+
+TEST_CASE_METHOD(StateHost, "incomplete files, sessions and addresses are refused", "[c]") {
+  const auto is_refused_for = [&](const char* advice) {
+    CHECK(open() == CLUSTER_E_INVALID_ARGUMENT);
+    CHECK_THAT(cluster_error_text(), Catch::Contains(advice));
+  };
+  functions.put_session = [](void*, cluster_slice, cluster_slice) { return 0; };
+  is_refused_for("load_sessions");
+  functions.load_sessions = [](void*, cluster_session_list*) { return 0; };
+  is_refused_for("only a durable state");
+  functions.transfer_directory = "transfer";
+  is_refused_for("adopt_files");
+  options.address_count = 1;
+  is_refused_for("addresses is NULL");
+}
+
 TEST_CASE_METHOD(StateHost, "a truncation ends a follower with an error, but no wait", "[c]") {
   options.state = nullptr;
   REQUIRE(open() == CLUSTER_OK);

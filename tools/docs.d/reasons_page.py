@@ -10,7 +10,7 @@ Sentences are for people, and may change. Programs read a reason: a stable `name
 | where | of an error | of a task, a job's failure or the end of an `exec` |
 |---|---|---|
 | C++ | `Error::reason` | `detail`; frameworks call `TaskStatus::detail()` |
-| C | `cluster_event_reason` | `detail` in the JSON |
+| C | `cluster_event_reason`, `cluster_error_reason` | `detail` in the JSON |
 | Python | `ClusterError.reason` and `reason_values` | `detail` |
 | Go | `Error.Reason`, which may be nil | `Detail`, which may be nil |
 | HTTP | `reason` in the body | `detail` |

@@ -28,9 +28,10 @@ from pylibcluster._executor import ExecutorEvent, Kill, Launch, Shutdown, TaskEx
 from pylibcluster._host_port import DialRequest, HostConnection
 from pylibcluster._http.client import HttpClient, SyncHttpClient
 from pylibcluster._link import RemoteTraceback
-from pylibcluster._log import Log, LogOptions, SnapshotPolicy, Writer
+from pylibcluster._log import Log, Writer
 from pylibcluster._log_client import LogClient
 from pylibcluster._log_host import LogHost
+from pylibcluster._log_options import LogOptions, SnapshotPolicy
 from pylibcluster._machine import Entry, StateMachine
 from pylibcluster._node import AgentOptions, Node, NodeStatus, OtherMember
 from pylibcluster._options import show_fields
@@ -38,14 +39,15 @@ from pylibcluster._pool import Progress, WorkerFailed
 from pylibcluster._recipes import Counter, Fence, LeaseLost, Lock, Turn, ticks, until_answered
 from pylibcluster._registry import (Batch, Change, Compare, Delete, KeyValue, Put, RangeResult,
                                     Read, Registry, TransactionResult, Watch)
-from pylibcluster._replica import Leadership, Member, Status
+from pylibcluster._replica import Health, Leadership, Member, MemberDetails, Status
 from pylibcluster._runtime import Runtime
 from pylibcluster._scheduler import (Disconnected, Message, Offer, Refused, Rescinded, Scheduler,
                                      SchedulerEvent, SchedulerOptions, Subscribed, Task,
                                      TaskOptions, TaskUpdate)
 from pylibcluster._sync_caller import SyncStream
 from pylibcluster._sync_calls import SyncClient
-from pylibcluster._state import DurableState, ReplicatedState, SnapshotJob, StateCheckpoint
+from pylibcluster._state import (DiscardableState, DurableState, QueryableState, ReplicatedState, SessionStore,
+                                 SizedState, SnapshotJob, StateCheckpoint, StateFiles)
 from pylibcluster._version import __version__
 from pylibcluster._web import OidcProvider, WebOptions
 from pylibcluster._work import (Piece, PieceOwner, Work, WorkKind, WorkMember, WorkOptions,
@@ -60,6 +62,7 @@ __all__ = [
     "InvalidArgument", "KeyValue", "Kill", "Launch", "Leadership", "LeaseLost", "Lock", "Log",
     "DurableState", "LogClient", "LogHost", "LogOptions", "ReplicatedState", "SnapshotJob",
     "SnapshotPolicy", "StateCheckpoint", "Writer",
+    "DiscardableState", "Health", "MemberDetails", "QueryableState", "SessionStore", "SizedState", "StateFiles",
     "Member", "Message", "NoLeader", "Node", "NodeStatus", "NotFound",
     "Offer", "OtherMember", "Overloaded", "Piece", "PieceOwner", "Progress", "Put", "RangeResult", "Read",
     "Refused", "Registry", "RemoteTraceback", "Rescinded", "RowChange", "Runtime", "Scheduler", "SchedulerEvent",

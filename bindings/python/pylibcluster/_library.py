@@ -1,15 +1,16 @@
 """Loads the shared library: the package's own copy, or the system's."""
 from __future__ import annotations
 
+import json
 import os
 import pathlib
 from typing import Any, Callable, Mapping, Sequence, Union
 
-from pylibcluster._errors import ClusterError, error_of
+from pylibcluster._errors import ClusterError, error_of, with_reason
 from pylibcluster._native import ffi as _ffi
 
 ffi: Any = _ffi
-ABI_VERSION = 8
+ABI_VERSION = 9
 FilePath = Union[str, os.PathLike[str]]
 
 
@@ -67,7 +68,9 @@ def described(failure: BaseException) -> bytes:
 
 def refused(code: int) -> ClusterError:
     """Returns the error of a call that was refused. Nothing was started."""
-    return error_of(code, text(lib.cluster_error_name(code)), text(lib.cluster_error_text()))
+    error = error_of(code, text(lib.cluster_error_name(code)), text(lib.cluster_error_text()))
+    reason = lib.cluster_error_reason()
+    return with_reason(error, json.loads(text(reason)) if reason else None)
 
 
 def check(code: int) -> None:

@@ -6,47 +6,17 @@ import atexit
 import functools
 import weakref
 from array import array
-from dataclasses import dataclass
-from typing import Any, AsyncIterator, Awaitable, Callable, Iterable, Mapping, TypedDict, Unpack
+from typing import Any, AsyncIterator, Callable, Iterable, Unpack
 
-from pylibcluster._errors import InvalidArgument, TimedOut
+from pylibcluster._errors import TimedOut
 from pylibcluster._library import Arguments, FilePath, bytes_of, ffi, lib, refused
-from pylibcluster._machine import Entry, MachineDriver, StateMachine, entries_of
+from pylibcluster._log_options import LogOptions, fill_settings
+from pylibcluster._machine import Entry, MachineDriver, entries_of
 from pylibcluster._options import check_options
 from pylibcluster._replica import LogHandle, LogView, log_options
 from pylibcluster._runtime import Event, Part, Runtime, opening
-from pylibcluster._state import ReplicatedState, StateBridge
-
-
-@dataclass(frozen=True, slots=True)
-class SnapshotPolicy:
-    """When a log takes a snapshot by itself. None selects the library's default."""
-
-    after_bytes: int | None = None  # 0: no limit.
-    after_entries: int | None = None  # 0: no limit.
-    keep_bytes: int | None = None  # Entries kept before a snapshot, for members that are behind.
-
-    def _fill(self, options: Any) -> None:
-        # The C API takes 0 as the default, so each field has another value in its place.
-        for name, zero in ("after_bytes", 1 << 60), ("after_entries", 1 << 60), ("keep_bytes", 1):
-            if (value := getattr(self, name)) is not None:
-                if value < 0:
-                    raise InvalidArgument(f"SnapshotPolicy.{name} is {value}; give 0 or more")
-                setattr(options, "snapshot_" + name, value or zero)
-
-
-class LogOptions(TypedDict, total=False):
-    """The keyword arguments of `Log.open` and of the logs of a `LogHost`. Times are seconds."""
-
-    members: Mapping[int, str] | None  # The founders: {1: "host:port", ...}.
-    join: str | None  # A new member's token from `add_member`.
-    state: ReplicatedState | None  # Answers `propose`. It may be a `DurableState`.
-    machine: StateMachine | None  # In place of `state`.
-    snapshots: SnapshotPolicy | None
-    serve_clients: bool  # Accepts a `LogClient`.
-    entry_size_max: int  # 0: the library's default.
-    request_timeout: float | None
-    election_timeout: float | None
+from pylibcluster._state_bridge import StateBridge
+from pylibcluster._state_waits import checked_in_own_thread, to_the_end
 
 
 def positions_of(event: Event) -> list[int]:
@@ -60,7 +30,9 @@ _logs_with_state: weakref.WeakSet[Log] = weakref.WeakSet()
 def _detach_states() -> None:
     """Keeps the library's threads from calling into an interpreter that is exiting."""
     for log in list(_logs_with_state):
-        if (handle := log._log) is not None:
+        if not log._runtime._loop.is_running():
+            log._abandon()  # Only closing interrupts a copy that waits for another member.
+        elif (handle := log._log) is not None:
             lib.cluster_log_detach_state(handle)
 
 
@@ -115,13 +87,45 @@ class Log(LogView):
         their own number. A new member gives `join`, the token from `add_member`. A restart needs
         neither.
         """
-        check_options("Log.open", options, LogOptions, "cluster", "self_id", "listen")
+        return await cls(runtime)._open_alone("open", options, directory, cluster, self_id, listen)
+
+    @classmethod
+    @opening
+    async def found(cls, runtime: Runtime, directory: FilePath, *, cluster: int = 0,
+                    self_id: int = 0, listen: str | None = None, **options: Unpack[LogOptions]) -> Log:
+        """Creates a new log, together with the other `members`. Later starts call `open` without
+        `members`, so that a lost disk is an error and never a second log."""
+        return await cls(runtime)._open_alone("found", options, directory, cluster, self_id, listen)
+
+    @classmethod
+    @opening
+    async def restore(cls, runtime: Runtime, directory: FilePath, *, backup: FilePath, cluster: int = 0,
+                      self_id: int = 0, listen: str | None = None, **options: Unpack[LogOptions]) -> Log:
+        """Creates a log from the file `backup`, in an empty directory and with this replica as its
+        only member."""
+        return await cls(runtime)._open_alone("restore", options, directory, cluster, self_id, listen,
+                                              Arguments().chars(backup))
+
+    @classmethod
+    @opening
+    async def recover(cls, runtime: Runtime, directory: FilePath, *, cluster: int = 0,
+                      self_id: int = 0, listen: str | None = None, **options: Unpack[LogOptions]) -> Log:
+        """Opens a log that has lost its quorum for good, with this replica as its only member.
+        Entries that this replica lacks are lost."""
+        return await cls(runtime)._open_alone("recover", options, directory, cluster, self_id, listen)
+
+    async def _open_alone(self, call: str, options: LogOptions, directory: FilePath, cluster: int, self_id: int,
+                          listen: str | None, *given: Any) -> Log:
+        """Opens a log without a host, with the library's function for `call`."""
+        check_options(f"Log.{call}", options, LogOptions, "cluster", "self_id", "listen")
+        runtime = self._runtime
         if runtime._copy:
             runtime._copy.add_checks(options, str(directory), cluster)
-        opener = functools.partial(runtime._checked_in_thread, lib.cluster_log_open, runtime._runtime)
-        return await cls(runtime)._open(opener, options, directory, cluster, self_id, listen)
+        opener = functools.partial(checked_in_own_thread, getattr(lib, f"cluster_log_{call}"),
+                                   runtime._runtime, *given)
+        return await self._open(opener, options, directory, cluster, self_id, listen)
 
-    async def _open(self, opener: Callable[[Any, Any], Awaitable[None]], given: LogOptions,
+    async def _open(self, opener: Callable[[Any, Any], asyncio.Future[None]], given: LogOptions,
                     directory: FilePath | None = None, cluster: int = 0, self_id: int = 0,
                     listen: str | None = None) -> Log:
         async def open_it() -> None:
@@ -130,9 +134,7 @@ class Log(LogView):
                 arguments, directory=directory, cluster=cluster, self_id=self_id, listen=listen,
                 members=given.get("members") or {}, join=given.get("join"),
                 request_timeout=given.get("request_timeout"), election_timeout=given.get("election_timeout"))
-            options.serve_clients = int(given.get("serve_clients", False))
-            options.entry_size_max = given.get("entry_size_max", 0)
-            (given.get("snapshots") or SnapshotPolicy())._fill(options)
+            fill_settings(arguments, options, given)
             if (state := given.get("state")) is not None:
                 self._state = StateBridge(state, self._runtime._loop)
                 options.state = self._state.table
@@ -142,7 +144,7 @@ class Log(LogView):
                 options.has_state_machine, options.machine_tag = 1, self._machine.tag
             out = ffi.new("cluster_log**")
             try:
-                await opener(options, out)
+                await to_the_end(opener(options, out))
                 self._log = out[0]
             finally:
                 self._opened.set()
@@ -165,6 +167,19 @@ class Log(LogView):
         """
         arguments = Arguments()
         return self._ask(lib.cluster_log_propose, Event.bytes, arguments.slice(command), timeout=timeout)
+
+    def propose_once(self, key: str | bytes, command: bytes, *,
+                     timeout: float | None = None) -> asyncio.Future[bytes]:
+        """Proposes under the caller's own key. A repetition with that key, from any process and
+        also after a crash, is not applied again and yields the first result."""
+        arguments = Arguments()
+        return self._ask(lib.cluster_log_propose_once, Event.bytes, arguments.slice(key),
+                         arguments.slice(command), timeout=timeout)
+
+    def query(self, request: bytes, *, timeout: float | None = None) -> asyncio.Future[bytes]:
+        """Yields what `QueryableState.answer_query` returns after a `read_barrier`."""
+        arguments = Arguments()
+        return self._ask(lib.cluster_log_query, Event.bytes, arguments.slice(request), timeout=timeout)
 
     def append(self, data: bytes, *, timeout: float | None = None) -> asyncio.Future[int]:
         """Appends an entry. The future's result is its position, once a majority has it on disk.
@@ -298,9 +313,14 @@ class Log(LogView):
 
     async def backup(self, path: FilePath, *, timeout: float | None = None) -> int:
         """Writes everything that was chosen when the call was made to a new file, for
-        `LogHost.restore_log`. Returns the position that the backup reaches."""
+        `restore` or `LogHost.restore_log`. Returns the position that the backup reaches."""
         arguments = Arguments()
         return await self._ask_number(lib.cluster_log_backup, arguments.chars(path), timeout=timeout)
+
+    async def backup_local(self, path: FilePath, *, timeout: float | None = None) -> int:
+        """Works like `backup`, but needs no quorum: it has what this replica holds."""
+        arguments = Arguments()
+        return await self._ask_number(lib.cluster_log_backup_local, arguments.chars(path), timeout=timeout)
 
     @opening
     async def start_writer(self, *, timeout: float | None = None) -> Writer:

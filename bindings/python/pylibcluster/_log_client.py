@@ -44,6 +44,18 @@ class LogClient(LogHandle):
         arguments = Arguments()
         return self._ask(lib.cluster_log_client_propose, Event.bytes, arguments.slice(command), timeout=timeout)
 
+    def propose_once(self, key: str | bytes, command: bytes, *,
+                     timeout: float | None = None) -> asyncio.Future[bytes]:
+        """Works like `Log.propose_once`."""
+        arguments = Arguments()
+        return self._ask(lib.cluster_log_client_propose_once, Event.bytes, arguments.slice(key),
+                         arguments.slice(command), timeout=timeout)
+
+    def query(self, request: bytes, *, timeout: float | None = None) -> asyncio.Future[bytes]:
+        """Works like `Log.query` at the connected member, or at another if that one is lost."""
+        arguments = Arguments()
+        return self._ask(lib.cluster_log_client_query, Event.bytes, arguments.slice(request), timeout=timeout)
+
     def append(self, data: bytes, *, timeout: float | None = None) -> asyncio.Future[int]:
         """Works like `Log.append`."""
         arguments = Arguments()

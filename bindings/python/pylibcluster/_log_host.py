@@ -3,13 +3,15 @@ from __future__ import annotations
 
 import asyncio
 import functools
-from typing import Any, Callable, Unpack
+from typing import Any, Callable, Mapping, Unpack
 
 from pylibcluster._library import Arguments, FilePath, copied_text, ffi, lib
-from pylibcluster._log import Log, LogOptions, positions_of
+from pylibcluster._log import Log, positions_of
+from pylibcluster._log_options import LogOptions, set_or_turn_off
 from pylibcluster._options import check_options
-from pylibcluster._replica import LogHandle
+from pylibcluster._replica import LogHandle, peer_rows
 from pylibcluster._runtime import Runtime, opening
+from pylibcluster._state_waits import checked_in_own_thread
 
 
 class LogHost(LogHandle):
@@ -21,15 +23,21 @@ class LogHost(LogHandle):
 
     def __init__(self, runtime: Runtime) -> None:
         self._runtime = runtime
-        self._calls: set[asyncio.Task[None]] = set()  # They use the handle on other threads.
+        self._calls: set[asyncio.Future[None]] = set()  # They use the handle on other threads.
 
     @classmethod
     @opening
     async def open(cls, runtime: Runtime, directory: FilePath, *, listen: str, cluster: int = 0,
                    self_id: int = 0, balance_leaders: bool = True, silence_max: float | None = None,
-                   beat_interval: float | None = None, store_bytes_max: int = 0) -> LogHost:
+                   beat_interval: float | None = None, store_bytes_max: int = 0,
+                   transfers_max: int | None = None, transfer_bytes_per_second: int | None = None,
+                   addresses: Mapping[int, str] | None = None) -> LogHost:
         """Opens the host in `directory`. An existing one knows `cluster` and `self_id`. A host
-        that is silent for `silence_max` seconds counts as failed."""
+        that is silent for `silence_max` seconds counts as failed.
+
+        `transfers_max` and `transfer_bytes_per_second` limit the copies of all logs' states, in
+        each direction; 0: no limit. `addresses` are those of hosts that have moved.
+        """
         host = cls(runtime)
 
         async def open_it() -> None:
@@ -41,6 +49,9 @@ class LogHost(LogHandle):
             options.silence_max_ms = round((silence_max or 0) * 1000)
             options.beat_interval_ms = round((beat_interval or 0) * 1000)
             options.store_bytes_max = store_bytes_max
+            set_or_turn_off(options, "transfers_max", transfers_max)
+            set_or_turn_off(options, "transfer_bytes_per_second", transfer_bytes_per_second)
+            options.addresses, options.address_count = peer_rows(arguments, addresses or {})
             out = ffi.new("cluster_log_host**")
             await runtime._checked_in_thread(lib.cluster_log_host_open, runtime._runtime, options, out)
             host._log = out[0]
@@ -54,6 +65,11 @@ class LogHost(LogHandle):
     async def open_log(self, log_id: int, **options: Unpack[LogOptions]) -> Log:
         """Opens the log that has this id at all its members. A new one needs `members` or `join`."""
         return await self._open_log(options, lib.cluster_log_host_open_log, log_id)
+
+    @opening
+    async def found_log(self, log_id: int, **options: Unpack[LogOptions]) -> Log:
+        """Creates a new log, like `Log.found`."""
+        return await self._open_log(options, lib.cluster_log_host_found_log, log_id)
 
     @opening
     async def restore_log(self, log_id: int, path: FilePath, **options: Unpack[LogOptions]) -> Log:
@@ -83,11 +99,11 @@ class LogHost(LogHandle):
         check_options("A log of a LogHost", options, LogOptions)
         return await Log(self._runtime)._open(functools.partial(self._call, function, *given), options)
 
-    async def _call(self, function: Callable[..., int], *given: Any) -> None:
-        task = self._runtime._loop.create_task(self._runtime._checked_in_thread(function, self._handle(), *given))
-        self._calls.add(task)
-        task.add_done_callback(self._calls.discard)
-        await asyncio.shield(task)
+    def _call(self, function: Callable[..., int], *given: Any) -> asyncio.Future[None]:
+        call = checked_in_own_thread(function, self._handle(), *given)
+        self._calls.add(call)
+        call.add_done_callback(self._calls.discard)
+        return asyncio.shield(call)
 
     async def _close_handle(self) -> None:
         while self._calls:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Callable, Sequence
 
 from pylibcluster._library import Arguments, bytes_at, described, lib
 from pylibcluster._runtime import Event
+from pylibcluster._state_waits import in_own_thread
 
 if TYPE_CHECKING:
     from pylibcluster._log import Log
@@ -17,6 +18,23 @@ if TYPE_CHECKING:
 class Entry:
     position: int
     data: bytes
+
+    @property
+    def time(self) -> float:
+        """The leader's clock in seconds since 1970, the same at all members and never decreasing.
+        It is 0 outside `ReplicatedState.apply`, and without the option `entry_times`."""
+        return 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class TimedEntry(Entry):
+    """Carries the time, so that an `Entry` has two fields for programs that unpack or pickle it."""
+
+    time_ms: int
+
+    @property
+    def time(self) -> float:
+        return self.time_ms / 1000
 
 
 def entries_of(event: Event) -> list[Entry]:
@@ -73,6 +91,8 @@ class MachineDriver:
         if event.kind == lib.CLUSTER_EVENT_APPLY:
             self._run(self._machine.apply, entries_of(event))
         elif event.kind == lib.CLUSTER_EVENT_RESTORE:
+            if event.flags & lib.CLUSTER_FLAG_FIRST:  # The previous snapshot may have broken off.
+                self._restored = io.BytesIO()
             self._restored.write(event.bytes())
             if event.flags & lib.CLUSTER_FLAG_LAST:
                 whole, self._restored = self._restored.getvalue(), io.BytesIO()
@@ -119,6 +139,6 @@ class MachineDriver:
 
     async def _state(self) -> Any:
         try:
-            return await self._log._runtime._in_thread(self._machine.snapshot)
+            return await in_own_thread(self._machine.snapshot)
         except Exception:
             return self._machine.snapshot()

@@ -7,7 +7,7 @@ from typing import Any, AsyncIterator, Mapping, Sequence, Unpack
 
 from pylibcluster._errors import Truncated
 from pylibcluster._library import Arguments, FilePath, bytes_at, check, ffi, lib
-from pylibcluster._replica import LogView, address_of, log_options
+from pylibcluster._replica import LogView, address_of, log_options, member_options
 from pylibcluster._options import check_options
 from pylibcluster._recipes import Lock, Turn
 from pylibcluster._runtime import Event, Opening, Part, Runtime, opening
@@ -215,14 +215,15 @@ class Registry(LogView):
     async def open(cls, runtime: Runtime, directory: FilePath, *, cluster: int = 0, self_id: int = 0,
                    members: Mapping[int, str] | None = None, join: str | None = None,
                    listen: str | None = None, request_timeout: float | None = None,
-                   election_timeout: float | None = None,
-                   serve_clients: bool = False) -> Registry:
+                   election_timeout: float | None = None, serve_clients: bool = False, priority: int | None = None,
+                   label: str | None = None, addresses: Mapping[int, str] | None = None) -> Registry:
         """Opens a replica as `Log.open` does. With `serve_clients`, others may `connect` to this
         member."""
         arguments = Arguments()
         options = log_options(arguments, directory=directory, cluster=cluster, self_id=self_id,
                               members=members or {}, join=join, listen=listen,
                               request_timeout=request_timeout, election_timeout=election_timeout)
+        member_options(arguments, options, priority, label, addresses)
         options.serve_clients = int(serve_clients)
         return await cls._made(runtime, lib.cluster_registry_open, options)
 

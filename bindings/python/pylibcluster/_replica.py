@@ -6,8 +6,9 @@ from dataclasses import dataclass
 from typing import Any, Callable, Mapping
 
 from pylibcluster._errors import Closed, InvalidArgument
-from pylibcluster._library import Arguments, FilePath, check, copied_text, ffi, lib
+from pylibcluster._library import Arguments, FilePath, check, copied_text, ffi, lib, text
 from pylibcluster._runtime import Event, Part
+from pylibcluster._state_waits import in_own_thread, to_the_end
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,6 +18,22 @@ class Member:
     role: str  # "voter", "witness" or "learner"
     has_joined: bool
     is_heard: bool
+
+
+@dataclass(frozen=True, slots=True)
+class MemberDetails(Member):
+    """A member with its progress and with what it announces."""
+
+    chosen_end: int  # It has all entries before this position. 0: unknown.
+    label: str  # Empty until the member has been heard.
+    priority: int
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    is_live: bool  # False: the replica has stopped permanently.
+    is_ready: bool
+    reason: str  # Why it is not ready.
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +66,20 @@ def address_of(text: str) -> tuple[str, int]:
     return host.removeprefix("[").removesuffix("]"), int(port)
 
 
+def unsigned(name: str, value: int, bits: int = 64) -> int:
+    if not 0 <= value < 1 << bits:
+        raise InvalidArgument(f"{name} is {value}; give a number from 0 to {(1 << bits) - 1}")
+    return value
+
+
+def peer_rows(arguments: Arguments, members: Mapping[int, str]) -> tuple[Any, int]:
+    rows = arguments.array("cluster_member", len(members))
+    for row, (number, address) in zip(rows, members.items()):
+        host, port = address_of(address)
+        row.id, row.host, row.port = number, arguments.chars(host), port
+    return rows, len(members)
+
+
 def log_options(arguments: Arguments, *, directory: FilePath | None, cluster: int, self_id: int,
                 members: Mapping[int, str], join: str | None, listen: str | None,
                 request_timeout: float | None, election_timeout: float | None) -> Any:
@@ -56,17 +87,20 @@ def log_options(arguments: Arguments, *, directory: FilePath | None, cluster: in
     options.directory = arguments.chars(directory)
     options.cluster = cluster
     options.self = self_id
-    rows = arguments.array("cluster_member", len(members))
-    for row, (number, address) in zip(rows, members.items()):
-        host, port = address_of(address)
-        row.id, row.host, row.port = number, arguments.chars(host), port
-    options.members, options.member_count = rows, len(members)
+    options.members, options.member_count = peer_rows(arguments, members)
     options.join = arguments.chars(join)
     if listen is not None:
         host, options.listen_port = address_of(listen)
         options.listen_host = arguments.chars(host)
     log_times(options, request_timeout, election_timeout)
     return options
+
+
+def member_options(arguments: Arguments, options: Any, priority: int | None, label: str | None,
+                   addresses: Mapping[int, str] | None) -> None:
+    options.priority, options.has_priority = unsigned("priority", priority or 0, 32), priority is not None
+    options.label = arguments.chars(label)
+    options.addresses, options.address_count = peer_rows(arguments, addresses or {})
 
 
 def log_times(options: Any, request_timeout: float | None, election_timeout: float | None) -> None:
@@ -84,6 +118,13 @@ def members_of(event: Event) -> list[Member]:
         found.append(Member(row.id, f"{host}:{row.port}", roles[row.role], bool(row.has_joined),
                             bool(row.is_heard)))
     return found
+
+
+def member_details_of(event: Event) -> list[MemberDetails]:
+    details = ffi.cast("cluster_member_details*", event.handle)
+    return [MemberDetails(member.id, member.address, member.role, member.has_joined, member.is_heard,
+                          row.chosen_end, text(details[i].label), details[i].priority)
+            for i, (member, row) in enumerate(zip(members_of(event), event.rows("cluster_member")))]
 
 
 class LogHandle(Part):
@@ -117,7 +158,7 @@ class LogHandle(Part):
     async def _close_handle(self) -> None:
         handle, self._log = self._log, None
         if handle is not None:
-            await self._runtime._in_thread(self._end, handle)
+            await to_the_end(in_own_thread(self._end, handle))
 
     def _abandon(self) -> None:
         handle, self._log = self._log, None
@@ -152,10 +193,28 @@ class LogView(LogHandle):
 
         check(lib.cluster_log_watch_leadership(self._handle(), self._runtime._stream(changed)))
 
+    def watch_health(self, observer: Callable[[Health], None]) -> None:
+        """Does the same for the replica's health."""
+        def changed(event: Event) -> None:
+            observer(Health(event.flags & lib.CLUSTER_FLAG_LIVE != 0, event.flags & lib.CLUSTER_FLAG_READY != 0,
+                            event.text()))
+
+        check(lib.cluster_log_watch_health(self._handle(), self._runtime._stream(changed)))
+
+    def set_priority(self, priority: int) -> None:
+        """Replaces this member's priority until it is closed. 0: it never leads."""
+        check(lib.cluster_log_set_priority(self._handle(), unsigned("priority", priority, 32)))
+
     async def members(self) -> list[Member]:
         tag, future = self._runtime._value(members_of)
         check(lib.cluster_log_members(self._handle(), tag))
         found: list[Member] = await future
+        return found
+
+    async def member_details(self) -> list[MemberDetails]:
+        """Returns the members with their labels, priorities and progress."""
+        found: list[MemberDetails] = await self._runtime._ask_for(member_details_of, lib.cluster_log_members,
+                                                                  self._handle())
         return found
 
     async def add_member(self, address: str, role: str = "learner", *, host_id: int = 0,
@@ -178,6 +237,13 @@ class LogView(LogHandle):
     async def set_role(self, member: int, role: str, *, timeout: float | None = None) -> list[Member]:
         now: list[Member] = await self._ask(lib.cluster_log_set_role, members_of, member,
                                             roles.index(role), timeout=timeout)
+        return now
+
+    async def set_address(self, member: int, address: str, *, timeout: float | None = None) -> list[Member]:
+        """Records a member's new address. Without a quorum, use the option `addresses`."""
+        host, port = address_of(address)
+        now: list[Member] = await self._ask(lib.cluster_log_set_address, members_of, member,
+                                            Arguments().chars(host), port, timeout=timeout)
         return now
 
     async def remove_member(self, member: int, *, timeout: float | None = None) -> list[Member]:

@@ -2,20 +2,12 @@
 from __future__ import annotations
 
 import abc
-import asyncio
-import contextlib
-import inspect
-import io
-import itertools
-import threading
 from dataclasses import dataclass
-from typing import Any, BinaryIO, Callable
+from pathlib import Path
+from typing import BinaryIO, Callable, Iterable
 
-from pylibcluster._errors import Closed
-from pylibcluster._library import Arguments, bytes_at, bytes_of, check, described, ffi, lib
+from pylibcluster._library import FilePath
 from pylibcluster._machine import Entry
-
-BUFFER_SIZE = 256 << 10
 
 #: Writes one view of a state to the file that it is given.
 SnapshotJob = Callable[[BinaryIO], object]
@@ -42,7 +34,8 @@ class ReplicatedState(abc.ABC):
 
     @abc.abstractmethod
     def restore(self, snapshot: BinaryIO) -> None:
-        """Replaces the state with the snapshot's."""
+        """Replaces the state with the snapshot's. A read raises if the sender is lost; a
+        `DurableState` must then stay as it was, and gets another snapshot."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,116 +64,60 @@ class DurableState(ReplicatedState):
         """Makes all committed transactions durable."""
 
 
-class _SnapshotStream(io.RawIOBase):
-    """Writes or reads a snapshot. It fails once it is closed, in case the state has kept it."""
+class QueryableState(abc.ABC):
+    """A further base class for a state that answers `Log.query` and `LogClient.query`."""
 
-    def __init__(self, handle: Any, writes: bool) -> None:
-        self._handle = handle
-        self._writes = writes
-        self._lock = threading.Lock()
-
-    def writable(self) -> bool:
-        return self._writes
-
-    def readable(self) -> bool:
-        return not self._writes
-
-    def write(self, data: Any) -> int:
-        with self._lock, ffi.from_buffer(data) as raw:
-            check(lib.cluster_state_write(self._handle, (raw, len(raw))))
-            return len(raw)
-
-    def readinto(self, buffer: Any) -> int:
-        count = ffi.new("size_t*")
-        with self._lock, ffi.from_buffer(buffer, require_writable=True) as raw:
-            check(lib.cluster_state_read(self._handle, raw, len(raw), count))
-        return int(count[0])
-
-    def close(self) -> None:
-        with self._lock:
-            self._handle = ffi.NULL
-        super().close()
+    @abc.abstractmethod
+    def answer_query(self, request: bytes) -> bytes | None:
+        """Answers without changing the state. An exception goes to the caller and stops nothing; a
+        `ClusterError` keeps its code."""
 
 
-class StateBridge:
-    """Holds the cluster_state for a state. It must stay alive until the log is closed."""
+class SizedState(abc.ABC):
+    """A further base class for a `DurableState` that knows its size."""
 
-    def __init__(self, state: Any, loop: asyncio.AbstractEventLoop) -> None:
-        own = inspect.unwrap(state)  # A simulation wraps the state.
-        if not isinstance(own, ReplicatedState):
-            raise TypeError(f"`state` is a {type(own).__name__}; derive it from ReplicatedState or DurableState")
-        self._state = state
-        self._loop = loop
-        self._jobs: dict[int, SnapshotJob] = {}
-        self._numbers = itertools.count(1)
-        self._lent: Any = None  # The latest result or checkpoint, which the library reads.
-        self._callbacks: list[Any] = []
-        self.table = Arguments().struct("cluster_state")
-        names = ["apply", "begin_snapshot", "write_snapshot", "restore"]
-        if isinstance(own, DurableState):
-            names += ["checkpoint", "commit", "sync"]
-        for name in names:
-            if inspect.iscoroutinefunction(getattr(own, name, None)):
-                raise TypeError(f"{type(own).__name__}.{name} runs on a thread; define it without `async`")
-            self._set(name, self._guarded(name), lib.CLUSTER_E_FAILED)
-        self._set("release_snapshot", self._release_snapshot, None)
+    @abc.abstractmethod
+    def estimate_state_bytes(self) -> int:
+        """Estimates the size of a copy; 0: unknown. It decides how many entries are kept for an
+        absent member."""
 
-    def _set(self, name: str, function: Callable[..., object], on_error: int | None) -> None:
-        self._callbacks.append(ffi.callback(ffi.typeof(getattr(self.table, name)), function, on_error))
-        setattr(self.table, name, self._callbacks[-1])
 
-    def _guarded(self, name: str) -> Callable[..., int]:
-        method = getattr(self, "_" + name)
-        effect = "the snapshot is discarded" if name.endswith("snapshot") else "its replica is stopped"
+class DiscardableState(abc.ABC):
+    """A further base class for a `DurableState` that may not fit on its disk twice."""
 
-        def call(context: Any, *given: Any) -> int:
-            try:
-                method(*given)
-                return 0
-            except BaseException as failure:
-                if not isinstance(failure, Closed):  # Closing the log interrupts its streams.
-                    with contextlib.suppress(RuntimeError):  # The loop may be closed.
-                        self._loop.call_soon_threadsafe(self._loop.call_exception_handler, {
-                            "message": f"a state failed in {name}; {effect}", "exception": failure})
-                return int(lib.cluster_state_fail(described(failure)))
+    @abc.abstractmethod
+    def discard_outdated_state(self) -> None:
+        """Makes the state new and empty, atomically and durably. It is called only for an outdated
+        state that leaves no room for its replacement."""
 
-        return call
 
-    def _lend(self, to: Any, data: bytes) -> None:
-        self._lent = ffi.from_buffer(bytes_of(data))
-        to.data, to.size = self._lent, len(self._lent)
+class StateFiles(abc.ABC):
+    """A further base class for a `DurableState` whose files never change once they are written.
+    Members then fetch only the files that they lack, and resume after a restart."""
 
-    def _apply(self, entry: Any, out: Any) -> None:
-        result = self._state.apply(Entry(entry.position, bytes_at(entry.data)))
-        if result is not None:
-            self._lend(out, result)
+    @abc.abstractmethod
+    def transfer_directory(self) -> FilePath:
+        """Names a directory on the state's file system that the log may create, fill and empty. The
+        event loop calls it once, when the log is opened."""
 
-    def _begin_snapshot(self, out: Any) -> None:
-        job = self._state.begin_snapshot()
-        if not callable(job) or inspect.iscoroutinefunction(job) or inspect.isgeneratorfunction(job):
-            raise TypeError("begin_snapshot must return a plain function that writes to a file")
-        number = next(self._numbers)
-        self._jobs[number] = job
-        out[0] = ffi.cast("void*", number)
+    @abc.abstractmethod
+    def link_files(self, directory: Path) -> None:
+        """Creates `directory` with the state's files after the last `commit`, mostly as hard links."""
 
-    def _write_snapshot(self, view: Any, writer: Any) -> None:
-        with _SnapshotStream(writer, writes=True) as stream, io.BufferedWriter(stream, BUFFER_SIZE) as file:
-            self._jobs[int(ffi.cast("uintptr_t", view))](file)
+    @abc.abstractmethod
+    def adopt_files(self, directory: Path) -> None:
+        """Replaces the state with these files, atomically and durably. It may rename `directory`."""
 
-    def _release_snapshot(self, context: Any, view: Any) -> None:
-        del self._jobs[int(ffi.cast("uintptr_t", view))]
 
-    def _restore(self, reader: Any) -> None:
-        with _SnapshotStream(reader, writes=False) as stream:
-            self._state.restore(io.BufferedReader(stream, BUFFER_SIZE))
+class SessionStore(abc.ABC):
+    """A further base class for a `DurableState` with a table for the log's sessions and keys, so
+    that a commit stores only those that changed. Snapshots include the table. Once one member has
+    it, all need it."""
 
-    def _checkpoint(self, out: Any) -> None:
-        stored = self._state.checkpoint()
-        out.applied_end = stored.applied_end
-        self._lend(out.log_state, stored.log_state)
+    @abc.abstractmethod
+    def put_session(self, key: bytes, value: bytes) -> None:
+        """Belongs to the transaction that the next `commit` ends. An empty value deletes the record."""
 
-    def _commit(self, at: Any) -> None:
-        self._state.commit(StateCheckpoint(at.applied_end, bytes_at(at.log_state)))
-
-    def _sync(self) -> None:
-        self._state.sync()
+    @abc.abstractmethod
+    def load_sessions(self) -> Iterable[tuple[bytes, bytes]]:
+        """Returns all committed keys with their values, in any order."""
