@@ -22,8 +22,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto head = decode_copy_head(bytes);
   if (!head) return 0;
   for (const CopiedFile& file : head->files) {
-    const auto path = (std::filesystem::path("/root") / file.name).lexically_normal();
-    CLUSTER_CHECK(path.string() == "/root/" + file.name, "a name stays in its directory");
+    const auto path = (std::filesystem::path("/copy") / file.name).lexically_normal();
+    CLUSTER_CHECK(path.string() == "/copy/" + file.name, "a name stays in its directory");
   }
   return 0;
 }
