@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -103,7 +104,8 @@ func copyState(t *testing.T, from, to ReplicatedState) (sender, receiver *Log) {
 		check(t, ctx.Err())
 		expectOnce(t, sender.ProposeOnce)
 	}
-	options = Options{Directory: t.TempDir(), Listen: freeAddress(t), State: to}
+	options = Options{Directory: t.TempDir(), Listen: freeAddress(t), State: to,
+		ElectionTimeout: 200 * time.Millisecond} // Copies are repeated after a multiple of it.
 	options.Join, err = sender.AddMember(ctx, options.Listen, Learner)
 	check(t, err)
 	return sender, openLog(t, runtime, options)
@@ -220,6 +222,27 @@ func TestANewcomerAdoptsFilesWithTheirSessions(t *testing.T) {
 	if !state.hasAdopted.Load() {
 		t.Fatal("it got no files")
 	}
+}
+
+type crampedDatabase struct {
+	*database
+	hasRoom bool
+}
+
+func (d *crampedDatabase) DiscardOutdatedState() error { d.hasRoom = true; return nil }
+
+func (d *crampedDatabase) Restore(snapshot io.Reader) error {
+	if !d.hasRoom {
+		return &os.PathError{Op: "write", Path: "data", Err: syscall.ENOSPC}
+	}
+	return d.database.Restore(snapshot)
+}
+
+func TestAStateIsDiscardedIfItsReplacementDoesNotFit(t *testing.T) {
+	t.Parallel()
+	_, log := copyState(t, newDatabase(), &crampedDatabase{database: newDatabase()})
+	awaitReadiness(t, log, true)
+	expectCount(t, log.Query, 1)
 }
 
 // largeDatabase writes more than a pipe holds, and begins to read when the test lets it.

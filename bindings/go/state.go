@@ -68,7 +68,7 @@ type TimedState interface {
 type SizedState interface {
 	DurableState
 	// EstimateStateBytes estimates the size of a copy; 0: unknown. It decides how many entries are
-	// kept for an absent member.
+	// kept for an absent member. It is called after each Sync, so it must be quick.
 	EstimateStateBytes() uint64
 }
 
@@ -76,7 +76,8 @@ type SizedState interface {
 type DiscardableState interface {
 	DurableState
 	// DiscardOutdatedState makes the state new and empty, atomically and durably. It is called only
-	// for an outdated state that leaves no room for its replacement.
+	// for an outdated state that leaves no room for its replacement. Restore reports that with
+	// ErrDiskFull or syscall.ENOSPC.
 	DiscardOutdatedState() error
 }
 

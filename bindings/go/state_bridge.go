@@ -13,6 +13,7 @@ import (
 	"runtime/cgo"
 	"runtime/debug"
 	"sync"
+	"syscall"
 	"time"
 	"unsafe"
 )
@@ -109,6 +110,25 @@ func callState(context unsafe.Pointer, method func(*stateBridge) error) (code C.
 	return C.CLUSTER_OK
 }
 
+// callWithCode also keeps the error's Code, on which the log or the caller of a query acts.
+func callWithCode(context unsafe.Pointer, method func(*stateBridge) error) C.int32_t {
+	var own Code
+	code := callState(context, func(b *stateBridge) error {
+		err := method(b)
+		var failure *Error
+		if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+			own = ErrDiskFull
+		} else if !errors.As(err, &own) && errors.As(err, &failure) {
+			own = failure.Code
+		}
+		return err
+	})
+	if own != 0 {
+		return C.int32_t(own)
+	}
+	return code
+}
+
 // failState sets the thread's error text. A call from C stays on its thread.
 func failState(why string) C.int32_t {
 	var memory arena
@@ -168,7 +188,7 @@ func libclusterReleaseSnapshot(context, view unsafe.Pointer) {
 
 //export libclusterRestore
 func libclusterRestore(context unsafe.Pointer, from *C.cluster_state_reader) C.int32_t {
-	return callState(context, func(b *stateBridge) error {
+	return callWithCode(context, func(b *stateBridge) error {
 		stream := &snapshotStream{reader: from}
 		defer stream.end()
 		return b.state.Restore(bufio.NewReaderSize(stream, snapshotBufferSize))
@@ -200,20 +220,11 @@ func libclusterSync(context unsafe.Pointer) C.int32_t {
 //export libclusterAnswerQuery
 func libclusterAnswerQuery(context unsafe.Pointer, request C.cluster_slice,
 	out *C.cluster_slice) C.int32_t {
-	var own Code
-	code := callState(context, func(b *stateBridge) error {
+	return callWithCode(context, func(b *stateBridge) error {
 		response, err := b.state.(QueryableState).AnswerQuery(bytesAt(request.data, request.size))
 		*out = b.lend(response)
-		var failure *Error
-		if !errors.As(err, &own) && errors.As(err, &failure) {
-			own = failure.Code
-		}
 		return err
 	})
-	if own != 0 {
-		return C.int32_t(own)
-	}
-	return code
 }
 
 //export libclusterEstimateStateBytes
@@ -226,7 +237,7 @@ func libclusterEstimateStateBytes(context unsafe.Pointer, out *C.uint64_t) C.int
 
 //export libclusterDiscardOutdatedState
 func libclusterDiscardOutdatedState(context unsafe.Pointer) C.int32_t {
-	return callState(context, func(b *stateBridge) error {
+	return callWithCode(context, func(b *stateBridge) error {
 		return b.state.(DiscardableState).DiscardOutdatedState()
 	})
 }

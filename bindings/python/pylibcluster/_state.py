@@ -79,7 +79,7 @@ class SizedState(abc.ABC):
     @abc.abstractmethod
     def estimate_state_bytes(self) -> int:
         """Estimates the size of a copy; 0: unknown. It decides how many entries are kept for an
-        absent member."""
+        absent member. It is called after each `sync`, so it must be quick."""
 
 
 class DiscardableState(abc.ABC):
@@ -88,7 +88,8 @@ class DiscardableState(abc.ABC):
     @abc.abstractmethod
     def discard_outdated_state(self) -> None:
         """Makes the state new and empty, atomically and durably. It is called only for an outdated
-        state that leaves no room for its replacement."""
+        state that leaves no room for its replacement. `restore` reports that with the `OSError`
+        ENOSPC."""
 
 
 class StateFiles(abc.ABC):

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import inspect
 import io
 import itertools
@@ -35,6 +36,16 @@ _EFFECTS = {
     "link_files": "the snapshot is discarded",
     "answer_query": "the query fails",
     "estimate_state_bytes": "its size is unknown"}
+
+
+def _expected_code(function: str, failure: BaseException) -> int:
+    """Returns the code of an error that the log or the caller of a query handles, or else 0."""
+    code = failure.code if isinstance(failure, ClusterError) else 0
+    if isinstance(failure, OSError) and failure.errno in (errno.ENOSPC, errno.EDQUOT):
+        code = lib.CLUSTER_E_DISK_FULL
+    expected = {"answer_query": code, "restore": lib.CLUSTER_E_DISK_FULL,
+                "discard_outdated_state": lib.CLUSTER_E_UNSUPPORTED}
+    return code if code == expected.get(function) else 0
 
 
 class _SnapshotStream(io.RawIOBase):
@@ -120,9 +131,10 @@ class StateBridge:
                 method(*given)
                 return 0
             except BaseException as failure:
-                if name == "answer_query" and isinstance(failure, ClusterError):
-                    lib.cluster_state_fail(str(failure.args[0]).encode(errors="replace"))
-                    return failure.code
+                if code := _expected_code(name, failure):
+                    why = failure.args[0] if isinstance(failure, ClusterError) else failure
+                    lib.cluster_state_fail(str(why).encode(errors="replace"))
+                    return code
                 if not isinstance(failure, Closed):
                     with contextlib.suppress(RuntimeError):  # The loop may be closed.
                         self._loop.call_soon_threadsafe(self._loop.call_exception_handler, {

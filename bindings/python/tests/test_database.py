@@ -2,6 +2,7 @@
 import asyncio
 import concurrent.futures
 import dataclasses
+import errno
 import pickle
 import sys
 import threading
@@ -200,6 +201,26 @@ def test_a_newcomer_adopts_files_with_their_sessions(run, alone, tmp_path):
         await eventually(lambda: state.has_adopted and newcomer.status().is_ready)
         assert await newcomer.propose_once("first", b"5") == b"5"
         assert await newcomer.query(b"") == b"5"
+
+    run(body)
+
+
+def test_a_state_is_discarded_if_its_replacement_does_not_fit(run, alone, tmp_path):
+    class Cramped(Store, cluster.DiscardableState):
+        has_room = False
+
+        def discard_outdated_state(self):
+            self.has_room = True
+
+        def restore(self, snapshot):
+            if not self.has_room:
+                raise OSError(errno.ENOSPC, "no room")
+            super().restore(snapshot)
+
+    async def body(runtime):
+        log = await truncated_log(runtime, Store(), alone)
+        await join(runtime, log, tmp_path / "new", state=(state := Cramped()), election_timeout=0.1)
+        await eventually(lambda: state.total == 5)
 
     run(body)
 
