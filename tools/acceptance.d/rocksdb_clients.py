@@ -33,7 +33,7 @@ class Process:
     def ask(self, line: str, repeats: bool = False) -> str:
         """Returns what follows "ok"."""
         assert self.process.stdout
-        deadline = time.monotonic() + SECONDS_MAX
+        deadline, previous = time.monotonic() + SECONDS_MAX, ""
         while True:
             self.send(line)
             if not select.select([self.process.stdout], [], [], SECONDS_MAX)[0]:
@@ -43,7 +43,9 @@ class Process:
                 return answer[3:]
             if not answer or not repeats or time.monotonic() > deadline:
                 raise Failure(f"`{line[:40]}`: {answer or 'the process has ended'}; see {self.log}")
-            print(f"  repeating `{line[:24]}` after {answer}", flush=True)
+            if answer != previous:
+                print(f"  repeating `{line[:24]}` after {answer}", flush=True)
+            previous = answer
             time.sleep(0.2)
 
     def end(self) -> None:

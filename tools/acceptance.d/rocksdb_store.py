@@ -50,7 +50,7 @@ class Servers:
         for disk in self.disks.values():
             disk.mkdir()
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "tmpfs", disk], check=True)
-            stack.callback(subprocess.run, ["umount", "--lazy", disk], check=True)
+            stack.callback(subprocess.check_call, ["umount", "--lazy", disk])
 
     def spawn(self, name: str, *arguments: object) -> Process:
         process = Process([str(word) for word in (self.program, *arguments)], self.work / f"{name}.log")
@@ -181,10 +181,15 @@ class Story:
         self.kill_leader()
         servers.wait_until_ready()
 
-    def return_far_behind(self) -> None:
-        """The member has no room for a second database."""
+    def return_founders(self) -> None:
+        """One may share its files with the newcomer. The other has no room for a second database."""
+        founders = self.chance.sample(sorted(set(self.servers.members) - {NEWCOMER}), 2)
+        received = [self.return_far_behind(member) for member in founders]
+        expect(max(received) << 20 > DISK_BYTES / 2, "a member gives up its database for a copy")
+
+    def return_far_behind(self, absent: int) -> int:
+        """Returns how many MiB the member has received."""
         servers, written = self.servers, 0
-        absent = self.chance.choice(sorted(set(servers.members) - {NEWCOMER}))
         servers.kill(absent)
         self.wait_for_calls()
         end = int(servers.members[servers.leader()].ask("range").split()[1])
@@ -195,9 +200,11 @@ class Story:
         self.say(f"member {absent} returns after {written >> 20} MiB of writes")
         servers.start(absent)
         self.finish_copy(absent)
-        expect(servers.copied_mib(absent, "received") > 0, "it has needed a copy")
+        received = servers.copied_mib(absent, "received")
+        expect(received + servers.copied_mib(absent, "reused") > 0, "it has needed a copy")
         self.kill_leader()
         servers.wait_until_ready()
+        return received
 
     def compare_replicas(self) -> None:
         servers = self.servers
@@ -231,7 +238,7 @@ def play(server: pathlib.Path, checker: pathlib.Path, work: pathlib.Path, seed: 
             story.fill()
             story.threads += [pool.submit(story.history.record, servers.client, seed + n, stop) for n in range(1, 5)]
             story.replace_member()
-            story.return_far_behind()
+            story.return_founders()
         finally:
             stop.set()
         for thread in story.threads:
