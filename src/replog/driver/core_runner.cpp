@@ -121,6 +121,8 @@ Error CoreRunner::given_up(Errc why, Outcome outcome) const {
   if (why == Errc::cancelled) return runtime::cancelled_error(outcome);
   if (core_.is_too_late()) return core_.removal();
   if (core_.is_forming()) return Error{Errc::no_leader, core_.why_forming(), outcome};
+  if (status_.leadership.leader && (core_.is_fetching_snapshot() || !copy_note_.empty()))
+    return with_cause({why, "the call had to wait for a copy of the state", outcome});
   if (status_.leadership.leader)
     return with_cause({why,
                        core_.is_disk_behind()

@@ -144,6 +144,18 @@ TEST_CASE("a member without room keeps its state, and waits", "[copies]") {
   members.settle();
 }
 
+TEST_CASE("a barrier that waits for a copy does not blame the majority", "[copies]") {
+  TableMembers members({.offers_files = true, .discards = false}, 70);
+  members.leave_third_behind(10);
+  members.world.restart(2);
+  members.await_reason("no room");
+
+  const auto reached = members.world.wait(members.log(2).read_barrier());
+
+  REQUIRE_FALSE(reached);
+  CHECK(reached.error().context.starts_with("the call had to wait for a copy"));
+}
+
 TEST_CASE("either end gives a copy up when its disk runs short", "[copies]") {
   TableMembers members({.offers_files = true, .discards = false}, 30);
   members.leave_third_behind(10);
