@@ -45,13 +45,13 @@ TransferDirectory::TransferDirectory(FileTree& tree, std::string root, LogId log
       free_min_(free_min) {}
 
 Result<void> TransferDirectory::clear(const std::string& directory) const {
-  auto made = tree_.make_directories(root_);
-  return made ? tree_.remove_all(directory) : made;
+  auto removed = tree_.remove_all(top_of(directory));
+  return removed ? tree_.make_directories(directory.substr(0, directory.rfind('/'))) : removed;
 }
 
 // A failure is reported by the `clear` before the directory's next use.
 void TransferDirectory::remove(const std::string& directory) const {
-  static_cast<void>(tree_.remove_all(directory));
+  static_cast<void>(tree_.remove_all(top_of(directory)));
 }
 
 Result<void> TransferDirectory::send(CopyHead head, ByteView held_files, ChunkWriter& writer) {

@@ -6,6 +6,8 @@
 //   ID.next      the usable files, while they get their new names
 //   ID.incoming  the copy so far. Only this one outlasts a failure or a restart
 //
+// The links are in a subdirectory, because `link_files` may leave temporary files beside it.
+//
 // Threads: the log's background queue, unless stated otherwise.
 #pragma once
 
@@ -39,8 +41,8 @@ class TransferDirectory {
   TransferDirectory(FileTree&, std::string root, LogId, std::optional<std::uint64_t> free_min);
 
   // Any thread.
-  std::string outgoing() const { return prefix_ + "outgoing"; }
-  std::string held() const { return prefix_ + "held"; }
+  std::string outgoing() const { return prefix_ + "outgoing/files"; }
+  std::string held() const { return prefix_ + "held/files"; }
   std::string incoming() const { return prefix_ + "incoming"; }
   DiskSpace space() const { return tree_.space(root_); }
   std::uint64_t spare() const { return space().spare(free_min_); }
@@ -57,6 +59,10 @@ class TransferDirectory {
   Result<void> finish(const Progress&);  // Makes `incoming` durable.
 
  private:
+  std::string top_of(const std::string& path) const {
+    return path.substr(0, path.find('/', prefix_.size()));
+  }
+
   struct Gap {
     std::string path;
     std::uint64_t bytes = 0;

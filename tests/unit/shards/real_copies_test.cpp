@@ -13,6 +13,9 @@ TEST_CASE("a copy needs no second worker, and either end can be closed during it
   const replog::test::TemporaryFolder folder;
   const auto link = [](const std::string& from, const std::string& to) {
     std::filesystem::create_hard_link(from, to);
+    if (!to.ends_with("/MANIFEST")) return;
+    // An interrupted checkpoint of RocksDB leaves such a directory.
+    std::filesystem::create_directories(std::filesystem::path(to).parent_path() += ".leftover");
   };
   Runtime runtime = Runtime::threads({.security = Insecure{}, .workers_max = 1});
   std::array<std::optional<sim::TableState>, 3> states;
@@ -57,6 +60,10 @@ TEST_CASE("a copy needs no second worker, and either end can be closed during it
   CHECK(states[2]->verify());
   CHECK(states[2]->sum() == states[0]->sum());
   CHECK_FALSE(std::filesystem::exists(folder / "2/log/snapshots/state.incomplete"));
+  for (std::size_t i = 0; i < 3; ++i) start(i);
+  for (auto& log : logs) log.reset();
+  for (const auto& file : std::filesystem::recursive_directory_iterator(folder / ""))
+    CHECK_THAT(file.path().string(), !Catch::EndsWith(".leftover"));
 }
 
 TEST_CASE("a member asks the next one if the sender hangs", "[copies]") {
