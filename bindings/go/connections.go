@@ -42,13 +42,21 @@ type HostConnection struct {
 	Peer     AuthenticatedPeer
 }
 
-// DialRequest asks RuntimeOptions.Dial for a connection.
+// Dialer supplies a runtime's outgoing connections.
+type Dialer struct {
+	// Each call has its own goroutine; up to 32 run for one address and member. The context ends
+	// after Timeout or at Close, which does not wait for the call.
+	Dial    func(context.Context, DialRequest) (HostConnection, error)
+	Timeout time.Duration // 0: three seconds.
+}
+
+// DialRequest asks a Dialer for a connection.
 type DialRequest struct {
 	Address string // "host:port"
 	Member  uint64 // The member that is expected there; 0: any.
 }
 
-// Accept hands an accepted connection to a runtime that has RuntimeOptions.Dial. It fails with
+// Accept hands an accepted connection to a runtime that has a Dialer. It fails with
 // ErrNotFound while no log is open, and with ErrClosed after Close. The peer then dials again.
 func (r *Runtime) Accept(connection HostConnection) error { return r.AcceptAt(connection, "") }
 
@@ -59,12 +67,12 @@ func (r *Runtime) AcceptAt(connection HostConnection, listen string) error {
 	})
 }
 
-func (r *Runtime) setDial(options RuntimeOptions, given *C.cluster_runtime_options) {
-	if options.Dial == nil {
+func (r *Runtime) setDial(dialer *Dialer, given *C.cluster_runtime_options) {
+	if dialer == nil || dialer.Dial == nil {
 		return
 	}
-	given.dial_timeout_ms = C.int64_t(options.DialTimeout.Milliseconds())
-	if options.DialTimeout%time.Millisecond > 0 {
+	given.dial_timeout_ms = C.int64_t(dialer.Timeout.Milliseconds())
+	if dialer.Timeout%time.Millisecond > 0 {
 		given.dial_timeout_ms++
 	}
 	given.dial_tag = C.uint64_t(r.calls.addStream(func(e *event) {
@@ -81,7 +89,7 @@ func (r *Runtime) setDial(options RuntimeOptions, given *C.cluster_runtime_optio
 		}()
 		go func() {
 			defer cancel()
-			connection, err := options.Dial(ctx, request)
+			connection, err := dialer.Dial(ctx, request)
 			r.endDial(number, connection, err)
 		}()
 	}))

@@ -32,11 +32,13 @@ func (c invertedConn) Read(data []byte) (int, error) {
 
 func runtimeWithDial(t *testing.T, dial func(context.Context, DialRequest) (HostConnection, error)) *Runtime {
 	t.TempDir()
-	runtime, err := NewRuntime(RuntimeOptions{Insecure: true, Dial: dial, DialTimeout: time.Hour})
+	runtime, err := NewRuntime(RuntimeOptions{Insecure: true, Dialer: &Dialer{dial, time.Hour}})
 	check(t, err)
 	t.Cleanup(func() { runtime.Close() })
 	return runtime
 }
+
+var _ map[RuntimeOptions]bool // Released programs may compare options.
 
 func neverDial(context.Context, DialRequest) (HostConnection, error) { return HostConnection{}, io.EOF }
 

@@ -6,7 +6,6 @@ package cluster
 import "C"
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"sync"
@@ -33,11 +32,8 @@ type RuntimeOptions struct {
 	LogLevel   LogLevel // The lowest level that Logger receives; LevelInfo by default.
 	WorkersMax uint32   // Limits the threads that call a ReplicatedState. 0: the library's default.
 
-	// With Dial, the runtime opens no port: it calls Dial for its connections, and takes those of
-	// Accept. Each call has its own goroutine; up to 32 run for one address and member. The context
-	// ends after DialTimeout (default: 3 s) or at Close, which does not wait for the call.
-	Dial        func(context.Context, DialRequest) (HostConnection, error)
-	DialTimeout time.Duration
+	// With Dialer, the runtime opens no port: it gets its connections from there and from Accept.
+	Dialer *Dialer
 }
 
 // Runtime provides the threads, network and certificates for everything that is opened on it.
@@ -80,7 +76,7 @@ func NewRuntime(options RuntimeOptions) (*Runtime, error) {
 		given.log_level = options.LogLevel.native()
 		given.log_tag = C.uint64_t(r.calls.addStream(func(e *event) { writeLine(options.Logger, e) }))
 	}
-	r.setDial(options, &given)
+	r.setDial(options.Dialer, &given)
 	err := refusal(C.shim_runtime_open(&given, &r.runtime))
 	if err == nil {
 		r.poll, err = pollable(int(C.cluster_queue_descriptor(r.queue)))
