@@ -83,7 +83,10 @@ class Framework(EventStream):
 
     def offer(self):
         assert self.id, self.error
-        return self.take("OFFERS")["offers"][0]
+        while True:
+            offer = self.take("OFFERS")["offers"][0]
+            if {"type": "RESCIND", "rescind": {"offer_id": offer["id"]}} not in self.seen:
+                return offer
 
     def launch(self, name, command="sleep 600", offer=None, before=(), resources=(), **fields):
         """Returns the first status with which the task runs or has ended."""
