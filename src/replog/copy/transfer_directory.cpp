@@ -194,7 +194,8 @@ Result<void> TransferDirectory::finish(const Progress& progress) {
     const std::string path = incoming() + '/' + entry.name;
     auto flushed = tree_.flush(path);
     if (flushed) continue;
-    remove(path);  // Its cached pages would pass the next survey, and the next sync would succeed.
+    // Its cached pages would pass the next survey, and the next sync would succeed.
+    static_cast<void>(tree_.remove_all(path));
     return flushed;
   }
   auto flushed = tree_.flush(incoming());
