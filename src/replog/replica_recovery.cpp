@@ -32,7 +32,9 @@ Result<ChosenPrefix> chosen_prefix(const OpenedLog& opened, const LogOptions& op
   if (opened.snapshots.files && opened.snapshots.files->is_state_incomplete() &&
       opened.snapshots.sound.empty()) {
     return Error{Errc::corrupt,
-                 options.directory + ": the state is an unfinished copy; use another member"};
+                 options.directory +
+                     ": the state is an unfinished copy; use another member, or, if its restore is "
+                     "atomic and has left the old state whole, delete snapshots/state.incomplete"};
   }
   const Recovered& had = opened.recovered;
   if (has_state(options) && applied.end < had.kept_from) {
@@ -90,8 +92,9 @@ Result<std::vector<Change>> changes_to_recover(const OpenedLog& opened, const Lo
   auto prefix = chosen_prefix(opened, options);
   if (!prefix) return std::move(prefix).error();
   const ChosenPrefix& chosen = *prefix;
-  const Ballot ballot =
-      ballot_beyond(std::max(had.promised, ballot_of(chosen.term)).round, options.self);
+  const Ballot ballot = ballot_beyond(
+      std::max(had.promised, ballot_of(chosen.term)).round + founding.value % rounds_drawn,
+      options.self);
   auto open = settle_open({{options.self, had.entries}}, chosen.end, chosen.term, ballot);
   if (!open) return std::move(open).error();
 

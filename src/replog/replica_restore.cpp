@@ -149,7 +149,9 @@ Result<void> ReplicaRestore::write(
     auto fits = check_room_to_restore(files->space(), options_, about.size);
     return fits ? made.put_snapshot(about, from) : fits;
   };
-  auto restored = restore_parts(in, head_, made, promised, host.random_seed(), put_snapshot);
+  Ballot former = std::max(ballot_of(head_.term), promised);
+  former.round += host.random_seed() % rounds_drawn;
+  auto restored = restore_parts(in, head_, made, former, host.random_seed(), put_snapshot);
   return restored ? Result<void>{} : error_in_backup(path_, restored.error());
 }
 

@@ -6,6 +6,12 @@ FOUNDING = ("shards/founding_test",)
 RECOVERY = ("shards/local_recovery_test",)
 
 MUTANTS = [
+    ("two restores have one term", "src/replog/replica_restore.cpp",
+     "host.random_seed() % rounds_drawn", "0", (), ("shards/local_recovery_test",)),
+    ("a newcomer without data is recovered", "src/replog/recovery/new_cluster.cpp",
+     "if (lacks_own_admission(store, recovered))", "if (false)", (), ("shards/local_recovery_test",)),
+    ("a recovery keeps entries after a gap", "src/replog/recovery/new_cluster.cpp",
+     "settled.end >= missed", "!missed", (), ("shards/local_recovery_test",)),
     ("logs of two foundings mix", CORE,
      "if (theirs.founding && record_.founding) return true;",
      "if (theirs.founding && record_.founding) return false;", (), FOUNDING),

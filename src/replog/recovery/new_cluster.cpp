@@ -45,6 +45,30 @@ Result<Traces> traces_in(const Store& store, const Recovered& recovered) {
   }
 }
 
+// A newcomer is told its members before it has the entries that lead to them.
+bool lacks_own_admission(const Store& store, const Recovered& recovered) {
+  const Configuration& members = recovered.configuration;
+  const Position end = recovered.chosen_end;
+  if (end > members.since() || !members.has(store.identity().member)) return false;
+  const auto next = store.read(end, end.next(), 1);
+  return next && next->entries.empty() && !next->damaged;
+}
+
+// Returns the first position where a replica may have missed a chosen entry: it has none there, or
+// one that does not continue the term before it.
+Position first_missed(const std::vector<LogEntry>& entries, Position at, std::uint64_t term) {
+  for (const LogEntry& entry : entries) {
+    if (entry.position < at) continue;
+    const Value& value = entry.value;
+    const bool may_follow = term == 0 || value.term == 0 || value.term == term ||
+                            (value.term > term && !is_data(value.kind));
+    if (entry.position != at || !may_follow) break;
+    term = std::max(term, value.term);
+    at = at.next();
+  }
+  return at;
+}
+
 }  // namespace
 
 Ballot ballot_beyond(std::uint64_t round, NodeId member) {
@@ -79,7 +103,10 @@ Result<Settled> settle_open(const std::map<NodeId, std::vector<LogEntry>>& accep
     return Error{Errc::corrupt, "the open entries have no data; use another member"};
   }
   Settled settled{.ballot = ballot, .entries = {}, .end = first, .term = term_before};
+  const Position missed =
+      accepted.size() == 1 ? first_missed(accepted.begin()->second, first, term_before) : no_end;
   for (Value& value : preparation.open_values(first, term_before)) {
+    if (settled.end >= missed) value = Value{Kind::noop, {}};
     settled.term = std::max(settled.term, value.term);
     settled.entries.push_back(LogEntry{settled.end, ballot, std::move(value)});
     settled.end = settled.end.next();
@@ -176,6 +203,10 @@ Result<void> check_source(const std::string& directory, const Store& store,
   }
   if (auto checked = check_not_witness(directory, store, recovered, has_state); !checked)
     return checked;
+  if (lacks_own_admission(store, recovered)) {
+    return Error{Errc::not_found,
+                 directory + " has yet to fetch the log's data; use another member"};
+  }
   if (recovered.damaged.empty()) return {};
   return Error{Errc::corrupt, directory + ": log entry " +
                                   to_field(recovered.damaged.front().first) +

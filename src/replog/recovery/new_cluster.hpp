@@ -38,7 +38,8 @@ Ballot ballot_beyond(std::uint64_t round, NodeId member);
 
 // The result of settling the entries that replicas had accepted at or after `first` and did not
 // know to be chosen. They are settled as by a candidate that hears only these replicas: gaps are
-// filled, and values that an older leader left after a newer leader's entries are dropped.
+// filled, and values that an older leader left after a newer leader's entries are dropped. Only a
+// quorum proves that nothing was chosen in a gap, so a single replica's values end at the first.
 struct Settled {
   Ballot ballot;                  // All entries have this ballot.
   std::vector<LogEntry> entries;  // Begins at `first`, without gaps.

@@ -292,7 +292,8 @@ Result<void> Directory::check(const Identity& expected) {
                  " of cluster " + hex_of(stored.cluster) +
                  "; a copy never votes, since it does not know what the original promised after "
                  "it was taken. Remove the member and add a new one with an empty directory; or, "
-                 "if the original is gone for good and this is its very last state, adopt it" +
+                 "if the original is gone for good and this is its very last state, adopt it "
+                 "(`cluster recover DIR --adopt-copy`)" +
                  (found->numbers == InodeNumbers::lasting ? "" : renumbered));
   }
   if (!found->has_place) add_place(path_);

@@ -67,6 +67,30 @@ TEST_CASE("a replica that starts without a quorum backs up all that it acknowled
   CHECK(logs.text(4) == written + "on\n");
 }
 
+TEST_CASE("a survivor that was catching up recovers a prefix of the history", "[recovery]") {
+  const bool is_hosted = GENERATE(false, true);
+  SimulatedLogs logs(is_hosted, Content::entries);
+  logs.change_options = [](LogOptions& options) { options.catch_up_bytes_per_second = 100'000; };
+  logs.found({1, 2, 3});
+  const std::string known = logs.fill(3);
+  must(logs.sim.wait(logs.log(1).transfer_leadership(NodeId(1))));
+  logs.close(3);
+  for (int i = 0; i < 12; ++i) REQUIRE(logs.write(1, std::string(600'000, 'x')) == Errc::ok);
+  logs.start(3, Begin::open);
+  logs.sim.run_for(2s);
+  REQUIRE(logs.write(1, "after the gap") == Errc::ok);
+  logs.sim.run_for(50ms);
+  const Position end = logs.log(1).range().end;
+  REQUIRE(logs.log(3).range().end.next() < end);
+  for (std::size_t lost : {0u, 1u}) logs.sim.crash(lost);
+
+  logs.start(3, Begin::recover);
+
+  CHECK(logs.text(3).starts_with(known));
+  for (const Entry& entry : must(logs.sim.wait(logs.log(3).read(Position(1), end, 16 << 20))))
+    CHECK_FALSE(entry.data.view().starts_with("after"));
+}
+
 TEST_CASE("an interrupted restore leaves no log, and can be repeated", "[recovery]") {
   const std::uint64_t seed = GENERATE(range(0u, 8u));
   CAPTURE(seed);
@@ -197,4 +221,39 @@ TEST_CASE("a member that has lost its snapshots fetches one, and is no source un
   logs.start(1, Begin::open);
 
   for (std::size_t at : {1u, 2u}) CHECK(logs.text(at) == written);
+}
+
+TEST_CASE("a newcomer without the data cannot be recovered", "[recovery]") {
+  const bool is_hosted = GENERATE(false, true);
+  SimulatedLogs logs(is_hosted, GENERATE(Content::memory, Content::disk));
+  logs.change_options = [](LogOptions& options) { options.catch_up_bytes_per_second = 100'000; };
+  logs.found({1});
+  for (int i = 0; i < 3; ++i) REQUIRE(logs.write(1, std::string(900'000, 'x')) == Errc::ok);
+  logs.fill(1);
+  logs.start(2, Begin::open, {.join = to_string(logs.invite(1, 2))});
+  logs.sim.run_for(1s);
+  logs.sim.crash(0);
+
+  const auto recovered = logs.begin(2, Begin::recover);
+
+  REQUIRE_FALSE(recovered);
+  CHECK_THAT(recovered.error().context, Contains("has yet to fetch"));
+}
+
+TEST_CASE("two restores of one backup refuse each other's states", "[recovery]") {
+  SimulatedLogs logs(false, Content::disk);
+  logs.change_options = [](LogOptions& options) { options.snapshots = {}; };
+  logs.found({1});
+  logs.fill(1);
+  must(logs.sim.wait(logs.log(1).backup(logs.backup)));
+  for (std::size_t at : {2u, 3u}) logs.start(at, Begin::restore);
+  REQUIRE(logs.write(2, "a rehearsal") == Errc::ok);
+  must(logs.sim.wait(logs.log(2).take_snapshot()));
+  logs.fill(3);
+  logs.close(3);
+  logs.files[3] = logs.files[2];
+
+  logs.start(3, Begin::open);
+
+  CHECK(logs.comes_to_say(3, "its own state"));
 }
