@@ -11,6 +11,10 @@ FILES = "src/replog/copy/transfer_directory.cpp"
 BUDGET = "src/replog/copy/transfer_budget.cpp"
 
 MUTANTS = [
+    ("a leader overlooks a lost state", "src/replog/protocol/pipeline.cpp",
+     "!is_late && chosen_end == Position(1)", "false", (), ("shards/copies_test",)),
+    ("the last member with the state may leave", "src/replog/protocol/core/core_members.cpp",
+     "!uses_snapshots() || !loses_state", "true", (), ("shards/copies_test",)),
     ("a copy passes through a file at its sender", CORE, "if (version == 0u)", "if (true)", (), SIM),
     ("a failed sender is asked again", CORE, "pass_over(retry_at, sender);", "", (), SIM),
     ("a silent member is asked for ever", CORE, "now - asked_.since >= patience_with(asked_.member)", "false", (), SIM),

@@ -151,6 +151,10 @@ void Pipeline::heard(NodeId member, std::uint64_t sequence, Position chosen_end,
   Progress& progress = progress_.at(member);
   progress.heard_at = now;
   progress.has_answered = true;
+  // A member that has lost its state reports the first position, which no late response may undo.
+  const bool is_late = sequence < progress.sequence;
+  if (is_late && progress.chosen_end == Position(1)) return;
+  if (!is_late && chosen_end == Position(1)) progress.chosen_end = chosen_end;
   progress.sequence = std::max(progress.sequence, sequence);
   if (chosen_end > progress.chosen_end) progress.previous_end = progress.chosen_end;
   progress.chosen_end = std::max(progress.chosen_end, chosen_end);

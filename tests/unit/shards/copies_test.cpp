@@ -294,3 +294,27 @@ TEST_CASE("interrupted copies stop nobody, and end in equal states", "[copies]")
     if (!is_tight) CHECK(members.states[2]->discards == 0);
   }
 }
+
+TEST_CASE("a member that has lost its state replaces none that has it", "[copies]") {
+  TableMembers members({}, 30);
+  const auto change = [&](std::vector<MemberEdit> edits) {
+    return code_of(members.world.wait(members.log(0).change_members(std::move(edits))));
+  };
+  must(members.world.wait(members.log(0).transfer_leadership(NodeId(1))));
+  REQUIRE(change({SetMemberRole{NodeId(3), MemberRole::learner}}) == Errc::ok);
+  members.world.run_for(1s);
+  members.states[0]->fails_views = true;
+  for (std::size_t i : {1u, 2u}) {
+    members.world.crash(i);
+    REQUIRE(members.trees[i].remove_all("db"));
+    members.world.restart(i);
+  }
+  members.world.run_for(2s);
+
+  CHECK(change({SetMemberRole{NodeId(3)}}) == Errc::invalid_argument);
+  CHECK(change({SetMemberRole{NodeId(1), MemberRole::witness}}) == Errc::invalid_argument);
+  CHECK(change({RemoveMember{NodeId(1)}}) == Errc::invalid_argument);
+  members.states[0]->fails_views = false;
+  members.settle();
+  CHECK(change({SetMemberRole{NodeId(3)}, RemoveMember{NodeId(1)}}) == Errc::ok);
+}

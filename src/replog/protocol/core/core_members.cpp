@@ -240,7 +240,8 @@ void Core::execute_one(Time now, Origin origin, const ChangeMembers& request, Ef
     return refuse(origin, *std::move(problem), effects);
   }
   // The voters stay the same, so the change cannot cost the quorum.
-  if (next->voters() == configuration_.voters()) return propose_change(*next, origin, effects);
+  if (next->voters() == configuration_.voters() && !lack_of_snapshot(*next))
+    return propose_change(*next, origin, effects);
   send_heartbeats(now, effects);
   asked_change_ = AskedChange{.next = *std::move(next),
                               .origin = origin,
@@ -304,7 +305,7 @@ std::optional<Error> Core::problem_of(const Configuration& next, F is_up) const 
 // Returns why a learner cannot be promoted yet: it must fetch a snapshot of entries that are not
 // kept any more. That may take long although it lacks few entries, and a quorum should not depend
 // on it meanwhile. The answers to the last heartbeat decide: the learner has whatever is truncated
-// after them.
+// after them. Nor may the last member that has the state leave.
 std::optional<Error> Core::lack_of_snapshot(const Configuration& next) const {
   for (NodeId voter : next.voters()) {
     const Member* known = configuration_.find(voter);
@@ -316,7 +317,16 @@ std::optional<Error> Core::lack_of_snapshot(const Configuration& next) const {
                                                "any more; it is promoted when it has"};
     }
   }
-  return std::nullopt;
+  const auto has_state = [this](const Member& member) {
+    if (member.id == options_.self) return member.role != MemberRole::witness && !is_state_lost();
+    return member.role != MemberRole::witness && pipeline_->chosen_end_of(member.id) >= kept_from_;
+  };
+  const bool loses_state = std::ranges::any_of(configuration_.all(), has_state) &&
+                           std::ranges::none_of(next.all(), has_state);
+  if (!uses_snapshots() || !loses_state) return std::nullopt;
+  return Error{
+      Errc::invalid_argument,
+      "no remaining member has the state; wait until one of them has fetched it and is ready"};
 }
 
 Members Core::members(Time now) const {

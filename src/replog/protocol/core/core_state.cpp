@@ -57,8 +57,10 @@ void Core::yield_leadership(Time now, Effects& effects) {
       Send{able[random_.below(able.size())], CampaignNow{ballot_, true, stalled_ms()}});
 }
 
-// A learner is promoted on this report, so it reports nothing until its state can serve.
+// A learner is promoted on this report, so it reports nothing until its state can serve. A voter
+// without a state must not count as a copy of it.
 Position Core::reported_end() const {
+  if (is_state_lost() && uses_snapshots()) return Position(1);
   return is_state_behind_ && !configuration_.has_voter(options_.self) ? Position(1) : held_end();
 }
 
