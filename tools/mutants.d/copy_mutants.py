@@ -11,6 +11,8 @@ FILES = "src/replog/copy/transfer_directory.cpp"
 BUDGET = "src/replog/copy/transfer_budget.cpp"
 
 MUTANTS = [
+    ("an incomplete directory is adopted", "src/replog/copy/transfer_directory.cpp",
+     "!std::ranges::equal(*entries, expected_, is_same)", "false", (), ("shards/copies_test",)),
     ("a leader overlooks a lost state", "src/replog/protocol/pipeline.cpp",
      "!is_late && chosen_end == Position(1)", "false", (), ("shards/copies_test",)),
     ("the last member with the state may leave", "src/replog/protocol/core/core_members.cpp",

@@ -18,7 +18,7 @@ constexpr std::uint64_t cached_file_bytes_min = 1u << 20;
 }  // namespace
 
 Result<std::shared_ptr<TransferDirectory>> TransferDirectory::open(
-    DurableState& state, LogId log, std::optional<std::uint64_t> free_min) {
+    DurableState& state, const StateOwner& owner, std::optional<std::uint64_t> free_min) {
   return guarded_call([&]() -> Result<std::shared_ptr<TransferDirectory>> {
     StateFiles* files = state.as_state_files();
     if (files == nullptr) return std::shared_ptr<TransferDirectory>();
@@ -30,18 +30,19 @@ Result<std::shared_ptr<TransferDirectory>> TransferDirectory::open(
     }
     auto* simulated = dynamic_cast<FileTreeUser*>(files);
     auto made = std::make_shared<TransferDirectory>(
-        simulated != nullptr ? simulated->file_tree() : system_file_tree(), std::move(root), log,
+        simulated != nullptr ? simulated->file_tree() : system_file_tree(), std::move(root), owner,
         free_min);
     for (const char* name : {"outgoing", "held", "next"}) made->remove(made->prefix_ + name);
     return made;
   });
 }
 
-TransferDirectory::TransferDirectory(FileTree& tree, std::string root, LogId log,
+TransferDirectory::TransferDirectory(FileTree& tree, std::string root, const StateOwner& owner,
                                      std::optional<std::uint64_t> free_min)
     : tree_(tree),
       root_(std::move(root)),
-      prefix_(root_ + '/' + std::to_string(log.value()) + '.'),
+      prefix_(root_ + '/' + std::to_string(owner.cluster.value()) + '-' +
+              std::to_string(owner.log.value()) + '.'),
       free_min_(free_min) {}
 
 Result<void> TransferDirectory::clear(const std::string& directory) const {
@@ -139,6 +140,7 @@ Result<TransferDirectory::Plan> TransferDirectory::arrange(const std::vector<Cop
   const std::string next = prefix_ + "next";
   Plan plan;
   gaps_.clear();
+  expected_ = files;
   const auto place = [&](const CopiedFile& file) -> Result<void> {
     const std::string path = next + '/' + file.name;
     if (file.name.back() == '/') return tree_.make_directories(path);
@@ -189,6 +191,11 @@ Result<void> TransferDirectory::finish(const Progress& progress) {
   if (!gaps_.empty()) return Error{Errc::protocol, "the copy ends inside " + gaps_.front().path};
   const auto entries = tree_.list(incoming());
   if (!entries) return entries.error();
+  const auto is_same = [](const TreeEntry& found, const CopiedFile& file) {
+    return found.name == file.name && found.size == file.size;
+  };
+  if (!std::ranges::equal(*entries, expected_, is_same))
+    return Error{Errc::conflict, "another program has changed the files in " + incoming()};
   for (const TreeEntry& entry : *entries) {
     if (auto wanted = progress(); !wanted) return wanted;
     const std::string path = incoming() + '/' + entry.name;

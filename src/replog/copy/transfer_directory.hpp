@@ -1,5 +1,5 @@
 // Does the work on files at both ends of a copy of `StateFiles`. Below the state's transfer
-// directory, each log has these:
+// directory, each log has these, where ID is CLUSTER-LOG:
 //
 //   ID.outgoing  links to the files that are being sent
 //   ID.held      links to the receiver's own files, until it knows which of them it can use
@@ -22,6 +22,7 @@
 
 #include "replog/copy/chunk_pipe.hpp"
 #include "replog/copy/copy_head.hpp"
+#include "replog/state/checkpoint.hpp"
 #include "replog/storage/file_tree.hpp"
 
 namespace cluster::replog {
@@ -36,9 +37,10 @@ class TransferDirectory {
   };
 
   // Returns null for a state without files. Removes the links that an earlier process has left.
-  static Result<std::shared_ptr<TransferDirectory>> open(DurableState&, LogId,
+  static Result<std::shared_ptr<TransferDirectory>> open(DurableState&, const StateOwner&,
                                                          std::optional<std::uint64_t> free_min);
-  TransferDirectory(FileTree&, std::string root, LogId, std::optional<std::uint64_t> free_min);
+  TransferDirectory(FileTree&, std::string root, const StateOwner&,
+                    std::optional<std::uint64_t> free_min);
 
   // Any thread.
   std::string outgoing() const { return prefix_ + "outgoing/files"; }
@@ -86,6 +88,7 @@ class TransferDirectory {
   std::vector<HeldFile> held_;
   std::vector<std::string> held_in_;  // The directory of each, or empty once it is used.
   std::deque<Gap> gaps_;
+  std::vector<CopiedFile> expected_;
 };
 
 }  // namespace cluster::replog

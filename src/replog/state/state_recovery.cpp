@@ -46,7 +46,7 @@ struct StateRecovery {
 
   Result<void> on_disk(DurableState& state) {
     auto stored = guarded_call([&] { return state.checkpoint(); });
-    auto transfer = TransferDirectory::open(state, owner.log, options.free_bytes_min);
+    auto transfer = TransferDirectory::open(state, owner, options.free_bytes_min);
     if (!transfer) return state_error("name its transfer directory", transfer.error());
     found.transfer = *std::move(transfer);
     if (found.files->is_state_incomplete()) return after_broken_copy(stored);

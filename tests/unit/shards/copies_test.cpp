@@ -318,3 +318,17 @@ TEST_CASE("a member that has lost its state replaces none that has it", "[copies
   members.settle();
   CHECK(change({SetMemberRole{NodeId(3)}, RemoveMember{NodeId(1)}}) == Errc::ok);
 }
+
+TEST_CASE("a copy whose files vanish is not adopted", "[copies]") {
+  TableMembers members({.offers_files = true}, 30);
+  members.leave_third_behind(10);
+  members.world.restart(2);
+  members.await_half();
+
+  const auto received = must(members.trees[2].list("db/data.transfer"));
+  const auto largest = std::ranges::max(received, {}, &replog::TreeEntry::size);
+  REQUIRE(members.trees[2].remove_all("db/data.transfer/" + largest.name));
+
+  members.await_reason("has changed the files");
+  members.settle();
+}
