@@ -17,10 +17,13 @@ LogOptions with_self(LogOptions options, NodeId self) {
   return options;
 }
 
-// Entries that are under way when flow control sets in must still fit into the store.
-DriverLimits within_store(DriverLimits limits, const LogOptions& options) {
+// Entries that are under way when flow control sets in must still fit into the store and its disk.
+DriverLimits within_store(DriverLimits limits, const LogOptions& options,
+                          const SnapshotFiles* files) {
   if (!has_state(options)) return limits;
-  const std::size_t part = options.store_bytes_max / 32;
+  const DiskSpace disk = files != nullptr ? files->space() : DiskSpace{};
+  const std::uint64_t room = std::max<std::uint64_t>(disk.free, 128u << 20);
+  const std::size_t part = std::min<std::uint64_t>(options.store_bytes_max, room) / 32;
   limits.pipeline.flight_bytes_max = std::min(limits.pipeline.flight_bytes_max, part);
   limits.answer_bytes_max = std::min(limits.answer_bytes_max, part);
   limits.window_bytes = std::min(limits.window_bytes, part);
@@ -77,7 +80,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
                std::function<void(const LogStatus&)> publish, DriverLimits limits,
                DriverSnapshots snapshots, SharedPlace place)
     : options_(with_self(std::move(options), store->identity().member)),
-      limits_(within_store(limits, options_)),
+      limits_(within_store(limits, options_, snapshots.files.get())),
       store_(std::move(store)),
       runner_(host, options_, store_->identity(), place.log,
               core_options(options_, store_->identity(), limits_, place.logs, host.wall_now()),

@@ -10,6 +10,8 @@ COMPACTOR = "src/replog/state/compactor.cpp"
 SHARED = "src/replog/journal/shared_space.cpp"
 
 MUTANTS = [
+    ("shares ignore the size of the disk", "src/replog/journal/shared_space.cpp",
+     "std::max(disk_room_.load(), disk_limit_min)", "usage.bytes_max", (), ("shared_store_test",)),
     ("a hung state is not noticed", FLOW, "calls_.on_tick(is_called", "calls_.on_tick(false && is_called", (), SIMULATED),
     ("a slow state counts as stalled", FLOW, "has_stepped_ = true;\n    calls_.on_progress();", "", (), SIMULATED),
     ("a busy delivery thread stalls a state machine", FLOW, "threads.calls().is_entered()", "true", (), THREADS),

@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint64_t commit_space_min = 4096;  // A commit takes whole blocks.
 constexpr std::uint64_t log_record_space = 256;   // Approximate, for all copies in the summaries.
 constexpr std::uint64_t checks_per_limit = 64;
+constexpr std::uint64_t disk_limit_min = 128u << 20;  // Eight segments.
 
 // Leaves room for the open segment and a prepared one, each up to an eighth, and for open writes.
 bool nearly_fills(std::uint64_t bytes, const StoreUsage& usage) {
@@ -19,6 +20,13 @@ bool nearly_fills(std::uint64_t bytes, const StoreUsage& usage) {
 }
 
 }  // namespace
+
+// A small disk is a limit like `store_bytes_max`, so the logs' shares fit on it together.
+StoreUsage SharedStore::usage_on_disk() const {
+  StoreUsage usage = journal_->usage();
+  usage.bytes_max = std::min(usage.bytes_max, std::max(disk_room_.load(), disk_limit_min));
+  return usage;
+}
 
 SpaceNeeds SharedStore::space_needs() const {
   std::shared_lock lock(mutex_);
@@ -33,7 +41,7 @@ bool SharedStore::has_room_for(std::uint64_t bytes) {
 // A log may take half of what the others leave of 3/8 of the store, and always an equal part of
 // another sixteenth. So any number of logs that cannot compact leave room for the rest.
 LogSpace SharedStore::log_space(LogId log, Position first) const {
-  const std::uint64_t eighth = journal_->usage().bytes_max / 8;
+  const std::uint64_t eighth = usage_on_disk().bytes_max / 8;
   std::shared_lock lock(mutex_);
   const auto own = logs_.find(log);
   if (own == logs_.end()) return {};
@@ -63,7 +71,7 @@ void SharedStore::look_after_space(std::uint64_t written, bool is_urgent) {
   written_ += written;
   commits_ += 1;
   unswept_ += std::max(written, commit_space_min);
-  const std::uint64_t limit = journal_->usage().bytes_max;
+  const std::uint64_t limit = usage_on_disk().bytes_max;
   const bool is_much =
       limit != 0 && written_ + commits_ * commit_space_min >= limit / checks_per_limit;
   if (written_ < options_.step_bytes && !is_much && !is_urgent) return;
@@ -86,11 +94,11 @@ SpaceNeeds SharedStore::plan_space() {
     live += kept.index.bytes();
     records += log_record_space + 4 * kept.configuration.size();
   }
-  const StoreUsage usage = journal_->usage();
+  const StoreUsage usage = usage_on_disk();
   const std::uint64_t needed = space_from(new_base_);
-  const std::uint64_t room = disk_room_;
-  is_filling_ =
-      (usage.bytes_max != 0 && needed > usage.bytes_max / 3) || (room != 0 && needed > room);
+  is_filling_ = usage.bytes_max != 0 &&
+                needed > std::max(std::min<std::uint64_t>(usage.bytes_max, disk_room_) / 3,
+                                  usage.bytes_max / 8);
   const bool is_sparse = needed > 2 * (live + records);
   const bool hurries =
       sweeps(oldest, needed, live + records) || (is_sparse && (is_filling_ || is_reclaiming_));
@@ -114,7 +122,7 @@ SpaceNeeds SharedStore::plan_space() {
 // Logs that cannot compact may hold so much that the journal fills before most of it is garbage.
 // Their entries are then moved all the same, but only once for each sixteenth of new writes.
 bool SharedStore::sweeps(std::uint64_t oldest, std::uint64_t needed, std::uint64_t live) {
-  const std::uint64_t limit = journal_->usage().bytes_max;
+  const std::uint64_t limit = usage_on_disk().bytes_max;
   const bool is_worth_it =
       limit != 0 && needed >= limit / 2 && live <= limit / 16 * 9 && needed > live + limit / 8;
   if (!is_worth_it) {

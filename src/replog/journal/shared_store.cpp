@@ -54,7 +54,9 @@ class SharedStore::LogStore final : public Store {
   LogSpace log_space(Position first, Position) const override {
     return shared_->log_space(log_, first);
   }
-  void advise_room(std::uint64_t bytes) const override { shared_->disk_room_ = bytes; }
+  void advise_room(std::uint64_t bytes) const override {
+    shared_->disk_room_ = usage().bytes + bytes;
+  }
 
  private:
   std::shared_ptr<SharedStore> shared_;

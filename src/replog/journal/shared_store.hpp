@@ -93,6 +93,7 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
 
   // Frees space (shared_space.cpp).
   void look_after_space(std::uint64_t written, bool is_urgent);
+  StoreUsage usage_on_disk() const;
   SpaceNeeds plan_space();
   bool sweeps(std::uint64_t oldest, std::uint64_t needed, std::uint64_t live);
   LogSpace log_space(LogId, Position first) const;
@@ -102,7 +103,7 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
 
   const std::unique_ptr<Store> journal_;
   const SharedStoreOptions options_;
-  std::atomic<std::uint64_t> disk_room_ = 0;  // See `Store::advise_room`.
+  std::atomic<std::uint64_t> disk_room_ = UINT64_MAX;  // The journal's size plus the spare space.
 
   std::mutex commit_mutex_;  // Guards the fields up to `mutex_`, and is taken before it.
   std::optional<Error> failure_;

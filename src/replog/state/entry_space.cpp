@@ -21,7 +21,7 @@ SpacePressure EntrySpace::measure(std::uint64_t snapshot_bytes) const {
   const bool is_short = disk.spare(options.free_bytes_min) < 2 * step;
   // Other files may have filled the disk, so the log always gets enough to work with.
   const std::uint64_t working_room = std::max({step, options.reserved_bytes, disk.free / 4});
-  store_.advise_room(is_short ? working_room : 0);
+  store_.advise_room(disk.spare(options.free_bytes_min));
 
   const LogSpace space = of_log();
   if (space.share != 0 && space.held >= space.share) return SpacePressure::store_full;

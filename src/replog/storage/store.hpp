@@ -90,7 +90,7 @@ class Store {
   virtual LogSpace log_space(Position first, Position end) const {
     return {.held = space(first, end), .share = usage().bytes_max / 8 * 5};
   }
-  // Tells a store of several logs that the disk can spare only `bytes` for it; 0: it has enough.
+  // Tells a store of several logs how many further bytes the disk can spare for it.
   virtual void advise_room(std::uint64_t /*bytes*/) const {}
 };
 

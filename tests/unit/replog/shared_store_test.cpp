@@ -372,3 +372,18 @@ TEST_CASE("commits of logs that were never removed keep the first format", "[rep
   CHECK(encode(record) == stored);
   CHECK(decode_summary(encode_summary(stored, {}).view()).value().commit == record);
 }
+
+TEST_CASE("the shares of logs fit on a disk that is smaller than their store", "[replog][shared]") {
+  FaultyDisk disk(1);
+  JournalOptions options = journal_options(1);
+  options.bytes_max = std::uint64_t{64} << 30;
+  auto journal = open_journal_on(std::make_unique<FaultyFolder>(disk), cluster::replog::test::mine,
+                                 true, options);
+  const auto log = SharedStore::open(std::move(journal).value()).value()->store_of(first_log);
+  REQUIRE(log->commit({put(1, "a")}));
+  CHECK(log->log_space(Position(1), Position(2)).share > 1u << 30);
+
+  log->advise_room(300u << 20);
+
+  CHECK(log->log_space(Position(1), Position(2)).share < 60u << 20);
+}
