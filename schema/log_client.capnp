@@ -26,7 +26,8 @@ struct LogClientMessage {
   log @11 :UInt64;  # For Hello and Welcome: the log of a host with several logs.
 
   struct Welcome {
-    # Sent after Hello, and again whenever the leader changes. Without a host, no leader is known, or
+    # Sent after Hello, and again whenever the leader or the members change.
+    # Without a host, no leader is known, or
     # the sender itself leads (`leads`).
     leaderHost @0 :Text;
     leaderPort @1 :UInt16;
@@ -34,6 +35,8 @@ struct LogClientMessage {
     commandBytesMax @3 :UInt64;  # 0: the member takes no proposals.
     version @4 :UInt32;  # 1: the member knows keys and queries.
     oldMember @5 :UInt64;  # If not 0, this member runs release 1.0, so the log takes no keys.
+    members @6 :List(Text);  # HOST:PORT of each member that has entries.
+    generation @7 :UInt64;  # Grows with each restore or recovery. 0: release 1.0.
   }
   struct Outcome {
     status @0 :UInt8;

@@ -1,4 +1,5 @@
 #include "replog/client_service.hpp"
+#include "replog/recovery/new_cluster.hpp"
 
 #include <algorithm>
 
@@ -137,7 +138,7 @@ void ClientService::on_gap(const Error& why) {
   while (!subscribers_.empty()) router_.disconnect(subscribers_.begin()->second, why);
 }
 
-void ClientService::on_old_member_changed() {
+void ClientService::on_members_changed() {
   for (const auto& [session, proposer] : sessions_) welcome(session);
 }
 
@@ -163,6 +164,13 @@ void ClientService::welcome(SessionId session) {
       .leader = {}, .leads = leadership.is_self && !driver_.core().is_removed(), .log = log_};
   welcome.version = log_client_version;
   welcome.old_member = find_old_member(driver_.core());
+  welcome.generation =
+      1 + std::max(driver_.core().acceptor().promised(), ballot_of(leadership.term)).round /
+              rounds_skipped;
+  for (const Member& member : driver_.core().configuration().all()) {
+    if (member.role != MemberRole::witness && member.incarnation != 0)
+      welcome.members.push_back(to_string(member.endpoint));
+  }
   // A leader takes proposals even while it lags, or an overloaded log would take none at all.
   if (!driver_.proposals().refusal() && (welcome.leads || driver_.status().health->is_ready)) {
     welcome.command_bytes_max = driver_.proposals().command_bytes_max();

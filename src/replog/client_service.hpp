@@ -28,7 +28,7 @@ class ClientService final : private ClientHandler, private OutcomeObserver {
   void on_close(runtime::SessionId) override;
   void on_outcomes(std::span<const ProposalOutcome>) override;
   void on_gap(const Error& why) override;
-  void on_old_member_changed() override;
+  void on_members_changed() override;
 
   bool is_removed_member(runtime::SessionId) const;
   void propose(runtime::SessionId, std::uint64_t round, std::vector<Bytes> entries);

@@ -86,9 +86,9 @@ TEST_CASE("entry times stand still when all clocks are set back", "[sim][entry-t
 
 TEST_CASE("keys, times and stores wait for the last member's upgrade", "[sim][entry-times]") {
   TimedMembers all({}, true);
-  replog::ClientProposals client(
-      all.cluster.add_process({.id = ProcessId(101)}),
-      {.cluster = ClusterUid(7), .members = {all.cluster.member(0).peer.endpoint}});
+  replog::ClientKnowledge known{
+      {.cluster = ClusterUid(7), .members = {all.cluster.member(0).peer.endpoint}}};
+  replog::ClientProposals client(all.cluster.add_process({.id = ProcessId(101)}), known);
 
   all.cluster.crash(all.cluster.member(1));
   all.cluster.start(all.cluster.member(1));

@@ -6,6 +6,10 @@ FOUNDING = ("shards/founding_test",)
 RECOVERY = ("shards/local_recovery_test",)
 
 MUTANTS = [
+    ("a client learns no members", "src/replog/client/member_link.cpp",
+     "remember(*member);", "continue;", (), ("shards/local_recovery_test",)),
+    ("a client returns to the old log", "src/replog/client/member_link.cpp",
+     "welcome.generation < known_.generation", "false", (), ("shards/local_recovery_test",)),
     ("two restores have one term", "src/replog/replica_restore.cpp",
      "host.random_seed() % rounds_drawn", "0", (), ("shards/local_recovery_test",)),
     ("a newcomer without data is recovered", "src/replog/recovery/new_cluster.cpp",

@@ -24,6 +24,9 @@ void put(Wire::Builder to, const ClientWelcome& body) {
   welcome.setCommandBytesMax(body.command_bytes_max);
   welcome.setVersion(body.version);
   welcome.setOldMember(body.old_member.value());
+  auto members = welcome.initMembers(wire::list_size(body.members));
+  for (unsigned i = 0; i < members.size(); ++i) members.set(i, wire::to_text(body.members[i]));
+  welcome.setGeneration(body.generation);
   to.setLog(body.log.value());
 }
 void put(Wire::Builder to, const ClientAppend& body) {
@@ -116,12 +119,16 @@ ClientBody read_body(Decoding& decoding, Wire::Reader from) {
     case Wire::HELLO: return ClientHello{ClusterUid(from.getHello()), LogId(from.getLog())};
     case Wire::WELCOME: {
       auto welcome = from.getWelcome();
+      std::vector<std::string> members;
+      for (auto member : welcome.getMembers()) members.push_back(wire::from_text(member));
       return ClientWelcome{{wire::from_text(welcome.getLeaderHost()), welcome.getLeaderPort()},
                            welcome.getLeads(),
                            LogId(from.getLog()),
                            welcome.getCommandBytesMax(),
                            welcome.getVersion(),
-                           NodeId(welcome.getOldMember())};
+                           NodeId(welcome.getOldMember()),
+                           std::move(members),
+                           welcome.getGeneration()};
     }
     case Wire::APPEND: return ClientAppend{wire::from_data(from.getAppend())};
     case Wire::READ: {

@@ -29,7 +29,9 @@ struct ClientWelcome {
   LogId log{};
   std::uint64_t command_bytes_max = 0;  // 0: this member takes no proposals.
   std::uint32_t version = 0;
-  NodeId old_member{};  // It runs release 1.0, so the log takes no keys.
+  NodeId old_member{};                 // It runs release 1.0, so the log takes no keys.
+  std::vector<std::string> members{};  // The endpoints of all but witnesses.
+  std::uint64_t generation = 0;        // Grows with each restore or recovery; 0: not known.
   friend bool operator==(const ClientWelcome&, const ClientWelcome&) = default;
 };
 struct ClientAppend {  // The response is a Position.

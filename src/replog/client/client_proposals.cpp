@@ -4,9 +4,9 @@
 
 namespace cluster::replog {
 
-ClientProposals::ClientProposals(runtime::Host& host, const LogClientOptions& options)
-    : link_(host, options, *this),
-      proposer_(host, *this, {options.queue_bytes_max, options.request_timeout}) {}
+ClientProposals::ClientProposals(runtime::Host& host, ClientKnowledge& known)
+    : link_(host, known, *this),
+      proposer_(host, *this, {known.options.queue_bytes_max, known.options.request_timeout}) {}
 
 ClientProposals::~ClientProposals() {
   proposer_.fail({Errc::closed, "the client was closed"});

@@ -12,7 +12,7 @@ namespace cluster::replog {
 
 class ClientProposals final : private StateLinkUser, private ProposalRoute {
  public:
-  ClientProposals(runtime::Host&, const LogClientOptions&);
+  ClientProposals(runtime::Host&, ClientKnowledge&);
   ~ClientProposals() override;
 
   void propose(std::vector<ProposeCall>);

@@ -11,15 +11,15 @@ constexpr std::size_t query_window_bytes = 8u << 20;
 
 }  // namespace
 
-ClientQueries::ClientQueries(runtime::Host& host, const LogClientOptions& options)
+ClientQueries::ClientQueries(runtime::Host& host, ClientKnowledge& known)
     : host_(host),
-      options_(options),
+      options_(known.options),
       calls_(host),
       alarm_(host.make_alarm([this] {
         calls_.expire(host_.now());
         advance();
       })),
-      link_(host, options, *this) {}
+      link_(host, known, *this) {}
 
 void ClientQueries::query(std::vector<StateQueryCall> calls) {
   for (StateQueryCall& call : calls) admit(std::move(call));

@@ -21,7 +21,7 @@ struct StateQueryCall {
 
 class ClientQueries final : private StateLinkUser {
  public:
-  ClientQueries(runtime::Host&, const LogClientOptions&);
+  ClientQueries(runtime::Host&, ClientKnowledge&);
 
   void query(std::vector<StateQueryCall>);
 

@@ -34,10 +34,10 @@ class Connection final : private replog::MemberLinkUser {
  public:
   Connection(runtime::Host& host, LogClientOptions options)
       : host_(host),
-        options_(std::move(options)),
+        known_{std::move(options)},
         calls_(host),
         alarm_(host.make_alarm([this] { on_wake(); })),
-        link_(host, options_, *this) {}
+        link_(host, known_, *this) {}
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -48,12 +48,12 @@ class Connection final : private replog::MemberLinkUser {
   }
 
   void call(std::vector<replog::ProposeCall> calls) {
-    if (!proposals_) proposals_ = std::make_unique<replog::ClientProposals>(host_, options_);
+    if (!proposals_) proposals_ = std::make_unique<replog::ClientProposals>(host_, known_);
     proposals_->propose(std::move(calls));
   }
 
   void call(std::vector<replog::StateQueryCall> calls) {
-    if (!queries_) queries_ = std::make_unique<replog::ClientQueries>(host_, options_);
+    if (!queries_) queries_ = std::make_unique<replog::ClientQueries>(host_, known_);
     queries_->query(std::move(calls));
   }
 
@@ -89,14 +89,14 @@ class Connection final : private replog::MemberLinkUser {
     if (call.options.cancel.stop_requested()) {
       return call.promise.complete(runtime::cancelled_error(Outcome::not_applied));
     }
-    if (bytes_ + bytes > options_.queue_bytes_max && bytes_ != 0) {
+    if (bytes_ + bytes > known_.options.queue_bytes_max && bytes_ != 0) {
       return call.promise.complete(
           Error{Errc::overloaded, "too many calls are under way; try again"});
     }
     appends_ += append != nullptr ? 1 : 0;
     bytes_ += bytes;
     const std::uint64_t tag = ++last_tag_;
-    const auto terms = runtime::terms_of(call.options, host_.now(), options_.request_timeout);
+    const auto terms = runtime::terms_of(call.options, host_.now(), known_.options.request_timeout);
     auto registration =
         calls_.open(terms, [this, tag](std::uint64_t, Errc why) { give_up(tag, why); });
     open_.emplace_hint(open_.end(), tag,
@@ -193,7 +193,7 @@ class Connection final : private replog::MemberLinkUser {
   void set_alarm() { alarm_->set(calls_.deadline()); }
 
   runtime::Host& host_;
-  const LogClientOptions options_;
+  replog::ClientKnowledge known_;
   runtime::OpenCalls calls_;
   std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Open> open_;  // By tag.

@@ -12,9 +12,10 @@ constexpr std::size_t known_members_max = 16;
 
 }  // namespace
 
-MemberLink::MemberLink(runtime::Host& host, LogClientOptions options, MemberLinkUser& user)
+MemberLink::MemberLink(runtime::Host& host, ClientKnowledge& known, MemberLinkUser& user)
     : host_(host),
-      options_(std::move(options)),
+      known_(known),
+      options_(known.options),
       user_(user),
       log_(host.logger().with_part("log client")),
       random_(host.random_seed()),
@@ -28,11 +29,13 @@ void MemberLink::send(const ClientMessage& message) {
   host_.transport().send(session_, encode(message));
 }
 
+void MemberLink::remember(const Endpoint& member) {
+  std::vector<Endpoint>& all = known_.members;
+  if (all.size() < known_members_max && std::ranges::count(all, member) == 0) all.push_back(member);
+}
+
 void MemberLink::move_to_leader() {
-  std::vector<Endpoint>& known = options_.members;
-  if (known.size() < known_members_max && std::ranges::count(known, leader_) == 0) {
-    known.push_back(leader_);
-  }
+  remember(leader_);
   moves_ += 1;
   hang_up();
   dial();
@@ -50,9 +53,7 @@ void MemberLink::lose(const Error& why) {
 }
 
 void MemberLink::dial() {
-  const auto take_turn = [this] {
-    return options_.members[next_member_++ % options_.members.size()];
-  };
+  const auto take_turn = [this] { return known_.members[next_member_++ % known_.members.size()]; };
   const Endpoint next = leader_.host.empty() ? take_turn() : std::exchange(leader_, {});
   member_ = next == member_ ? take_turn() : next;
   dials_ += 1;
@@ -91,6 +92,16 @@ void MemberLink::on_welcome(const ClientWelcome& welcome) {
   // Earlier versions ignore the log in Hello.
   if (welcome.log != options_.log.value_or(LogId{})) {
     return lose({Errc::not_found, "the member is no LogHost: leave LogClientOptions::log empty"});
+  }
+  if (welcome.generation != 0 && welcome.generation < known_.generation) {
+    return lose({Errc::wrong_cluster,
+                 to_string(member_) + " has the log from before a recovery that this client has "
+                                      "seen; remove that replica, or open a new client"});
+  }
+  known_.generation = std::max(known_.generation, welcome.generation);
+  if (welcome.leads && !welcome.members.empty()) known_.members = options_.members;
+  for (const std::string& text : welcome.members) {
+    if (const auto member = parse_endpoint(text)) remember(*member);
   }
   if (!std::exchange(is_open_, true))
     log_.info("serves us", "member", member_, "leads", welcome.leads);

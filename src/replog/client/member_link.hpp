@@ -14,6 +14,13 @@
 
 namespace cluster::replog {
 
+// The links of one client share this, and add what they learn.
+struct ClientKnowledge {
+  LogClientOptions options;
+  std::vector<Endpoint> members = options.members;
+  std::uint64_t generation = 0;  // The highest of any `ClientWelcome`.
+};
+
 class MemberLinkUser {
  public:
   virtual ~MemberLinkUser() = default;
@@ -25,7 +32,7 @@ class MemberLinkUser {
 
 class MemberLink final : private runtime::SessionHandler {
  public:
-  MemberLink(runtime::Host&, LogClientOptions, MemberLinkUser&);
+  MemberLink(runtime::Host&, ClientKnowledge&, MemberLinkUser&);
   ~MemberLink() override { hang_up(); }
   MemberLink(const MemberLink&) = delete;
   MemberLink& operator=(const MemberLink&) = delete;
@@ -44,6 +51,7 @@ class MemberLink final : private runtime::SessionHandler {
   std::uint64_t moves() const { return moves_; }
 
  private:
+  void remember(const Endpoint&);
   void dial();
   void hang_up();
   void on_open(runtime::SessionId, const Endpoint&) override;
@@ -52,7 +60,8 @@ class MemberLink final : private runtime::SessionHandler {
   void on_welcome(const ClientWelcome&);
 
   runtime::Host& host_;
-  LogClientOptions options_;  // Leaders that members name are added to its members.
+  ClientKnowledge& known_;
+  const LogClientOptions& options_;
   MemberLinkUser& user_;
   const Logger log_;
   Random random_;

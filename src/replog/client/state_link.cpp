@@ -13,10 +13,10 @@ constexpr Duration avoid_member_for = std::chrono::seconds(2);
 
 }  // namespace
 
-StateLink::StateLink(runtime::Host& host, const LogClientOptions& options, StateLinkUser& user)
+StateLink::StateLink(runtime::Host& host, ClientKnowledge& known, StateLinkUser& user)
     : host_(host),
       user_(user),
-      link_(host, options, *this),
+      link_(host, known, *this),
       silence_max_(member_silence_min),
       silence_alarm_(host.make_alarm([this] { on_silence(); })) {}
 

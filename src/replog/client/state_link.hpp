@@ -22,7 +22,7 @@ class StateLinkUser {
 
 class StateLink final : private MemberLinkUser {
  public:
-  StateLink(runtime::Host&, const LogClientOptions&, StateLinkUser&);
+  StateLink(runtime::Host&, ClientKnowledge&, StateLinkUser&);
 
   void send(const ClientMessage& message) { link_.send(message); }
   void lose(const Error& why) { link_.lose(why); }

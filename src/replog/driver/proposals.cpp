@@ -66,9 +66,12 @@ void Proposals::on_restored() {
 }
 
 void Proposals::on_step_end() {
-  if (observer_ == nullptr || runner_.options().state == nullptr) return;
+  if (observer_ == nullptr) return;
+  const Position since = runner_.core().configuration().since();
+  if (std::exchange(members_since_, since) != since) observer_->on_members_changed();
+  if (runner_.options().state == nullptr) return;
   const NodeId old = find_old_member(runner_.core());
-  if (std::exchange(old_member_, old) != old) observer_->on_old_member_changed();
+  if (std::exchange(old_member_, old) != old) observer_->on_members_changed();
 }
 
 void Proposals::on_role_change() {

@@ -22,7 +22,7 @@ class OutcomeObserver {
 
   virtual void on_outcomes(std::span<const ProposalOutcome>) = 0;
   virtual void on_gap(const Error& why) = 0;  // Some outcomes will never be reported.
-  virtual void on_old_member_changed() = 0;
+  virtual void on_members_changed() = 0;
 };
 
 class Proposals final : private ProposalRoute {
@@ -56,6 +56,7 @@ class Proposals final : private ProposalRoute {
   OpenAppends& appends_;
   ProposalAdmission admission_{runner_};
   NodeId old_member_;                   // The observer was last told of this one.
+  Position members_since_;              // And of these members.
   std::unique_ptr<Proposer> proposer_;  // Null until the first call.
   OutcomeObserver* observer_ = nullptr;
   runtime::Lifeline lifeline_;

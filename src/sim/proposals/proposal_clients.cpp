@@ -18,8 +18,9 @@ ProposalClients::ProposalClients(LogCluster& cluster, ProposalHosts& hosts,
   for (const ProcessId id : {ProcessId(101), ProcessId(102)}) {
     Caller& caller = callers_.emplace_back();
     caller.process = &cluster_.add_process({.id = id});
-    caller.client = std::make_unique<replog::ClientProposals>(*caller.process, options);
-    caller.queries = std::make_unique<replog::ClientQueries>(*caller.process, options);
+    caller.known = {options};
+    caller.client = std::make_unique<replog::ClientProposals>(*caller.process, caller.known);
+    caller.queries = std::make_unique<replog::ClientQueries>(*caller.process, caller.known);
   }
   for (Caller& caller : callers_) act(caller);
 }

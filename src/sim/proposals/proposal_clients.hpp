@@ -28,6 +28,7 @@ class ProposalClients final : public Workload {
   struct Caller {
     LogMember* member = nullptr;  // Null for a client.
     Process* process = nullptr;
+    replog::ClientKnowledge known;
     std::unique_ptr<replog::ClientProposals> client;
     std::unique_ptr<replog::ClientQueries> queries;
     std::size_t open = 0;

@@ -213,10 +213,11 @@ TEST_CASE("a member refuses a client's proposal that no replica could read", "[r
                               packed);
 
   for (const ByteView entry : {ByteView("garbage"), packed.view()}) {
+    replog::ClientKnowledge known{options};
     Sender sender;
     sender.entry = Bytes(entry);
     runtime::run_on_node(
-        host, [&] { sender.link = std::make_unique<replog::MemberLink>(host, options, sender); });
+        host, [&] { sender.link = std::make_unique<replog::MemberLink>(host, known, sender); });
     CHECK(comes_true([&] { return sender.is_refused.load(); }));
     runtime::run_on_node(host, [&] { sender.link.reset(); });
   }

@@ -1,6 +1,7 @@
 // Tests backups, restores and recoveries without a quorum, of single and hosted logs.
 #include <filesystem>
 
+#include "cluster/log_client.hpp"
 #include "replog/storage/disks.hpp"
 #include "runtime/host.hpp"
 #include "tests/unit/shards/simulated_logs.hpp"
@@ -256,4 +257,38 @@ TEST_CASE("two restores of one backup refuse each other's states", "[recovery]")
   logs.start(3, Begin::open);
 
   CHECK(logs.comes_to_say(3, "its own state"));
+}
+
+TEST_CASE("a client learns of all members, also of later ones", "[recovery]") {
+  SimulatedLogs logs(false, Content::memory);
+  logs.change_options = [](LogOptions& options) { options.serve_clients = true; };
+  logs.found({1});
+  LogClient client = must(LogClient::open(
+      logs.sim.runtime(4), {.cluster = ClusterUid(7), .members = {logs.endpoint(1)}}));
+  must(logs.sim.wait(client.catch_up()));
+  for (std::size_t at : {2u, 3u}) logs.add_voter(1, at);
+
+  logs.sim.crash(0);
+
+  CHECK(code_of(logs.sim.wait(client.propose(Bytes("on")))) == Errc::ok);
+}
+
+TEST_CASE("a client of a recovered log does not return to the old one", "[recovery]") {
+  SimulatedLogs logs(false, Content::memory);
+  logs.change_options = [](LogOptions& options) { options.serve_clients = true; };
+  logs.found({1, 2, 3});
+  const std::string old = logs.fill(1);
+  for (std::size_t at : {2u, 3u}) logs.close(at);
+  logs.start(1, Begin::recover);
+  LogClient client =
+      must(LogClient::open(logs.sim.runtime(4), {.cluster = ClusterUid(7),
+                                                 .members = {logs.endpoint(1), logs.endpoint(2)}}));
+  must(logs.sim.wait(client.propose(Bytes("new"))));
+
+  logs.close(1);
+  for (std::size_t at : {2u, 3u}) logs.start(at, Begin::open);
+
+  CHECK(code_of(logs.sim.wait(client.propose(Bytes("astray")))) == Errc::timed_out);
+  CHECK(code_of(logs.sim.wait(client.catch_up())) == Errc::timed_out);
+  CHECK(logs.text(2) == old);
 }
