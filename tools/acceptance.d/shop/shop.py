@@ -8,8 +8,11 @@ import urllib.parse
 def sql(text: str, **values: str) -> str:
     """Runs SQL in which :'name' stands for a value. Returns the rows as lines."""
     options = [f"--set={name}={value}" for name, value in values.items()]
-    done = subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", *options, os.environ["DATABASE_URL"]],
-                          input=text, capture_output=True, text=True, timeout=10, check=False)
+    try:
+        done = subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", *options, os.environ["DATABASE_URL"]],
+                              input=text, capture_output=True, text=True, timeout=10, check=False)
+    except subprocess.TimeoutExpired as error:
+        raise OSError("database: no answer") from error
     if done.returncode != 0:
         raise OSError(f"database: {done.stderr.strip()}")
     return done.stdout.strip()
