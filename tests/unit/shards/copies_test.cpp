@@ -207,6 +207,20 @@ TEST_CASE("a member asks the next one if the leader does not hear it", "[copies]
   CHECK(hosts.sim().run_until([&] { return hosts.log(3).range().end >= range.end; }));
 }
 
+TEST_CASE("a member asks the next one if no request reaches the leader", "[copies]") {
+  TableMembers members({.table_bytes = 1000}, 1, 100);
+  must(members.world.wait(members.log(0).transfer_leadership(NodeId(1))));
+  members.world.isolate(2);
+  members.write(1);
+  const Position end = members.log(0).range().end;
+
+  members.world.heal();
+  members.world.cut(2, 0);
+
+  CHECK(members.world.run_until([&] { return members.log(2).range().end >= end; }));
+  CHECK(members.states[1]->views == 1);
+}
+
 TEST_CASE("the copies of a host's logs share one budget", "[copies]") {
   constexpr std::size_t logs = 6;
   struct Program {
