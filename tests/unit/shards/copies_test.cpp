@@ -118,6 +118,8 @@ TEST_CASE("a broken stream reaches restore only without room, and what it leaves
   members.world.crash(sender);
   members.await_reason("does not answer");
   if (GENERATE(false, true)) members.world.restart(2);
+  members.world.run_for(10ms);
+  CHECK(members.log(2).health().reason.starts_with("its state is older") == !has_room);
   members.world.restart(sender);
   members.settle();
 
