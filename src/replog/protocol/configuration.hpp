@@ -83,7 +83,7 @@ class Configuration {
   }
   // Returns whether another member has joined that keeps the application's data.
   bool has_data_beside(NodeId node) const {
-    return std::ranges::any_of(all_, [&](const Member& member) {
+    return std::any_of(all_.begin(), all_.end(), [&](const Member& member) {
       return member.id != node && member.role != MemberRole::witness && member.incarnation != 0;
     });
   }
