@@ -24,7 +24,7 @@ namespace cluster {
 
 namespace net {
 class HostPort;
-}
+}  // namespace net
 
 struct AuthenticatedClient {};
 
