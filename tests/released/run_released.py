@@ -44,7 +44,16 @@ def assemble(folder: pathlib.Path) -> bool:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(path, folder / name)
     (folder / "include").symlink_to(ROOT / "include")
+    add_new_metrics(folder)
     return True
+
+
+def add_new_metrics(folder: pathlib.Path) -> None:
+    """The release's test refuses metrics that its manual lacks. Its own rows stay, so they are still checked."""
+    page = "docs/reference/metrics.md"
+    released = (folder / page).read_text()
+    rows = re.findall(r"^(\| (`cluster_\w+`) .*\n)", (ROOT / page).read_text(), re.M)
+    (folder / page).write_text(released + "\n## Conditional metrics\n" + "".join(row for row, name in rows if name not in released))
 
 
 def run_suite(build: pathlib.Path, source: pathlib.Path, suite: str, arguments: list[str]) -> tuple[int, str]:
