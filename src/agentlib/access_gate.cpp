@@ -150,9 +150,10 @@ void AccessGate::on_registration(bool is_registered) {
   is_told_ = false;
   if (std::exchange(is_registered_, is_registered)) failover_until_ = host_.now() + answer_time_max;
   if (is_registered) {
-    failover_until_ = Time::min();
     master_.ask({});
-    for (const auto& [id, open] : open_) master_.ask(open.question);
+    if (std::exchange(failover_until_, Time::min()) != Time::min()) {
+      for (const auto& [id, open] : open_) master_.ask(open.question);
+    }
     for (auto& [id, query] : std::exchange(unconfirmed_reports_, {})) report(std::move(query));
   } else if (!std::ranges::all_of(open_, [this](const auto& open) {
                return waits_for_next_leader(open.second.must_verify);
