@@ -365,7 +365,7 @@ typedef struct cluster_member {
 } cluster_member;
 enum { CLUSTER_VOTER = 0, CLUSTER_WITNESS = 1, CLUSTER_LEARNER = 2 };
 
-/* What a member announces. The array belongs to its event, as the items do. */
+/* A member announces these. The array belongs to its event, as the items do. */
 typedef struct cluster_member_details {
   const char* label; /* "" until the member has been heard. */
   uint32_t priority;

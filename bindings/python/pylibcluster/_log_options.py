@@ -47,7 +47,7 @@ class LogOptions(TypedDict, total=False):
     disk_stall_timeout: float | None  # A leader whose disk completes no sync for this long steps down.
     priority: int | None  # The ready voter with the highest one leads. 0: this member never leads.
     label: str | None  # Appears in `member_details` everywhere, for example the program's version.
-    addresses: Mapping[int, str] | None  # Those of members that have moved. They need no quorum.
+    addresses: Mapping[int, str] | None  # Moved members are dialed here, without a quorum.
     entry_times: bool  # Gives proposals an `Entry.time`. All members must enable it.
     lease_reads: bool  # A leader answers reads without messages. All members must enable it.
     clock_drift_permille_max: int | None  # The bound on which `lease_reads` relies.

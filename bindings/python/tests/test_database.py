@@ -1,4 +1,4 @@
-"""What a large database needs: keys, queries, copies of its state, recovery, control over members."""
+"""Tests a large database: keys, queries, copies of its state, recovery, control over members."""
 import asyncio
 import concurrent.futures
 import dataclasses

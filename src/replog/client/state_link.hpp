@@ -17,7 +17,7 @@ class StateLinkUser {
   virtual std::size_t open_calls() const = 0;
   virtual void on_welcome() = 0;  // The link is usable, or else the leader has no state.
   virtual void on_response(std::uint64_t tag, ClientBody) = 0;
-  virtual void on_left() = 0;  // What was sent gets no response.
+  virtual void on_left() = 0;  // Sent requests get no response.
 };
 
 class StateLink final : private MemberLinkUser {

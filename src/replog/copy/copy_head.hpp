@@ -1,4 +1,4 @@
-// What the two ends of a copy tell each other before its data: the files that the receiver holds,
+// The two ends of a copy exchange these before its data: the files that the receiver holds,
 // and what the sender is going to send.
 #pragma once
 

@@ -13,7 +13,7 @@
 
 namespace cluster::replog {
 
-// What a receiver keeps between its attempts.
+// A receiver keeps this between its attempts.
 struct CopyHistory {
   bool cannot_stage = false;
   bool restore_lacked_room = false;

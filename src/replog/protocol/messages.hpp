@@ -85,7 +85,7 @@ struct Accepted {
 
 inline constexpr std::size_t member_label_size_max = 256;
 
-// What a member announces about itself: docs/PROTOCOL.md, "Profiles".
+// A member announces this about itself: docs/PROTOCOL.md, "Profiles".
 struct MemberProfile {
   NodeId id{};
   std::uint64_t incarnation = 0;

@@ -1,4 +1,4 @@
-// What a replica stores about itself, beside its members: docs/PROTOCOL.md, "A replica's record".
+// A replica stores this about itself, beside its members: docs/PROTOCOL.md, "A replica's record".
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// What the core knows about the speed of its member's state.
+// The driver tells the core how fast its member's state works.
 #pragma once
 
 #include "cluster/types.hpp"
