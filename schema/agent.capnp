@@ -47,6 +47,16 @@ struct AgentRegistered {
   hearsAccess @5 :Bool;           # True if the master knows AccessQuestion.
   hearsLoad @6 :Bool;             # True if the master knows LoadReport.
   hearsLease @7 :Bool;            # True if the master knows `leaseRenewal`.
+  hearsJobFiles @8 :Bool;         # True if the master knows JobFilesQuery.
+}
+
+struct JobFilesQuery {
+  outputs @0 :List(Text);
+  logs @1 :List(Text);
+}
+
+struct JobFilesRelease {
+  tasks @0 :List(Text);
 }
 
 struct AgentRedirect {
@@ -194,6 +204,8 @@ struct AgentMessage {
     taskToken @21 :TaskToken;
     loadReport @22 :LoadReport;
     leaseRenewal @23 :Int64;      # In both directions: the agent's monotonic time.
+    jobFilesQuery @25 :JobFilesQuery;
+    jobFilesRelease @26 :JobFilesRelease;
   }
   clock @24 :Int64;               # With registerAgent and pong: the agent's wall clock. 0: unknown.
 }

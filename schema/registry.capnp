@@ -224,6 +224,13 @@ struct JobRecord {
   waitsFor @8 :List(Text);
   retriedAt @9 :Int64;
   attemptBase @10 :UInt32;        # Since format 10.
+  failures @11 :List(Failure);    # This and the next since format 12.
+  endedRevision @12 :UInt64;
+
+  struct Failure {
+    task @0 :Text;
+    agent @1 :Text;
+  }
 
   struct Stage {
     tasks @0 :List(JobTask);

@@ -98,7 +98,7 @@ struct NodeOptions {
   // Offers that a framework keeps for longer are rescinded; 0: never.
   Duration offer_timeout{};
   // So many ended jobs are kept, at most 10,000, and as many ended runs of schedules. The leader's
-  // value becomes that of the cluster. 0 keeps the cluster's value, which is 1,000 at first.
+  // value becomes that of the cluster. 0 keeps the cluster's value: at first 10,000 small jobs.
   std::uint32_t job_history = 0;
   // If most agents fall silent together, none is declared unreachable for this long, or for as long
   // as no agent answers. 0: eight times `agent_timeout`.
@@ -117,6 +117,9 @@ struct NodeOptions {
   // the node works nevertheless, logs the reason, and tries again every ten seconds.
   std::optional<IngressOptions> ingress{};
   ClusterSizeLimits size_limits{};  // The leader's values become those of the cluster.
+  // An ended job is kept this long, with its results, its outputs and the logs of its failures. The
+  // leader's value becomes that of the cluster. 0 keeps the cluster's value: at first 7 days.
+  Duration job_age_max{};
 };
 
 struct LeaveOptions {

@@ -153,6 +153,15 @@ void AgentCore::on_disk_report(const wire::DiskReport& report, Effects& effects)
     effects.now.push_back(Send{.link = disk_link_, .message = report});
 }
 
+void AgentCore::receive(const Timestamp&, const wire::JobFilesRelease& release, Effects& effects) {
+  if (is_registered()) effects.now.push_back(release);
+}
+
+void AgentCore::on_held_files(const wire::JobFilesQuery& held, Effects& effects) {
+  if (is_registered() && review_files_at_ != time_never && held != wire::JobFilesQuery())
+    effects.now.push_back(Send{.link = link_.link(), .message = held});
+}
+
 void AgentCore::on_load(const wire::LoadReport& report, Effects& effects) {
   if (std::exchange(load_, report) != report) tell_load(effects);
 }
@@ -190,6 +199,9 @@ bool AgentCore::on_access_query(const wire::AccessQuery& question, Effects& effe
 void AgentCore::receive(const Timestamp& at, const wire::AgentPing&, Effects& effects) {
   effects.now.push_back(Send{.link = link_.link(), .message = wire::AgentPong{}});
   renew_lease(at, effects);
+  if (at.now < review_files_at_) return;
+  review_files_at_ = at.now + std::chrono::minutes(1);
+  effects.now.push_back(wire::JobFilesRelease());  // The launcher responds with what it holds.
 }
 
 void AgentCore::renew_lease(const Timestamp& at, Effects& effects) {
@@ -237,6 +249,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
   hears_access_ = registered.hears_access;
   hears_load_ = registered.hears_load;
   hears_lease_ = registered.hears_lease;
+  review_files_at_ = registered.hears_job_files ? at.now : time_never;
   bool is_new = !is_registered();
   link_.on_registered(at.now, registered.ping_interval);
   fence_.on_registered();

@@ -100,6 +100,7 @@ class AgentCore {
   bool on_access_query(const wire::AccessQuery&, Effects&);
   // Sends the report if this master has asked for reports.
   void on_disk_report(const wire::DiskReport&, Effects&);
+  void on_held_files(const wire::JobFilesQuery&, Effects&);
   void on_load(const wire::LoadReport&, Effects&);
   void on_over_quota(const Timestamp&, const TaskKey&, std::string why, Effects&);
   // Answers `DeleteVolume`. `problem` says why the volume is still there; empty: it is gone.
@@ -138,6 +139,7 @@ class AgentCore {
   void receive(const Timestamp&, const wire::OpenRelay&, Effects&);
   void receive(const Timestamp&, const wire::DiskWatchList&, Effects&);
   void receive(const Timestamp&, const wire::DiskVerdict&, Effects&);
+  void receive(const Timestamp&, const wire::JobFilesRelease&, Effects&);
   void receive(const Timestamp&, const wire::AgentPing&, Effects&);
   void receive(const Timestamp&, const wire::LeaseRenewal&, Effects&);
   void receive(const Timestamp&, const wire::AgentRegistered&, Effects&);
@@ -183,6 +185,7 @@ class AgentCore {
   bool hears_access_ = false;
   bool hears_load_ = false;
   bool hears_lease_ = false;
+  Time review_files_at_ = time_never;  // It is never if the master knows no JobFilesQuery.
   std::optional<wire::LoadReport> load_;
   bool has_resumed_ = false;
   std::uint64_t registrations_ = 0;

@@ -288,6 +288,12 @@ void AgentDriver::perform(const wire::DiskWatchList& list) {
   if (observers_.on_disk_list) observers_.on_disk_list(list);
 }
 
+void AgentDriver::perform(const wire::JobFilesRelease& release) {
+  launcher_.release_files(release.tasks, lifeline_.guard([this](const wire::JobFilesQuery& held) {
+    feed([&](const Timestamp&, Effects& effects) { core_.on_held_files(held, effects); });
+  }));
+}
+
 // The observer may stop tasks, which must not happen among the effects of another input.
 void AgentDriver::perform(const wire::DiskVerdict& verdict) {
   if (observers_.on_disk_verdict)

@@ -133,6 +133,7 @@ class AgentDriver final : public runtime::SessionHandler,
   void perform(const AttachRelay&);
   void perform(const wire::DiskWatchList&);
   void perform(const wire::DiskVerdict&);
+  void perform(const wire::JobFilesRelease&);
   void perform(const VolumeLease&);
   using Committer = runtime::Committer<Change, Action>;
   std::unique_ptr<Committer> make_committer();

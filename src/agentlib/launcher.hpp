@@ -73,6 +73,10 @@ class Launcher {
   // Call it once the task's end is recorded where it is needed: frees what the launcher keeps for
   // it.
   virtual void forget(const TaskKey&) = 0;
+  // Stops holding the files of these tasks of jobs. A launcher that holds files then names the next
+  // of them, on the node thread and never inside this call.
+  using OnHeldFiles = std::function<void(const wire::JobFilesQuery&)>;
+  virtual void release_files(const std::vector<TaskId>&, const OnHeldFiles&) {}
 
   // Calls `done` on the node thread, perhaps inside this call.
   using OnDigest = std::function<void(Result<std::string>)>;

@@ -195,7 +195,7 @@ using Action =
     std::variant<Dial, Hang, Send, Launch, Terminate, Destroy, BeginCheck, AbandonCheck,
                  RestartContainer, GiveSecrets, Forget, ToExecutor, CloseExecutor, ServeExecutor,
                  LimitExecutor, Report, Stopped, GiveVerdict, DeleteVolume, AttachRelay,
-                 wire::DiskWatchList, wire::DiskVerdict, VolumeLease>;
+                 wire::DiskWatchList, wire::DiskVerdict, VolumeLease, wire::JobFilesRelease>;
 
 using wire::AgentProblem;
 

@@ -18,6 +18,7 @@
 #include "master/parts/sessions.hpp"
 #include "master/parts/task_tokens.hpp"
 #include "master/parts/tasks.hpp"
+#include "master/state/job_files.hpp"
 
 namespace cluster::master {
 
@@ -124,6 +125,9 @@ void Core::on(Timestamp at, SessionId id, const wire::AgentMessage& message, Eff
     parts_.agents.on(at, agent, *load);
   } else if (const auto* renewal = message.get_if<wire::LeaseRenewal>(); renewal && agent) {
     parts_.agents.on(at, agent, *renewal, effects);
+  } else if (const auto* held = message.get_if<wire::JobFilesQuery>(); held && agent) {
+    if (auto release = registry::unneeded_files(parts_.state, *held); !release.tasks.empty())
+      effects.send(id, wire::AgentMessage(std::move(release)));
   } else if (const auto* pong = message.get_if<wire::AgentPong>(); pong && agent) {
     parts_.agents.on_clock(at, agent, pong->clock);
     renew_task_tokens(at, parts_, id, effects);

@@ -229,6 +229,7 @@ void MasterNode::start_controllers(const MasterNodeOptions& options) {
   outside.on_failed = [this](const Error& why) { fail(why); };
   outside.leads_tasks = options.leads_tasks;
   outside.job_history = options.job_history;
+  outside.job_age_max = options.job_age_max;
   outside.size_limits = options.size_limits;
   controllers_ = std::make_unique<master::ControllerHost>(own, std::move(outside),
                                                           features_.master.controllers());

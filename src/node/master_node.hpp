@@ -49,6 +49,7 @@ struct MasterNodeOptions {
   std::optional<MemberKeeperOptions> keeper;  // None: members are changed by hand.
   Duration offer_timeout{};
   std::uint32_t job_history = 0;
+  Duration job_age_max{};
   ClusterSizeLimits size_limits{};
   std::string secrets_key_file{};
   std::function<std::shared_ptr<MachineProvider>(const std::string&)> machine_providers{};

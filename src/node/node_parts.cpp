@@ -139,6 +139,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
                                  .version = options.version,
                                  .offer_timeout = options.offer_timeout,
                                  .job_history = options.job_history,
+                                 .job_age_max = options.job_age_max,
                                  .size_limits = options.size_limits};
   const AgentOptions machine = options.agent.value_or(AgentOptions());
   member.blocked_ranges = machine.confinement.blocked_ranges;

@@ -37,6 +37,9 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
     inner_->set_limits(key, spec, for_tasks);
   }
   void forget(const TaskKey& key) override { inner_->forget(key); }
+  void release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) override {
+    inner_->release_files(tasks, done);
+  }
   void resolve_image(const wire::ResolveImage& request, OnDigest done) override {
     inner_->resolve_image(request, std::move(done));
   }

@@ -72,6 +72,7 @@ class ProcessLauncher final : public Launcher {
   void restart_container(const TaskKey& key, const std::string& name) override;
   void set_limits(const TaskKey& key, const Bytes& spec, const Resources& for_tasks) override;
   void forget(const TaskKey& key) override;
+  void release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) override;
   void resolve_image(const wire::ResolveImage& request, OnDigest done) override;
   std::string isolation() const override { return options_.isolation; }
 

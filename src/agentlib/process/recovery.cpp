@@ -139,6 +139,14 @@ void ProcessLauncher::recover(const TaskRow& row) {
                                             : "its agent ended before it began"});
 }
 
+void ProcessLauncher::release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) {
+  loop_.give([this, tasks, done] {
+    keeper_.release(tasks);
+    if (!tasks.empty()) collect_at_ = {};
+    tell([done, held = keeper_.next_held()](LaunchObserver&) { done(held); });
+  });
+}
+
 void ProcessLauncher::clean_up() {
   std::error_code error;
   for (fs::directory_iterator framework(tasks_directory(options_.directory), error), last;

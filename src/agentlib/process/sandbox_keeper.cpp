@@ -8,10 +8,14 @@
 
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/files/disk_use.hpp"
+#include "agentlib/history/job_owner.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/retention/archive_files.hpp"
+#include "api/model/job.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/share_tree.hpp"
 
 namespace cluster::agentlib {
 
@@ -54,6 +58,18 @@ void keep_layer_only(const std::string& directory, const SandboxKeeper::Remove& 
   std::filesystem::last_write_time(sandbox, changed, error);
 }
 
+template <class Files>
+std::vector<TaskId> next_page_of_held(const std::map<TaskKey, Files>& held, TaskKey& last) {
+  constexpr std::size_t page_size = 500;
+  std::vector<TaskId> page;
+  for (auto at = held.upper_bound(last); page.size() < std::min(held.size(), page_size); ++at) {
+    if (at == held.end()) at = held.begin();
+    last = at->first;
+    page.push_back(last.task);
+  }
+  return page;
+}
+
 }  // namespace
 
 SandboxKeeper::SandboxKeeper(std::string agent_directory, std::uint32_t kept_max,
@@ -87,8 +103,22 @@ void SandboxKeeper::add(const TaskKey& key, Clock::time_point ended_at, bool has
   if (mark == only_end || std::filesystem::exists(directory + "/" + logs_moved_file, error))
     return retire(kept, remove_);
   logs_.drop(key);  // An earlier process may have been interrupted while it moved them.
-  if (!kept.has_failed && !read_stage_outputs(directory).empty()) return insert(needed_, kept);
-  insert(kept_, kept);
+  if (kept.has_failed || read_stage_outputs(directory).empty()) return insert(kept_, kept);
+  if (key.framework != jobs_framework()) return insert(needed_, kept);
+  held_[key] = kept;
+}
+
+wire::JobFilesQuery SandboxKeeper::next_held() {
+  return {.outputs = next_page_of_held(held_, last_output_),
+          .logs = next_page_of_held(logs_.held(), last_log_)};
+}
+
+void SandboxKeeper::release(const std::vector<TaskId>& tasks) {
+  for (const TaskId& task : tasks) {
+    const TaskKey key{jobs_framework(), task};
+    if (const auto held = held_.extract(key)) insert(kept_, held.mapped());
+    logs_.release(key);
+  }
 }
 
 void SandboxKeeper::drop(const TaskKey& key) {
@@ -97,6 +127,7 @@ void SandboxKeeper::drop(const TaskKey& key) {
 }
 
 void SandboxKeeper::dequeue(const TaskKey& key) {
+  held_.erase(key);
   for (Queue* queue : {&kept_, &ends_, &needed_}) {
     std::erase_if(*queue, [&](const Kept& kept) { return kept.key == key; });
   }
@@ -144,6 +175,29 @@ void SandboxKeeper::make_room(Clock::time_point now, const std::function<bool()>
     retire(needed_.front(), delete_now);
     logs_.make_room(has_room);
     needed_.pop_front();
+  }
+  evict_held(now, has_room);
+  if (held_.empty()) logs_.make_room(has_room, false);
+}
+
+// The role with the most bytes loses its oldest outputs. If those are recent, nobody else pays.
+void SandboxKeeper::evict_held(Clock::time_point now, const std::function<bool()>& has_room) {
+  if (held_.empty() || has_room()) return;
+  ShareTree<std::pair<Clock::time_point, TaskKey>> shares;
+  for (auto& [key, kept] : held_) {
+    if (kept.bytes == 0) {
+      kept.bytes = disk_use(task_directory(directory_, key));
+      kept.role = stored_job_role(directory_, key);
+    }
+    shares.insert(kept.role, {kept.ended_at, key}, kept.bytes);
+  }
+  while (shares.size() > 0 && !has_room()) {
+    const Kept kept = held_.at(shares.victim().second);
+    if (std::chrono::abs(now - kept.ended_at) < output_age_min) return;
+    shares.erase(kept.role, {kept.ended_at, kept.key}, kept.bytes);
+    held_.erase(kept.key);
+    retire(kept, delete_now);
+    logs_.make_room(has_room);
   }
 }
 

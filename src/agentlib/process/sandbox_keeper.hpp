@@ -4,19 +4,22 @@
 // Successful tasks go first. The logs then move to the archive (retention/log_archive.hpp). A
 // writable layer that a later task may take over stays for longer.
 //
-// If later stages of a job may need files of a success (access/stage_outputs.hpp), its sandbox
-// stays for a day before all this applies to it, unless the disk fills up and nothing else is left.
+// A success with outputs (access/stage_outputs.hpp) is exempt from all this, unless the disk fills
+// up: until the leader releases it if it belongs to a job (ADR 0097), and otherwise for a day.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "agentlib/retention/log_archive.hpp"
 #include "api/model/task_key.hpp"
+#include "api/wire/job_files_messages.hpp"
 
 namespace cluster::agentlib {
 
@@ -37,12 +40,16 @@ class SandboxKeeper {
   void dequeue(const TaskKey& key);  // Leaves all files, for an `add` that follows.
   void collect(Clock::time_point now);
   // Removes kept sandboxes, oldest first, until `has_room` returns true: first all files except the
-  // tasks' output, then logs, then layers, and what later stages may need last.
+  // tasks' output, then logs, then layers, then outputs, and the tails of held logs last.
   // Recent output is kept a little longer, because it may still be read. On return, the files are
   // deleted.
   void make_room(Clock::time_point now, const std::function<bool()>& has_room);
 
-  std::size_t kept() const { return kept_.size() + ends_.size() + needed_.size(); }
+  // Names some of the held files. Each call continues where the last one has ended.
+  wire::JobFilesQuery next_held();
+  void release(const std::vector<TaskId>&);  // The limits apply at the next `collect`.
+
+  std::size_t kept() const { return kept_.size() + ends_.size() + needed_.size() + held_.size(); }
 
  private:
   struct Kept {
@@ -50,10 +57,13 @@ class SandboxKeeper {
     TaskKey key;
     bool has_failed = false;
     bool has_output_only = false;
+    std::uint64_t bytes = 0;  // This and the role are read when the disk fills up.
+    std::string role{};
   };
   using Queue = std::deque<Kept>;  // Oldest first.
 
   static void insert(Queue&, Kept);
+  void evict_held(Clock::time_point now, const std::function<bool()>& has_room);
   // Retires the oldest success among the first `end` sandboxes, or else the oldest failure.
   void reduce(Queue::iterator end, const Remove& remove);
   // Moves the logs to the archive, and removes everything else except a layer.
@@ -66,8 +76,11 @@ class SandboxKeeper {
   Remove remove_;
   LogArchive logs_;
   Queue kept_;
-  Queue ends_;    // Tasks of which only the layer is left.
-  Queue needed_;  // Successes with files that later stages may need.
+  Queue ends_;                    // Tasks of which only the layer is left.
+  Queue needed_;                  // Successes of other frameworks with outputs.
+  std::map<TaskKey, Kept> held_;  // Successes of jobs with outputs.
+  TaskKey last_output_;           // `next_held` continues after these two.
+  TaskKey last_log_;
 };
 
 }  // namespace cluster::agentlib

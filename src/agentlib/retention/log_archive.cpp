@@ -31,7 +31,7 @@ LogArchive::LogArchive(std::string agent_directory, LogLimits limits, Duration t
 
 void LogArchive::add(const TaskKey& key, WallTime ended_at, bool has_failed) {
   load();
-  if (shares_.find(key) != nullptr) return;
+  if (shares_of(key).find(key) != nullptr) return;
   ArchivedLog log{.key = key,
                   .role = stored_job_role(directory_, key),
                   .ended_at = ended_at,
@@ -44,7 +44,7 @@ void LogArchive::add(const TaskKey& key, WallTime ended_at, bool has_failed) {
   fs::create_directories(target.parent_path(), error);
   if (link_outputs(task_directory(directory_, key), incoming) && store_record(log, incoming)) {
     fs::rename(incoming, target, error);
-    if (!error) return shares_.put(log);
+    if (!error) return put_new(log);
   }
   remove_tree(incoming);
   add_gap(log);
@@ -52,8 +52,8 @@ void LogArchive::add(const TaskKey& key, WallTime ended_at, bool has_failed) {
 
 void LogArchive::drop(const TaskKey& key) {
   load();
-  if (shares_.find(key) == nullptr) return;
-  shares_.erase(key);
+  if (shares_of(key).find(key) == nullptr) return;
+  shares_of(key).erase(key);
   remove_logs({key}, remove_);
 }
 
@@ -68,23 +68,44 @@ void LogArchive::collect(WallTime now) {
       evict(*log, evicted);
     }
   }
-  if (shares_.bytes() > limits_.bytes_max) {
+  if (shares_.bytes() + held_.bytes() > limits_.bytes_max) {
     // Freeing a little more saves writing the gaps for each task.
     const std::uint64_t spare = std::min(limits_.bytes_max / 64, 64 * log_bytes_min);
-    while (shares_.bytes() > limits_.bytes_max - spare) evict(*shares_.next_victim(), evicted);
+    while (shares_.bytes() + held_.bytes() > limits_.bytes_max - spare)
+      evict(*(held_.bytes() > shares_.bytes() ? held_ : shares_).next_victim(), evicted);
   }
   store_gaps();  // A search that misses a log must find its gap.
   remove_logs(evicted, remove_);
 }
 
-void LogArchive::make_room(const std::function<bool()>& has_room) {
+void LogArchive::make_room(const std::function<bool()>& has_room, bool spares_held_tails) {
   load();
-  while (shares_.next_victim() != nullptr && !has_room()) {
+  const auto next = [&] {
+    if (const ArchivedLog* log = shares_.next_victim()) return log;
+    const ArchivedLog* victim = held_.next_victim();
+    return victim != nullptr && victim->is_tail && spares_held_tails ? held_.oldest(false) : victim;
+  };
+  while (next() != nullptr && !has_room()) {
     std::vector<TaskKey> evicted;
-    evict(*shares_.next_victim(), evicted);
+    evict(*next(), evicted);
     remove_logs(evicted, remove_tree);
   }
   store_gaps();
+}
+
+const std::map<TaskKey, ArchivedLog>& LogArchive::held() {
+  load();
+  return held_.all();
+}
+
+void LogArchive::release(const TaskKey& key) {
+  if (const ArchivedLog* log = held_.find(key)) shares_.put(*log);
+  held_.erase(key);
+}
+
+// Only the leader knows whether a task that was told to end has failed, so every log is held first.
+void LogArchive::put_new(const ArchivedLog& log) {
+  (limits_.holds_jobs && log.key.framework == jobs_framework() ? held_ : shares_).put(log);
 }
 
 void LogArchive::load() {
@@ -106,7 +127,7 @@ void LogArchive::load() {
         log = ArchivedLog{.key = key, .ended_at = WallTime(std::chrono::seconds(info.st_mtime))};
         store_record(*log, task->path().string());
       }
-      if (log) shares_.put(*log);
+      if (log) put_new(*log);
     }
   }
 }
@@ -123,9 +144,9 @@ void LogArchive::evict(ArchivedLog log, std::vector<TaskKey>& evicted) {
     cut_to_tails(directory);
     log.is_tail = true;
     store_record(log, directory);
-    return shares_.put(log);
+    return shares_of(log.key).put(log);
   }
-  shares_.erase(log.key);
+  shares_of(log.key).erase(log.key);
   add_gap(log);
   evicted.push_back(log.key);
 }

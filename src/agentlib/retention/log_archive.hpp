@@ -1,12 +1,15 @@
 // Keeps the logs of ended tasks after their sandboxes are removed, limited by bytes and age
 // (ADR 0081). A failed task's log is first cut to its tail, which stays for longer.
 //
+// A held log has no age limit. Held logs give way to others only beyond half of the space.
+//
 // Used only on the launcher's thread. Other threads read the files (archive_files.hpp).
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,6 +21,7 @@ namespace cluster::agentlib {
 struct LogLimits {
   std::uint64_t bytes_max = 1 << 30;
   Duration age_max = std::chrono::hours(7 * 24);
+  bool holds_jobs = false;  // The logs of jobs' tasks are held until `release`.
 };
 
 class LogArchive {
@@ -37,10 +41,15 @@ class LogArchive {
   void drop(const TaskKey&);  // The id is in use again.
   void collect(WallTime now);
   // Deletes logs until `has_room` returns true.
-  void make_room(const std::function<bool()>& has_room);
+  void make_room(const std::function<bool()>& has_room, bool spares_held_tails = true);
+
+  const std::map<TaskKey, ArchivedLog>& held();
+  void release(const TaskKey&);
 
  private:
   void load();
+  void put_new(const ArchivedLog&);
+  LogShares& shares_of(const TaskKey& key) { return held_.find(key) ? held_ : shares_; }
   bool store_record(ArchivedLog&, const std::string& directory) const;
   // Cuts the log to its tail, or appends it to `evicted`.
   void evict(ArchivedLog, std::vector<TaskKey>& evicted);
@@ -52,7 +61,8 @@ class LogArchive {
   const LogLimits limits_;
   const Duration tail_age_max_;
   const Remove remove_;
-  LogShares shares_;
+  LogShares shares_;  // Has the logs that are not held.
+  LogShares held_;
   LogGaps gaps_;
   bool is_loaded_ = false;
   bool has_unstored_gaps_ = false;

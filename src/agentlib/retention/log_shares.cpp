@@ -1,7 +1,5 @@
 #include "agentlib/retention/log_shares.hpp"
 
-#include <algorithm>
-
 #include "api/model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
@@ -37,8 +35,7 @@ const ArchivedLog* LogShares::oldest(bool is_tail) const {
 
 const ArchivedLog* LogShares::next_victim() const {
   if (roles_.empty()) return nullptr;
-  const auto bytes_of_role = [](const auto& entry) { return entry.second.bytes; };
-  const Role& role = std::ranges::max_element(roles_, {}, bytes_of_role)->second;
+  const Role& role = roles_.at(role_shares_.victim());
   const Queues& family = role.families.at(std::get<std::string>(*role.ranks.rbegin()));
   return find(victims_of(family).logs.begin()->second);
 }
@@ -55,6 +52,7 @@ void LogShares::account(const ArchivedLog& log, bool is_added) {
                                ? job_family(job_of_task_id(log.key.task.value()).value())
                                : "/" + log.key.framework.value();
   Role& role = roles_[log.role];
+  if (!role.families.empty()) role_shares_.erase(log.role, log.role, role.bytes);
   Queues& family = role.families[name];
   const auto rank = [&] {
     const WallTime ended_at = victims_of(family).logs.begin()->first;
@@ -79,7 +77,8 @@ void LogShares::account(const ArchivedLog& log, bool is_added) {
   } else {
     role.ranks.insert(rank());
   }
-  if (role.families.empty()) roles_.erase(log.role);
+  if (!role.families.empty()) return role_shares_.insert(log.role, log.role, role.bytes);
+  roles_.erase(log.role);
 }
 
 }  // namespace cluster::agentlib

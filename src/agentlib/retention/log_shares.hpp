@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "api/model/task_key.hpp"
+#include "base/share_tree.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::agentlib {
@@ -39,6 +40,7 @@ class LogShares {
   void erase(const TaskKey&);
 
   std::uint64_t bytes() const { return bytes_; }
+  const std::map<TaskKey, ArchivedLog>& all() const { return logs_; }
   const ArchivedLog* find(const TaskKey&) const;
   const ArchivedLog* oldest(bool is_tail) const;
   // Tails go after whole logs, unless they take more than half of their family's space.
@@ -63,6 +65,7 @@ class LogShares {
 
   std::map<TaskKey, ArchivedLog> logs_;
   std::map<std::string, Role> roles_;
+  ShareTree<std::string> role_shares_;
   Queues all_;
   std::uint64_t bytes_ = 0;
 };

@@ -37,6 +37,7 @@
 //      receipts have a table; documents tell progress from changes of their settings
 //  12  a full audit trail evicts the rows of its most active authors, and marks the gaps
 //      agents have `fence_after`
+//      ended jobs expire by age, share their room fairly, and keep the records of their failures
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/concepts/key-value-store.md, "Formats".
@@ -97,6 +98,7 @@ inline constexpr std::uint32_t format_of_settings_revisions = 11;
 inline constexpr std::uint32_t format_of_host_ports = 12;  // Frameworks' tasks have addresses.
 inline constexpr std::uint32_t format_of_audit_gaps = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;
+inline constexpr std::uint32_t format_of_job_lifetimes = 12;
 inline constexpr std::uint32_t format_of_drain_times = 12;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised

@@ -209,6 +209,15 @@ constexpr StageRecord::Abort last_value(StageRecord::Abort) {
   return StageRecord::Abort::interrupted;
 }
 
+// A failed attempt of a batch. Its record and its log are kept as long as its job lists it.
+struct FailedAttempt {
+  TaskId task;
+  AgentId agent;  // It has the log.
+
+  CLUSTER_FIELDS(task, agent)
+  friend bool operator==(const FailedAttempt&, const FailedAttempt&) = default;
+};
+
 struct JobRecord {
   JobSpec spec;
   JobState state = JobState::active;
@@ -226,6 +235,9 @@ struct JobRecord {
   WallTime retried_at{};  // The last time.
   // Attempts up to this one may have run before the masters were restored. Since format 10.
   std::uint32_t attempt_base = 0;
+  // These two exist since format 12.
+  std::vector<FailedAttempt> failures{};  // Oldest first; see master/state/apply_lifetimes.cpp.
+  std::uint64_t ended_revision = 0;       // The log position of its end.
 
   friend bool operator==(const JobRecord&, const JobRecord&) = default;
 };

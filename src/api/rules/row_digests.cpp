@@ -211,6 +211,8 @@ Digest row_of(const JobRecord& job) {
   for (const JobId& other : job.waits_for) hash.add(other);
   if (job.retried_at != WallTime{}) hash.add(job.retried_at);
   if (job.attempt_base > 0) hash.add(std::uint64_t{job.attempt_base});
+  for (const FailedAttempt& failure : job.failures) hash.add(failure.task).add(failure.agent);
+  if (job.ended_revision > 0) hash.add(job.ended_revision);
   return hash.finish();
 }
 

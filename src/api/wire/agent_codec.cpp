@@ -81,6 +81,7 @@ void write_message(agent::AgentMessage::Builder out, const AgentRegistered& mess
   body.setHearsAccess(message.hears_access);
   body.setHearsLoad(message.hears_load);
   body.setHearsLease(message.hears_lease);
+  body.setHearsJobFiles(message.hears_job_files);
 }
 void write_message(agent::AgentMessage::Builder out, const AgentRefused& message) {
   write(out.initRefused(), message.error);
@@ -188,6 +189,12 @@ void write_message(agent::AgentMessage::Builder out, const DiskReport& message) 
 void write_message(agent::AgentMessage::Builder out, const DiskVerdict& message) {
   write_fields(out.initDiskVerdict(), message);
 }
+void write_message(agent::AgentMessage::Builder out, const JobFilesQuery& message) {
+  write_fields(out.initJobFilesQuery(), message);
+}
+void write_message(agent::AgentMessage::Builder out, const JobFilesRelease& message) {
+  write_fields(out.initJobFilesRelease(), message);
+}
 void write_message(agent::AgentMessage::Builder out, const OpenRelay& message) {
   out.setOpenRelay(message.ticket);
 }
@@ -239,7 +246,8 @@ AgentRegistered read_registered(Decoding& decoding, agent::AgentRegistered::Read
           .hears_executors = in.getHearsExecutors(),
           .hears_access = in.getHearsAccess(),
           .hears_load = in.getHearsLoad(),
-          .hears_lease = in.getHearsLease()};
+          .hears_lease = in.getHearsLease(),
+          .hears_job_files = in.getHearsJobFiles()};
 }
 
 AgentRedirect read_redirect(Decoding& decoding, agent::AgentRedirect::Reader in) {
@@ -348,6 +356,9 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
     case Wire::LOAD_REPORT: return read_fields<LoadReport>(decoding, in.getLoadReport());
     case Wire::DISK_REPORT: return read_fields<DiskReport>(decoding, in.getDiskReport());
     case Wire::DISK_VERDICT: return read_fields<DiskVerdict>(decoding, in.getDiskVerdict());
+    case Wire::JOB_FILES_QUERY: return read_fields<JobFilesQuery>(decoding, in.getJobFilesQuery());
+    case Wire::JOB_FILES_RELEASE:
+      return read_fields<JobFilesRelease>(decoding, in.getJobFilesRelease());
     case Wire::TASK_TOKEN:
       return TaskToken{.task = read_id<TaskId>(decoding, in.getTaskToken().getTask(), "task"),
                        .token = from_text(in.getTaskToken().getToken())};

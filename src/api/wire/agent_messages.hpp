@@ -32,6 +32,7 @@
 #include "api/model/reservations.hpp"
 #include "api/wire/agent_problem.hpp"
 #include "api/wire/disk_messages.hpp"
+#include "api/wire/job_files_messages.hpp"
 #include "api/wire/load_report.hpp"
 #include "api/wire/task_span.hpp"
 #include "base/compiled_variant.hpp"
@@ -91,6 +92,7 @@ struct AgentRegistered {
   bool hears_access = false;     // The same for AccessQuery.
   bool hears_load = false;       // The same for LoadReport.
   bool hears_lease = false;      // The same for LeaseRenewal.
+  bool hears_job_files = false;  // The same for JobFilesQuery.
   friend bool operator==(const AgentRegistered&, const AgentRegistered&) = default;
 };
 
@@ -250,7 +252,7 @@ struct AgentMessageTypes
                KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing, AgentPong, AgentCondition,
                AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval,
                OpenRelay, DiskWatchList, DiskReport, DiskVerdict, TaskToken, LoadReport,
-               LeaseRenewal> {
+               LeaseRenewal, JobFilesQuery, JobFilesRelease> {
   static VariantKinds kinds();
 };
 using AgentMessage = CompiledVariant<AgentMessageTypes>;

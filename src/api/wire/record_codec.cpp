@@ -195,6 +195,11 @@ void write(registry::JobRecord::Builder out, const JobRecord& value) {
     auto records = out.initStages(list_size(value.stages));
     for (unsigned i = 0; i < records.size(); ++i) write_fields(records[i], value.stages[i]);
   }
+  if (!value.failures.empty()) {
+    auto failures = out.initFailures(list_size(value.failures));
+    for (unsigned i = 0; i < failures.size(); ++i) write_fields(failures[i], value.failures[i]);
+  }
+  out.setEndedRevision(value.ended_revision);
   out.setAttemptBase(value.attempt_base);
   out.setRetriedAt(to_wire(value.retried_at));
   if (value.waits_for.empty()) return;
@@ -218,6 +223,9 @@ JobRecord read(Decoding& decoding, registry::JobRecord::Reader in) {
   for (auto stage : in.getStages()) {
     record.stages.push_back(read_fields<StageRecord>(decoding, stage));
   }
+  for (auto failure : in.getFailures())
+    record.failures.push_back(read_fields<FailedAttempt>(decoding, failure));
+  record.ended_revision = in.getEndedRevision();
   for (auto job : in.getWaitsFor()) {
     record.waits_for.push_back(read_id<JobId>(decoding, job, "job"));
   }

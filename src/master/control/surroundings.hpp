@@ -73,6 +73,7 @@ struct Surroundings {
 
   bool leads_tasks = true;                                  // See `NodeOptions`.
   std::uint32_t job_history = 0;                            // See `NodeOptions`.
+  Duration job_age_max{};                                   // See `NodeOptions`.
   ClusterSizeLimits size_limits{};                          // See `NodeOptions`.
   const services::ServiceTuning* service_tuning = nullptr;  // Null: the defaults.
 };

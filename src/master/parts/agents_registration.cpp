@@ -257,7 +257,8 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
                                  .hears_executors = true,
                                  .hears_access = true,
                                  .hears_load = true,
-                                 .hears_lease = true}));
+                                 .hears_lease = true,
+                                 .hears_job_files = true}));
   parts_.logger.info("agent registered", "agent", id, "tasks", known.size());
   parts_.disk_quotas.on_registered(id, effects);
   parts_.tasks.reconcile(at, id, std::move(known), effects);

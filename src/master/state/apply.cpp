@@ -373,10 +373,7 @@ void RegistryApply::to_history(const TaskKey& key) {
   registry::add(state_.digest_, registry::history_row_of(task));
   tell(Kind::task_acknowledged, task);
   tables_.history.push_back(std::move(task));
-  while (tables_.history.size() > state_.limits_.ended_tasks_kept) {
-    registry::subtract(state_.digest_, registry::history_row_of(tables_.history.front()));
-    tables_.history.pop_front();
-  }
+  trim_history();
 }
 
 // Limits. The oldest records are removed first, but never one that a stored task refers to.

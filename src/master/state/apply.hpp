@@ -176,7 +176,14 @@ struct RegistryApply {
   void mark_audit_gap(std::uint64_t evicted);  // Notes this position in the oldest row.
   void trim_agents(std::set<std::pair<WallTime, AgentId>>&, std::size_t kept);
   void trim_removed_frameworks();
+
+  // The lifetime of ended jobs and tasks (apply_lifetimes.cpp).
+  void update_failures(JobRecord&, const TaskRecord&, const TaskStatus&);  // The task has ended.
+  void trim_history();  // Call it after each new row.
+  void drop_kept_failure(const TaskId&);
   void trim_ended_jobs();
+  void expire_jobs();
+  void forget_job(const JobId&);
 
   template <class Rows>
   static typename Rows::mapped_type& row_to_change(Rows& rows, const typename Rows::Key& key) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "api/model/job_ages.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/project_gate.hpp"
 
@@ -56,6 +57,7 @@ void RegistryApply::on(const SetDocument& command) {
     add_job(job, command.at, job.kind != JobKind::service);
     if (job.kind == JobKind::service) skip_attempts_of_version(job.id);
   }
+  if (documents::job_ages.has_name(command.name)) expire_jobs();
   trim_ended_jobs();  // A job that can't begin has ended already.
 }
 

@@ -181,6 +181,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
   }
 
   if (is_active && recompute_inputs(*job, ref, status)) status.state = TaskState::dropped;
+  update_failures(*job, task, status);
   if (is_active && gang_member_ended(*job, task, status)) {
     settle(ref.job, status.at);
     tell(Kind::job_changed, ref.job);
@@ -259,8 +260,9 @@ void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {
   change(tables_.jobs, id, [&](JobRecord& row) {
     row.state = state;
     row.ended_at = now;
+    if (state_.format_ >= registry::format_of_job_lifetimes) row.ended_revision = at_.value();
   });
-  state_.ended_jobs_.insert({now, id});
+  state_.ended_jobs_.insert(*state_.find(id));
   state_.job_counts_.erase(id);
   if (state == JobState::failed) record_job(id, "job_failed", now);
 }
@@ -402,25 +404,6 @@ void RegistryApply::on(const StopJob& command) {
   }
   tell(Kind::job_changed, command.job);
   trim_ended_jobs();
-}
-
-void RegistryApply::trim_ended_jobs() {
-  const bool has_history = state_.format_ >= registry::format_of_job_history;
-  EndedJobs& ended = state_.ended_jobs_;
-  std::size_t limit = state_.limits_.ended_jobs_kept;
-  static const std::string setting = job_history_document;
-  if (const DocumentRecord* set = has_history ? tables_.documents.get(setting) : nullptr) {
-    limit = parse_job_history(set->value.view()).value_or(limit);
-  }
-  while (const auto oldest = has_history ? ended.excess(limit) : ended.excess_of_all(limit)) {
-    const auto job = tables_.jobs.erase(oldest->second);
-    CLUSTER_CHECK(job.has_value(), "an ended job is there until here");
-    registry::subtract(state_.digest_, registry::rows_of(*job));
-    // Whoever keeps rows removes this one.
-    events_.push_back(
-        ClusterEvent{.kind = Kind::job_changed, .job = job->spec.id, .role = role_of(job->spec)});
-    ended.erase(*oldest);
-  }
 }
 
 }  // namespace cluster

@@ -30,9 +30,9 @@
 namespace cluster {
 
 struct RegistryLimits {
-  // Acknowledged tasks in the history; the oldest are removed first.
+  // Acknowledged tasks in the history; the oldest are removed first, unless a job lists them.
   std::size_t ended_tasks_kept = 20'000;
-  std::size_t ended_jobs_kept = 1'000;
+  std::size_t ended_jobs_kept = 1'000;  // Since format 12 these are large ones: see `EndedJobs`.
   // Agents that hold tasks, reservations or volumes, or are out of service, do not count.
   std::size_t unreachable_agents_kept = 100;
   std::size_t gone_agents_kept = 1'000;
@@ -196,6 +196,7 @@ class ClusterState {
   std::set<std::pair<WallTime, AgentId>> gone_agents_;
   std::set<std::pair<WallTime, FrameworkId>> removed_frameworks_;
   EndedJobs ended_jobs_;
+  std::set<TaskId> kept_failures_;  // The history has these before its latest `ended_tasks_kept`.
   ReceiptIndex receipt_index_;
   std::size_t audit_refusals_ = 0;
 

@@ -5,13 +5,17 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "api/model/records.hpp"
+#include "base/share_tree.hpp"
 #include "cluster/rules.hpp"
 #include "cluster/types.hpp"
 
@@ -30,27 +34,44 @@ class EndedJobs {
  public:
   using Entry = std::pair<WallTime, JobId>;  // The time is that of the job's end.
   static constexpr std::size_t latest_runs_kept = 3;
+  static constexpr std::size_t weight_max = 10;  // A large job counts as so many small ones.
 
-  void insert(const Entry&);
+  void insert(const JobRecord&);
   void erase(const Entry&);
   // Call it for each document that is added or removed.
   void on_document(std::string_view name, bool exists);
 
-  // Returns the next job to forget, or none if both kinds of jobs are within the limit.
+  // Returns the next job to forget, or none if both kinds of jobs are within both limits.
+  std::optional<Entry> fair_excess(std::size_t count, std::size_t weight) const;
+  // The same without regard to roles and weights, as formats before 12 require.
   std::optional<Entry> excess(std::size_t limit) const;
   // The same with one limit for all jobs, as formats before 10 require.
   std::optional<Entry> excess_of_all(std::size_t limit) const;
+  // Lists the jobs that ended before this position, without the latest runs of schedules.
+  std::vector<JobId> ended_before(std::uint64_t position) const;
 
  private:
+  using Rank = std::pair<std::uint64_t, Entry>;  // It begins with `JobRecord::ended_revision`.
+  struct Share {
+    std::uint64_t position = 0;
+    std::string owner;
+    std::size_t weight = 0;
+  };
+  struct Pool {
+    std::set<Rank> jobs;
+    ShareTree<Rank> shares;
+  };
   struct Schedule {
     bool exists = false;
-    std::set<Entry> runs;
+    std::set<Rank> runs;
   };
+  void add_to(Pool&, const Rank&);
+  void remove_from(Pool&, const Rank&);
   void change_schedule(const std::string& name, auto change);
 
-  std::set<Entry> all_;
-  std::set<Entry> unscheduled_;
-  std::set<Entry> older_runs_;  // All runs but the latest ones of the schedules that exist.
+  std::map<Entry, Share> all_;
+  Pool unscheduled_;
+  Pool older_runs_;  // All runs but the latest ones of the schedules that exist.
   std::map<std::string, Schedule> schedules_;
 };
 

@@ -315,7 +315,7 @@ struct RegistrySnapshot {
         if (jobs.contains(row.spec.id)) problem = "has a row twice";
         if (!problem.empty()) return;
         if (is_terminal(row.state)) {
-          state.ended_jobs_.insert({row.ended_at, row.spec.id});
+          state.ended_jobs_.insert(row);
         } else {
           RegistryApply::index(state, row);
         }
@@ -354,6 +354,8 @@ struct RegistrySnapshot {
     }
     // Checks conditions between rows of different parts, on which every command relies.
     void finish() {
+      for (std::size_t i = 0; i + state.limits_.ended_tasks_kept < state.history().size(); ++i)
+        state.kept_failures_.insert(state.history()[i].key.task);
       const auto is_known = [&](const AgentId& agent) { return state.find(agent) != nullptr; };
       if (!state.tasks_of_agents_.all_agents(is_known)) problem = "has a task of an unknown agent";
       if (!launched.empty()) problem = "has a task of an unknown instance of a job";

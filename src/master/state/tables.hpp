@@ -50,42 +50,48 @@ class RowHistory {
     using pointer = const Row*;
 
     Iterator() = default;
-    reference operator*() const { return **at_; }
-    pointer operator->() const { return at_->get(); }
+    reference operator*() const { return (*history_)[at_]; }
+    pointer operator->() const { return &**this; }
     Iterator& operator++() { return ++at_, *this; }
-    Iterator operator++(int) { return Iterator(at_++); }
+    Iterator operator++(int) { return {history_, at_++}; }
     Iterator& operator--() { return --at_, *this; }
-    Iterator operator--(int) { return Iterator(at_--); }
+    Iterator operator--(int) { return {history_, at_--}; }
     friend bool operator==(const Iterator&, const Iterator&) = default;
 
    private:
     friend class RowHistory;
-    using Base = typename std::deque<std::shared_ptr<const Row>>::const_iterator;
-    explicit Iterator(Base at) : at_(at) {}
-    Base at_;
+    Iterator(const RowHistory* history, std::size_t at) : history_(history), at_(at) {}
+    const RowHistory* history_ = nullptr;
+    std::size_t at_ = 0;
   };
 
-  Iterator begin() const { return Iterator(rows_.begin()); }
-  Iterator end() const { return Iterator(rows_.end()); }
+  Iterator begin() const { return {this, 0}; }
+  Iterator end() const { return {this, size()}; }
   std::reverse_iterator<Iterator> rbegin() const { return std::reverse_iterator(end()); }
   std::reverse_iterator<Iterator> rend() const { return std::reverse_iterator(begin()); }
-  std::size_t size() const { return rows_.size(); }
-  bool empty() const { return rows_.empty(); }
-  const Row& operator[](std::size_t i) const { return *rows_[i]; }
-  const Row& front() const { return *rows_.front(); }
+  std::size_t size() const { return older_.size() + rows_.size(); }
+  bool empty() const { return size() == 0; }
+  const Row& operator[](std::size_t i) const { return *slot(*this, i); }
+  const Row& front() const { return (*this)[0]; }
 
   void push_back(Row row) { rows_.push_back(std::make_shared<const Row>(std::move(row))); }
-  void pop_front() { rows_.pop_front(); }
-  void replace_front(Row row) { rows_.front() = std::make_shared<const Row>(std::move(row)); }
+  void pop_front() { erase(0); }
+  // It takes constant time at the front, and just behind the latest row that was ever erased.
+  void erase(std::size_t i) {
+    for (; older_.size() < i; rows_.pop_front()) older_.push_back(std::move(rows_.front()));
+    if (i == older_.size()) return rows_.pop_front();
+    older_.erase(older_.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  void replace_front(Row row) { slot(*this, 0) = std::make_shared<const Row>(std::move(row)); }
   void move_front_to(RowHistory& other) {
-    other.rows_.push_back(std::move(rows_.front()));
-    rows_.pop_front();
+    other.rows_.push_back(std::move(slot(*this, 0)));
+    pop_front();
   }
   // `old` must be one of the rows. Copies of the history keep it.
   void replace(const Row* old, Row row) {
-    const auto is_old = [old](const auto& one) { return one.get() == old; };
-    *std::find_if(rows_.rbegin(), rows_.rend(), is_old) =
-        std::make_shared<const Row>(std::move(row));
+    std::size_t i = size() - 1;
+    while (slot(*this, i).get() != old) --i;
+    slot(*this, i) = std::make_shared<const Row>(std::move(row));
   }
   RowHistory view() const { return *this; }
 
@@ -94,6 +100,12 @@ class RowHistory {
   }
 
  private:
+  template <class Self>
+  static auto& slot(Self& self, std::size_t i) {
+    return i < self.older_.size() ? self.older_[i] : self.rows_[i - self.older_.size()];
+  }
+
+  std::deque<std::shared_ptr<const Row>> older_;  // These come before `rows_`.
   std::deque<std::shared_ptr<const Row>> rows_;
 };
 

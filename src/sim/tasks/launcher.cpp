@@ -188,7 +188,21 @@ void SimLauncher::forget(const TaskKey& key) {
       return checker_.violated("an agent forgets task " + key.task.value() + " before its end");
     }
     launched_.erase(found);
+    const TaskMachine::Run* run = machine_.find(key);
+    if (auto& held = machine_.held_files; held && run != nullptr && run->end)
+      (run->end->exit == TaskExit{} ? held->outputs : held->logs).push_back(key.task);
     machine_.remove(key);
+  });
+}
+
+void SimLauncher::release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) {
+  if (!machine_.held_files) return;
+  give([this, tasks, done] {
+    for (const TaskId& task : tasks) {
+      std::erase(machine_.held_files->outputs, task);
+      std::erase(machine_.held_files->logs, task);
+    }
+    tell([done, held = *machine_.held_files](LaunchObserver&) { done(held); });
   });
 }
 

@@ -28,6 +28,7 @@ class SimLauncher final : public agentlib::Launcher {
   void terminate(const TaskKey&) override;
   void destroy(const TaskKey&) override;
   void forget(const TaskKey&) override;
+  void release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) override;
   std::string isolation() const override { return "simulated"; }
 
   void problems_changed();  // Reports the machine's problems to the agent.

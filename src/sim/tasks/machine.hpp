@@ -77,6 +77,8 @@ class TaskMachine {
   std::function<std::string()> volume_report;  // Empty: its agent reports no volumes.
   // These problems prevent or impede running tasks on this machine.
   std::vector<agentlib::AgentProblem> problems;
+  // If it is set, ended tasks of jobs leave an output or, after a failure, a log until released.
+  std::optional<wire::JobFilesQuery> held_files;
 
  private:
   void end_later(const TaskKey&, Duration after, TaskExit exit);

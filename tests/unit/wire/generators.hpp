@@ -38,7 +38,8 @@ class Generator : public AdminGenerator {
                                   .hears_executors = coin(),
                                   .hears_access = coin(),
                                   .hears_load = coin(),
-                                  .hears_lease = coin()},
+                                  .hears_lease = coin(),
+                                  .hears_job_files = coin()},
             wire::AgentRefused{.error = error()},
             wire::AgentRedirect{.leader = optional_endpoint()},
             wire::RunTask{.framework = id<FrameworkId>(),
@@ -79,7 +80,9 @@ class Generator : public AdminGenerator {
             wire::DiskVerdict{number(), {{"eng", "it is over its limit"}}},
             wire::TaskToken{.task = TaskId("task"), .token = text()},
             wire::LoadReport{resources(), resources(), resources()},
-            wire::LeaseRenewal{duration()}};
+            wire::LeaseRenewal{duration()},
+            wire::JobFilesQuery{{id<TaskId>()}, {id<TaskId>()}},
+            wire::JobFilesRelease{{id<TaskId>()}}};
   }
 
   std::vector<wire::SchedulerMessage> scheduler_messages() {

@@ -4,6 +4,7 @@
 
 #include "master/controllers/drains/drain_deadlines.hpp"
 #include "master/controllers/drains/machine_drains.hpp"
+#include "master/controllers/limits/job_expiry.hpp"
 #include "master/controllers/limits/size_limit_writer.hpp"
 #include "master/controllers/notices/driver.hpp"
 #include "master/controllers/trouble/crash_loops.hpp"
@@ -30,6 +31,7 @@ std::vector<master::ControllerKind> Composition::controllers() const {
       {"readiness", with_tasks<trouble::ReadinessEvents>},
       {"crash loops", with_tasks<trouble::CrashLoops>},
       {"size limits", with_tasks<master::SizeLimitWriter>},
+      {"job expiry", with_tasks<master::JobExpiry>},
   };
   for (const auto& [feature, kinds] : added) all.insert(all.end(), kinds.begin(), kinds.end());
   return all;

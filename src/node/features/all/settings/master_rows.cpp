@@ -107,8 +107,11 @@ void add_master_rows(SettingTable& table, SettingValues& values) {
   table
       .add("job-history", &values.node.job_history,
            "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "
-           "cluster's setting, which is 1000 at first")
+           "cluster's setting, at first 10000 small jobs")
       .range(0, rules::job_history_max);
+  table.add("job-age", &values.node.job_age_max,
+            "How long to keep an ended job, its outputs and the logs of its failures; 0s: keep the "
+            "cluster's setting, at first 7 days");
   add_size_limit_rows(table, values.node.size_limits);
   table
       .add("election-timeout", &values.node.log.election_timeout,
