@@ -14,6 +14,11 @@ struct GetTasks {
   limit @2 :UInt32;
 }
 
+struct FoundJobs {
+  jobs @0 :List(Registry.JobRecord);
+  omitted @1 :UInt64;
+}
+
 struct GetJob {
   job @0 :Text;
   after @1 :UInt64;
@@ -662,6 +667,8 @@ struct AdminMessage {
     tasks @19 :List(TaskRow);
     job @20 :Registry.JobRecord;
     jobs @21 :List(Registry.JobRecord);
+    searchJobs @184 :Text;
+    foundJobs @185 :FoundJobs;
     logChunk @22 :LogChunk;
     getMembers @23 :Void;
     changeMembers @24 :List(MemberEdit);

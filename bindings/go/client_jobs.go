@@ -62,6 +62,12 @@ func (c *Client) Jobs(ctx context.Context) ([]JobInfo, error) {
 	return invoke[[]JobInfo](ctx, c, "jobs", given)
 }
 
+// SearchJobs lists the jobs that match all filters. The leader sends only these.
+func (c *Client) SearchJobs(ctx context.Context, options ...JobSearchOptions) (JobSearch, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[JobSearch](ctx, c, "search_jobs", given)
+}
+
 // FindJobs lists the job with this id, or else those with this name, the oldest first. Fails with
 // `not_found` if there is none.
 func (c *Client) FindJobs(ctx context.Context, name string) ([]JobInfo, error) {
@@ -222,4 +228,16 @@ func (c *Client) PlanDrain(ctx context.Context, agents []string) (ChangePlan, er
 func (c *Client) Why(ctx context.Context, name string, options ...WhyOptions) (Explanation, error) {
 	given := withOptions(arguments{"name": name}, options)
 	return invoke[Explanation](ctx, c, "why", given)
+}
+
+// Failures yields the failed tasks of a batch with their last lines, first those without attempts
+// left. For a service, it yields the latest failure of each current version. `name` may also be a
+// task.
+func (c *Client) Failures(
+	ctx context.Context,
+	name string,
+	options ...FailureOptions,
+) ([]FailedTask, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[[]FailedTask](ctx, c, "failures", given)
 }

@@ -121,3 +121,19 @@ func (g JobAPI) Why(ctx context.Context, name string, options ...WhyOptions) (Ex
 func (g JobAPI) ResolveName(ctx context.Context, name string) (string, error) {
 	return g.client.ResolveName(ctx, name)
 }
+
+// Search lists the jobs that match all filters. The leader sends only these.
+func (g JobAPI) Search(ctx context.Context, options ...JobSearchOptions) (JobSearch, error) {
+	return g.client.SearchJobs(ctx, options...)
+}
+
+// Failures yields the failed tasks of a batch with their last lines, first those without attempts
+// left. For a service, it yields the latest failure of each current version. `name` may also be a
+// task.
+func (g JobAPI) Failures(
+	ctx context.Context,
+	name string,
+	options ...FailureOptions,
+) ([]FailedTask, error) {
+	return g.client.Failures(ctx, name, options...)
+}

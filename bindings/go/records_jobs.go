@@ -115,6 +115,15 @@ type JobInfo struct {
 	Cause *JobFailure `json:"cause"`
 	// The first 100, or all with `JobOptions::tasks`.
 	FailedTasks []JobFailure `json:"failed_tasks"`
+	// Only a watch sets it, when tasks wait without progress.
+	WhyWaiting string `json:"why_waiting"`
+}
+
+type JobSearch struct {
+	// The oldest first.
+	Jobs []JobInfo `json:"jobs"`
+	// This many others match, but exceed a limit.
+	Omitted uint64 `json:"omitted"`
 }
 
 type JobOptions struct {

@@ -30,10 +30,12 @@
 #include "cluster/client/defaults.hpp"
 #include "cluster/client/event_history.hpp"
 #include "cluster/client/exec.hpp"
+#include "cluster/client/failures.hpp"
 #include "cluster/client/files.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/identities.hpp"
 #include "cluster/client/images.hpp"
+#include "cluster/client/job_search.hpp"
 #include "cluster/client/jobs.hpp"
 #include "cluster/client/log_search.hpp"
 #include "cluster/client/login_link.hpp"
@@ -149,6 +151,8 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<void> change_job_network(std::string id, JobNetwork network) const;
   // Lists the jobs that the masters store, the oldest first.
   Op<std::vector<JobInfo>> jobs() const;
+  // Lists the jobs that match all filters. The leader sends only these.
+  Op<JobSearch> search_jobs(JobSearchOptions options = defaults_of<JobSearchOptions>()) const;
   // Lists the job with this id, or else those with this name, the oldest first. Fails with
   // `not_found` if there is none.
   Op<std::vector<JobInfo>> find_jobs(std::string name) const;
@@ -202,6 +206,10 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<ChangePlan> plan_drain(std::vector<std::string> agents) const;
   // Explains why a task, a job or a service does not run, and how clients reach a service.
   Op<Explanation> why(std::string name, WhyOptions options = defaults_of<WhyOptions>()) const;
+  // Yields the failed tasks of a batch with their last lines, first those without attempts left.
+  // For a service, it yields the latest failure of each current version. `name` may also be a task.
+  Op<std::vector<FailedTask>> failures(
+      std::string name, FailureOptions options = defaults_of<FailureOptions>()) const;
 
   // Services and deployments.
 

@@ -106,9 +106,16 @@ struct JobInfo {
   std::optional<std::int32_t> exit_code{};
   std::optional<JobFailure> cause{};       // The task that decided an unsuccessful end.
   std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
+  std::string why_waiting{};  // Only a watch sets it, when tasks wait without progress.
   CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
                  priority, submitted_at, ended_at, waits_for, counts, stages, spec, retried_at,
-                 exit_code, cause, failed_tasks)
+                 exit_code, cause, failed_tasks, why_waiting)
+};
+
+struct JobSearch {
+  std::vector<JobInfo> jobs{};  // The oldest first.
+  std::uint64_t omitted = 0;    // This many others match, but exceed a limit.
+  CLUSTER_FIELDS(jobs, omitted)
 };
 
 struct JobOptions {

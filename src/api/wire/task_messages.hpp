@@ -14,6 +14,7 @@
 #include "api/wire/admin_body.hpp"
 #include "api/wire/task_span.hpp"
 #include "api/wire/task_standing.hpp"
+#include "cluster/client/job_search.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
@@ -29,6 +30,13 @@ struct GetTasks {
 };
 struct GetJobs {
   friend bool operator==(const GetJobs&, const GetJobs&) = default;
+};
+// The response is FoundJobs.
+struct SearchJobs {
+  JobSearchOptions filter{};
+  std::string project{};  // Empty: all projects.
+  CLUSTER_FIELDS(filter, project)
+  friend bool operator==(const SearchJobs&, const SearchJobs&) = default;
 };
 // The response is JobAnswer, sent once the job's revision exceeds `after`, or after `wait`.
 struct GetJob {
@@ -124,6 +132,12 @@ struct JobRows {
   CLUSTER_FIELDS(jobs)
   friend bool operator==(const JobRows&, const JobRows&) = default;
 };
+struct FoundJobs {
+  std::vector<JobRecord> jobs{};  // They are abridged as in `JobRows`, and the oldest is first.
+  std::uint64_t omitted = 0;
+  CLUSTER_FIELDS(jobs, omitted)
+  friend bool operator==(const FoundJobs&, const FoundJobs&) = default;
+};
 struct TaskAnswer {
   TaskRow row;
   std::string role;
@@ -159,6 +173,14 @@ inline RequestDescriptor descriptor_of(const GetTasks&) {
 
 inline RequestDescriptor descriptor_of(const GetJobs&) {
   return {.effect = only_reads(), .permission = for_some(Right::view, "list jobs")};
+}
+
+inline RequestDescriptor descriptor_of(const SearchJobs&) {
+  return {.effect = only_reads(),
+          .is_json = true,
+          .permission = for_some(Right::view, "list jobs"),
+          .format = 12,
+          .part_of = "call_method"};
 }
 
 inline RequestDescriptor descriptor_of(const GetJob& request) {
@@ -234,10 +256,10 @@ using TaskRequests =
                Named<"submitJob", SubmitJobRequest>, Named<"stopJob", StopJobRequest>,
                Named<"killTask", KillTaskRequest>, Named<"getTask", GetTask>,
                Named<"getChanges", GetChanges>, Named<"retryJob", RetryJobRequest>,
-               Named<"setJobNetwork", SetJobNetwork>>;
-using TaskAnswers =
-    NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>, Named<"jobs", JobRows>,
-               Named<"task", TaskAnswer>, Named<"changes", ChangesAnswer>>;
+               Named<"setJobNetwork", SetJobNetwork>, Named<"searchJobs", SearchJobs>>;
+using TaskAnswers = NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>,
+                               Named<"jobs", JobRows>, Named<"task", TaskAnswer>,
+                               Named<"changes", ChangesAnswer>, Named<"foundJobs", FoundJobs>>;
 template <In<TaskRequests, TaskAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

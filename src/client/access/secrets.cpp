@@ -11,6 +11,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/task/secret_name.hpp"
 #include "client/agents/plain_calls.hpp"
+#include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 
@@ -60,11 +61,10 @@ bool uses_secret(const JobSpec& job, const std::string& secret) {
 }
 
 Op<std::vector<std::string>> find_secret_users(Call call, std::string secret) {
-  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  const auto jobs = co_await open_jobs(call);
   if (!jobs) co_return jobs.error();
   std::vector<std::string> users;
   for (const JobRecord& job : jobs->jobs) {
-    if (is_terminal(job.state)) continue;
     const wire::GetJob query{.job = job.spec.id};
     const auto whole = co_await call.ask<wire::JobAnswer>(query);
     if (!whole && whole.error().code != Errc::not_found) co_return whole.error();

@@ -15,15 +15,11 @@
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/services/deployment_progress.hpp"
+#include "client/tasks/output_text.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
 namespace {
-
-// Returns the container that has ended the task. Empty: it was the task's own command.
-std::string failed_container(const TaskInfo& task) {
-  return task.reason == reasons::container_failed.name ? task.detail.value("container") : "";
-}
 
 // Agents give this reason only after the check's `failures_max`.
 bool is_unhealthy_task(const TaskInfo& task) {

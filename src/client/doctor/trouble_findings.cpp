@@ -16,6 +16,7 @@
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "client/jobs/job_finder.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -72,7 +73,7 @@ Op<std::vector<Finding>> check_long_waits(Call call) {
   if (!history) co_return history.error();
   std::vector<Finding> findings;
   if (history->events.empty()) co_return findings;
-  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  const auto jobs = co_await open_jobs(call);
   if (!jobs) co_return jobs.error();
   std::set<std::string> idle;  // Services have findings of their own.
   for (const JobRecord& job : jobs->jobs) {

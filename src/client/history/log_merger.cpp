@@ -5,6 +5,7 @@
 #include "base/check.hpp"
 #include "base/reasons/sentences.hpp"
 #include "client/history/history_agents.hpp"
+#include "client/tasks/output_text.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -17,17 +18,6 @@ constexpr std::uint32_t search_response_small = 128 << 10;
 constexpr std::uint32_t search_response_large = 1 << 20;
 constexpr std::size_t search_share_min = 4 << 10;
 constexpr std::size_t search_window = 4 << 20;  // All outputs share it.
-
-std::string valid_utf8(std::string_view text) {
-  if (is_utf8(text)) return std::string(text);
-  std::string valid;
-  while (!text.empty()) {
-    const std::size_t size = utf8_character_size(text);
-    valid += size == 0 ? std::string_view("\xef\xbf\xbd") : text.substr(0, size);
-    text.remove_prefix(std::max<std::size_t>(size, 1));
-  }
-  return valid;
-}
 
 }  // namespace
 

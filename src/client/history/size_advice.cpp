@@ -8,6 +8,7 @@
 
 #include "api/wire/task_messages.hpp"
 #include "client/history/usage_history.hpp"
+#include "client/jobs/job_finder.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -96,7 +97,8 @@ void advise_reduction(const ServiceSize& size, std::vector<Finding>& findings) {
   }
 }
 
-std::map<std::string, ServiceSize> sizes_of_services(const Call& call, const wire::JobRows& jobs) {
+std::map<std::string, ServiceSize> sizes_of_services(const Call& call,
+                                                     const wire::FoundJobs& jobs) {
   std::map<std::string, ServiceSize> sizes;
   std::map<std::string, std::uint32_t> latest;
   for (const JobRecord& job : jobs.jobs) {
@@ -125,7 +127,7 @@ std::vector<Finding> size_advice(const ServiceSize& size) {
 
 Op<std::vector<Finding>> advise_sizes(Call call) {
   std::vector<Finding> findings;
-  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  const auto jobs = co_await open_jobs(call);
   if (!jobs) co_return jobs.error();
   auto sizes = sizes_of_services(call, *jobs);
   if (sizes.empty()) co_return findings;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/lists/job_lists.hpp"
+#include "api/lists/job_search.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
@@ -24,17 +25,12 @@ bool looks_like_job_id(const std::string& text) {
           (dot != text.npos && text[dot] == '.'));
 }
 
-Result<std::vector<JobRecord>> select_jobs(std::vector<JobRecord> jobs, const std::string& wanted) {
-  std::vector<JobRecord> found;
+Error unknown_job_error(const std::vector<JobRecord>& jobs, const std::string& wanted) {
   std::vector<std::string> known;
-  for (JobRecord& job : jobs) {
-    if (job.spec.id.value() == wanted) return std::vector<JobRecord>{std::move(job)};
+  for (const JobRecord& job : jobs) {
     known.push_back(job.spec.id.value());
     known.push_back(job.spec.name);
-    if (!wanted.empty() && lookup_name_of(job.spec) == wanted) found.push_back(std::move(job));
   }
-  std::ranges::stable_sort(found, {}, &JobRecord::submitted_at);
-  if (!found.empty()) return found;
   const std::string meant = nearest(wanted, known);
   return reasons::not_found(
       "job", wanted,
@@ -44,20 +40,42 @@ Result<std::vector<JobRecord>> select_jobs(std::vector<JobRecord> jobs, const st
 
 }  // namespace
 
-Op<std::vector<JobRecord>> find_jobs(Call call, std::string wanted) {
+Op<wire::FoundJobs> select_jobs(Call call, wire::SearchJobs request) {
+  const auto is_known = co_await masters_know(call, request);
+  if (!is_known) co_return is_known.error();
+  if (*is_known) co_return co_await call.ask<wire::FoundJobs>(request);
+  const auto all = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  if (!all) co_return all.error();
+  std::vector<const JobRecord*> jobs;
+  for (const JobRecord& job : all->jobs) jobs.push_back(&job);
+  wire::FoundJobs found{.omitted = operators::keep_matching_jobs(jobs, request)};
+  for (const JobRecord* job : jobs) found.jobs.push_back(*job);
+  co_return found;
+}
+
+Op<wire::FoundJobs> open_jobs(const Call& call) {
+  return select_jobs(call, {.filter = {.ended_max = 0}});
+}
+
+Op<std::vector<JobRecord>> find_jobs(Call call, std::string wanted, std::uint32_t ended_max) {
   if (looks_like_job_id(wanted)) {
     const wire::GetJob get{.job = JobId(wanted)};
     auto one = co_await call.ask<wire::JobAnswer>(get);
     if (one) co_return std::vector<JobRecord>(1, one->job);
     if (!is_lookup_miss(one.error())) co_return one.error();
   }
-  auto all = co_await call.ask<wire::JobRows>(wire::GetJobs());
-  if (!all) co_return all.error();
-  co_return select_jobs(std::move(all->jobs), wanted);
+  const wire::SearchJobs by_name{.filter = {.name = wanted, .ended_max = ended_max}};
+  auto named = co_await select_jobs(call, by_name);
+  if (!named) co_return named.error();
+  if (!wanted.empty() && !named->jobs.empty()) co_return std::move(named->jobs);
+  const wire::SearchJobs recent{.filter = {.ended_max = 200}};
+  const auto others = co_await select_jobs(call, recent);
+  if (!others) co_return others.error();
+  co_return unknown_job_error(others->jobs, wanted);
 }
 
 Op<JobRecord> find_whole_job(Call call, std::string wanted) {
-  auto jobs = co_await find_jobs(call, wanted);
+  auto jobs = co_await find_jobs(call, wanted, 1);
   if (!jobs) co_return jobs.error();
   const wire::GetJob get{.job = jobs->back().spec.id};
   if (get.job.value() == wanted && looks_like_job_id(wanted)) co_return std::move(jobs->back());

@@ -3,11 +3,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "api/lists/job_lists.hpp"
+#include "api/lists/job_search.hpp"
 #include "api/model/job_network.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
@@ -34,8 +37,18 @@ Op<std::vector<JobInfo>> list_jobs(Call call) {
   co_return job_infos(rows->jobs);
 }
 
+Op<JobSearch> list_matching_jobs(Call call, JobSearchOptions options) {
+  if (const auto checked = operators::check_job_search(options); !checked)
+    co_return checked.error();
+  const wire::SearchJobs request{.filter = std::move(options), .project = call.project()};
+  const auto found = co_await select_jobs(call, request);
+  if (!found) co_return found.error();
+  JobSearch search{.jobs = job_infos(found->jobs), .omitted = found->omitted};
+  co_return search;
+}
+
 Op<std::vector<JobInfo>> list_named_jobs(Call call, std::string name) {
-  const auto found = co_await find_jobs(call, name);
+  const auto found = co_await find_jobs(call, name, UINT32_MAX);
   if (!found) co_return found.error();
   co_return job_infos(*found);
 }
@@ -53,6 +66,19 @@ bool is_job_settled(const JobRecord& job) {
   return count.launched == count.total;
 }
 
+// Yields an empty text if tasks wait only for the job's other stages.
+Op<std::string> ask_why_job_waits(Call call, JobId job) {
+  const wire::GetTasks get{.job = job, .ended = false};
+  const auto tasks = co_await call.ask<wire::TaskRows>(get);
+  if (!tasks) co_return tasks.error();
+  for (const wire::TaskRow& row : tasks->rows) {
+    if (!row.agent.empty() || row.why.empty()) continue;
+    const TypedReason reason = wire::typed_reason_of(row);
+    if (reason != reasons::stage_pending && reason != reasons::launching) co_return row.why;
+  }
+  co_return std::string();
+}
+
 class JobWatch final : public Source<JobInfo> {
  public:
   JobWatch(std::string name, bool skips_progress)
@@ -68,7 +94,13 @@ class JobWatch final : public Source<JobInfo> {
       }
       id_ = job->spec.id;
       const bool is_settled = is_job_settled(*job);
-      if (!is_settled && (skips_progress_ || job->revision == revision_)) {
+      is_stalled_ = job->revision == revision_;
+      std::string why;
+      if (is_stalled_ && !skips_progress_ && operators::count_tasks(*job).waiting > 0) {
+        const auto asked = co_await ask_why_job_waits(call, id_);
+        why = asked ? *asked : why_;
+      }
+      if (!is_settled && (skips_progress_ || (is_stalled_ && why == why_))) {
         revision_ = job->revision;
         continue;
       }
@@ -76,6 +108,7 @@ class JobWatch final : public Source<JobInfo> {
       Result<JobInfo> info = operators::details_of(*job, JobOptions());
       if (is_settled) info = co_await describe_job(call, *std::move(job), JobOptions());
       if (!info) co_return info.error();
+      info->why_waiting = why_ = why;
       revision_ = info->revision;
       is_settled_ = is_settled;
       co_return std::optional(*std::move(info));
@@ -86,7 +119,8 @@ class JobWatch final : public Source<JobInfo> {
  private:
   Op<JobRecord> read(Call call) const {
     if (id_.empty()) co_return co_await find_whole_job(call, name_);
-    const wire::GetJob get{.job = id_, .after = revision_, .wait = std::chrono::seconds(5)};
+    const std::chrono::seconds wait(is_stalled_ || skips_progress_ ? 5 : 2);
+    const wire::GetJob get{.job = id_, .after = revision_, .wait = wait};
     auto answer = co_await call.ask<wire::JobAnswer>(get);
     if (!answer) co_return answer.error();
     co_return std::move(answer->job);
@@ -96,6 +130,8 @@ class JobWatch final : public Source<JobInfo> {
   const bool skips_progress_;
   JobId id_;  // The name is resolved once, so a later job with that name is not mistaken for it.
   std::uint64_t revision_ = 0;
+  std::string why_;
+  bool is_stalled_ = false;
   bool is_settled_ = false;
 };
 
@@ -172,6 +208,11 @@ Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
 namespace cluster {
 
 Op<std::vector<JobInfo>> Client::jobs() const { return calls::start(*this, calls::list_jobs); }
+
+Op<JobSearch> Client::search_jobs(JobSearchOptions options) const {
+  options.name = qualified_name(project_, options.name);
+  return calls::start(*this, calls::list_matching_jobs, std::move(options));
+}
 
 Op<std::vector<JobInfo>> Client::find_jobs(std::string name) const {
   name = qualified_name(project_, name);

@@ -53,8 +53,9 @@ Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
   if (is_scoped) keep_tasks_of_project(call, by_id->rows, options.ended_max);
   add(*by_id);
   if (!tasks.empty() || options.job.empty()) co_return tasks;
+  const std::uint32_t jobs_max = options.open_only ? 1 : std::max(options.ended_max, 1000U);
   // The versions of a service are jobs with the same name.
-  const auto jobs = co_await find_jobs(call, options.job);
+  const auto jobs = co_await find_jobs(call, options.job, jobs_max);
   if (!jobs) co_return jobs.error();
   for (const JobRecord& job : *jobs) {
     request.job = job.spec.id;

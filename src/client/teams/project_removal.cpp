@@ -17,6 +17,7 @@
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/task/framework_volumes.hpp"
+#include "client/jobs/job_finder.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/receipts.hpp"
 #include "client/steps/call_host.hpp"
@@ -79,7 +80,7 @@ Result<void> stop_project_work(const Call& call, const ProjectClosure& closure) 
   if (!schedules) return schedules.error();
   const auto services = call.ask<wire::ServiceRows>(wire::GetServices()).get();
   if (!services) return services.error();
-  const auto jobs = call.ask<wire::JobRows>(wire::GetJobs()).get();
+  const auto jobs = open_jobs(call).get();
   if (!jobs) return jobs.error();
   std::vector<wire::AdminBody> requests;
   for (const wire::ScheduleRow& row : schedules->rows) {

@@ -76,6 +76,7 @@ void call_for_jobs(const Client& client, const std::string& folder) {
   value_of(client.retry_job("sums"));
   CHECK(error_of(client.change_job_network(job.id, {})).code == Errc::invalid_argument);
   value_of(client.jobs());
+  value_of(client.search_jobs());
   value_of(client.schedules());
   CHECK(error_of(client.remove_schedule("nightly")).code == Errc::not_found);
 }

@@ -75,6 +75,7 @@ inline MemberRows member_lists() {
       std::chrono::time_point_cast<WallTime::duration>(std::chrono::system_clock::now());
   const auto hour = std::chrono::hours(1);
   return {{listed, wire::GetJobs{}},
+          {listed, wire::SearchJobs{}},
           {listed, wire::GetTasks{}},
           {listed, wire::GetServices{.volumes = true}},
           {listed, wire::GetInstances{}},

@@ -76,6 +76,7 @@ inline std::vector<TableRow> request_table() {
       {"tasks", wire::GetTasks{}, viewers},
       {"task", wire::GetTask{.task = {FrameworkId("f"), TaskId("t")}}, viewers},
       {"jobs", wire::GetJobs{}, viewers},
+      {"job search", wire::SearchJobs{}, viewers},
       {"roles", wire::GetRoles{}, viewers},
       {"changes", wire::GetChanges{}, viewers},
       {"members", wire::GetMembers{}, viewers},

@@ -52,3 +52,9 @@ class JobApi(Group):
     #: else takes the only project that has one; it fails if several have. Never use it to choose
     #: what to change.
     resolve_name = Alias(ProjectsCalls.resolve_name)
+    #: Lists the jobs that match all filters. The leader sends only these.
+    search = Alias(JobsCalls.search_jobs)
+    #: Yields the failed tasks of a batch with their last lines, first those without attempts left.
+    #: For a service, it yields the latest failure of each current version. `name` may also be a
+    #: task.
+    failures = Alias(JobsCalls.failures)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import datetime
 from pylibcluster import api
 from pylibcluster._sync_caller import SyncCaller, SyncStream
 from pylibcluster._records import Seconds
@@ -86,6 +87,33 @@ class JobsCalls(SyncCaller):
     def jobs(self, *, timeout: Seconds | None = None) -> list[api.JobInfo]:
         """Lists the jobs that the masters store, the oldest first."""
         return self._call(list[api.JobInfo], "jobs", timeout, {})
+
+    def search_jobs(
+        self,
+        *,
+        states: Sequence[str] | None = None,
+        name: str = "",
+        since: datetime | None = None,
+        limit: int | None = None,
+        ended_max: int | None = None,
+        timeout: Seconds | None = None,
+    ) -> api.JobSearch:
+        """Lists the jobs that match all filters. The leader sends only these.
+
+        `states`: Any of "active", "stopping", "succeeded", "failed", "stopped" and "skipped".
+        Default: all.
+        `name`: The id or name of a job, a service or a schedule.
+        `since`: Omits the jobs that have ended earlier.
+        `limit`: Yields only this many, which were submitted last.
+        `ended_max`: Limits only the ended jobs in that way.
+        """
+        return self._call(api.JobSearch, "search_jobs", timeout, {
+            "states": states,
+            "name": name,
+            "since": since,
+            "limit": limit,
+            "ended_max": ended_max,
+        })
 
     def find_jobs(self, name: str, *, timeout: Seconds | None = None) -> list[api.JobInfo]:
         """Lists the job with this id, or else those with this name, the oldest first. Fails with
@@ -376,3 +404,24 @@ class JobsCalls(SyncCaller):
         `from_`: Explains instead whether this service, job or task reaches the service.
         """
         return self._call(api.Explanation, "why", timeout, {"name": name, "from": from_})
+
+    def failures(
+        self,
+        name: str,
+        *,
+        tasks_max: int = 3,
+        lines: int = 10,
+        timeout: Seconds | None = None,
+    ) -> list[api.FailedTask]:
+        """Yields the failed tasks of a batch with their last lines, first those without attempts
+        left. For a service, it yields the latest failure of each current version. `name` may also
+        be a task.
+
+        `tasks_max`: At most 100.
+        `lines`: For each stream, at most 1000. With 0, no agent is asked.
+        """
+        return self._call(list[api.FailedTask], "failures", timeout, {
+            "name": name,
+            "tasks_max": tasks_max,
+            "lines": lines,
+        })

@@ -113,6 +113,17 @@ from pylibcluster.api._exec import (
     ProcessInfo,
     TerminalSize,
 )
+from pylibcluster.api._usage import NetworkUsage, TaskPressure, TaskUsage
+from pylibcluster.api._tasks import (
+    AgentUsage,
+    LaunchPhase,
+    SkippedAgent,
+    TaskDescription,
+    TaskInfo,
+    TaskTransition,
+    UsageReport,
+)
+from pylibcluster.api._failures import FailedTask
 from pylibcluster.api._files import FileInfo
 from pylibcluster.api._identities import (
     AuthorityInfo,
@@ -130,22 +141,13 @@ from pylibcluster.api._jobs import (
     JobInfo,
     JobNetwork,
     JobResults,
+    JobSearch,
     JobTaskInfo,
     JobTaskState,
     StageDownload,
     StageInfo,
     StageOutcome,
     TaskResult,
-)
-from pylibcluster.api._usage import NetworkUsage, TaskPressure, TaskUsage
-from pylibcluster.api._tasks import (
-    AgentUsage,
-    LaunchPhase,
-    SkippedAgent,
-    TaskDescription,
-    TaskInfo,
-    TaskTransition,
-    UsageReport,
 )
 from pylibcluster.api._log_search import LogBatch, TaskLogLine
 from pylibcluster.api._login_link import LoginLink
@@ -268,12 +270,12 @@ __all__ = [
     "DependencyCondition", "Deployment", "DeploymentGoal", "DeploymentKind", "DeploymentOutcome",
     "DeploymentProgress", "DeploymentSettings", "DeploymentState", "DeploymentWait", "Download",
     "DrainStatus", "EventBatch", "EventHistory", "EventSeverity", "ExecEvent", "ExecResult",
-    "ExecSession", "Explanation", "ExposeSettings", "ExternalVolume", "FileChange", "FileInfo",
-    "Finding", "FindingSeverity", "FrameworkInfo", "GrantRecord", "HealthCheck", "Holder",
-    "HostPrivilegeReport", "HostnameSuffix", "IdentityInfo", "IdentityKind", "ImageBuild",
+    "ExecSession", "Explanation", "ExposeSettings", "ExternalVolume", "FailedTask", "FileChange",
+    "FileInfo", "Finding", "FindingSeverity", "FrameworkInfo", "GrantRecord", "HealthCheck",
+    "Holder", "HostPrivilegeReport", "HostnameSuffix", "IdentityInfo", "IdentityKind", "ImageBuild",
     "ImageCheck", "IngressProtocol", "IngressRouteInfo", "InstanceInfo", "InstancePortInfo",
     "JobCount", "JobFailure", "JobHandle", "JobInfo", "JobKind", "JobNetwork", "JobRef",
-    "JobResults", "JobSettings", "JobSpec", "JobState", "JobTaskInfo", "JobTaskState",
+    "JobResults", "JobSearch", "JobSettings", "JobSpec", "JobState", "JobTaskInfo", "JobTaskState",
     "JoinTokenInfo", "LaunchPhase", "Leadership", "LinuxNamespace", "LogBatch", "LogEvent",
     "LogEventKind", "LogRange", "LoginLink", "LostVolumeAction", "LostVolumeInfo",
     "MachineReplacement", "MaintenanceWindow", "MasterBackup", "MasterInfo", "MasterPeer",

@@ -122,6 +122,16 @@ class JobInfo:
     cause: JobFailure | None = None
     #: The first 100, or all with `JobOptions::tasks`.
     failed_tasks: list[JobFailure] = field(default_factory=list)
+    #: Only a watch sets it, when tasks wait without progress.
+    why_waiting: str = ""
+
+
+@dataclass(slots=True, kw_only=True)
+class JobSearch:
+    #: The oldest first.
+    jobs: list[JobInfo] = field(default_factory=list)
+    #: This many others match, but exceed a limit.
+    omitted: int = 0
 
 
 @dataclass(slots=True, kw_only=True)

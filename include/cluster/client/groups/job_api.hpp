@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "cluster/client/defaults.hpp"
+#include "cluster/client/failures.hpp"
+#include "cluster/client/job_search.hpp"
 #include "cluster/client/jobs.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/client/plans.hpp"
@@ -104,6 +106,17 @@ class JobApi {
   // the only project that has one; it fails if several have. Never use it to choose what to change.
   Op<std::string> resolve_name(std::string name) const {
     return client_.resolve_name(std::move(name));
+  }
+  // Lists the jobs that match all filters. The leader sends only these.
+  Op<JobSearch> search(JobSearchOptions options = defaults_of<JobSearchOptions>()) const {
+    return client_.search_jobs(std::move(options));
+  }
+  // Yields the failed tasks of a batch with their last lines, first those without attempts left.
+  // For a service, it yields the latest failure of each current version. `name` may also be a task.
+  Op<std::vector<FailedTask>> failures(
+      std::string name,
+      FailureOptions options = defaults_of<FailureOptions>()) const {
+    return client_.failures(std::move(name), options);
   }
 
  private:

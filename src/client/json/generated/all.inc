@@ -19,12 +19,14 @@ namespace cluster::client_json {
 #include "client/json/generated/backup_schedule.inc"
 #include "client/json/generated/event_history.inc"
 #include "client/json/generated/exec.inc"
-#include "client/json/generated/files.inc"
-#include "client/json/generated/identities.inc"
-#include "client/json/generated/job_counts.inc"
-#include "client/json/generated/jobs.inc"
 #include "client/json/generated/usage.inc"
 #include "client/json/generated/tasks.inc"
+#include "client/json/generated/failures.inc"
+#include "client/json/generated/files.inc"
+#include "client/json/generated/identities.inc"
+#include "client/json/generated/job_search.inc"
+#include "client/json/generated/job_counts.inc"
+#include "client/json/generated/jobs.inc"
 #include "client/json/generated/log_search.inc"
 #include "client/json/generated/login_link.inc"
 #include "client/json/generated/logs.inc"
@@ -162,26 +164,6 @@ template const Shape& public_shape<StartExecOptions>();
 template const Shape& public_shape<AttachOptions>();
 template const Shape& public_shape<TaskArchiveOptions>();
 template const Shape& public_shape<ExecEvent>();
-template const Shape& public_shape<FileInfo>();
-template const Shape& public_shape<ReadFileOptions>();
-template const Shape& public_shape<CopyFilesOptions>();
-template const Shape& public_shape<NewJoinToken>();
-template const Shape& public_shape<JoinTokenOptions>();
-template const Shape& public_shape<JoinTokenInfo>();
-template const Shape& public_shape<IdentityInfo>();
-template const Shape& public_shape<RotateAuthorityOptions>();
-template const Shape& public_shape<JobCount>();
-template const Shape& public_shape<JobNetwork>();
-template const Shape& public_shape<JobTaskInfo>();
-template const Shape& public_shape<StageInfo>();
-template const Shape& public_shape<JobFailure>();
-template const Shape& public_shape<JobInfo>();
-template const Shape& public_shape<JobOptions>();
-template const Shape& public_shape<StageOptions>();
-template const Shape& public_shape<TaskResult>();
-template const Shape& public_shape<JobResults>();
-template const Shape& public_shape<StageDownload>();
-template const Shape& public_shape<OutputsOptions>();
 template const Shape& public_shape<NetworkUsage>();
 template const Shape& public_shape<TaskPressure>();
 template const Shape& public_shape<TaskUsage>();
@@ -193,6 +175,30 @@ template const Shape& public_shape<AgentUsage>();
 template const Shape& public_shape<SkippedAgent>();
 template const Shape& public_shape<UsageReport>();
 template const Shape& public_shape<UsageOptions>();
+template const Shape& public_shape<FailedTask>();
+template const Shape& public_shape<FailureOptions>();
+template const Shape& public_shape<FileInfo>();
+template const Shape& public_shape<ReadFileOptions>();
+template const Shape& public_shape<CopyFilesOptions>();
+template const Shape& public_shape<NewJoinToken>();
+template const Shape& public_shape<JoinTokenOptions>();
+template const Shape& public_shape<JoinTokenInfo>();
+template const Shape& public_shape<IdentityInfo>();
+template const Shape& public_shape<RotateAuthorityOptions>();
+template const Shape& public_shape<JobSearchOptions>();
+template const Shape& public_shape<JobCount>();
+template const Shape& public_shape<JobNetwork>();
+template const Shape& public_shape<JobTaskInfo>();
+template const Shape& public_shape<StageInfo>();
+template const Shape& public_shape<JobFailure>();
+template const Shape& public_shape<JobInfo>();
+template const Shape& public_shape<JobSearch>();
+template const Shape& public_shape<JobOptions>();
+template const Shape& public_shape<StageOptions>();
+template const Shape& public_shape<TaskResult>();
+template const Shape& public_shape<JobResults>();
+template const Shape& public_shape<StageDownload>();
+template const Shape& public_shape<OutputsOptions>();
 template const Shape& public_shape<TaskLogLine>();
 template const Shape& public_shape<LogBatch>();
 template const Shape& public_shape<LogSearchOptions>();

@@ -82,6 +82,14 @@ static void describe(Type& type, const JobInfo& plain) {
       " signal, 127 for a missing program), else 1.");
   add(type, plain.cause, "cause", "The task that decided an unsuccessful end.");
   add(type, plain.failed_tasks, "failed_tasks", "The first 100, or all with `JobOptions::tasks`.");
+  add(type, plain.why_waiting, "why_waiting",
+      "Only a watch sets it, when tasks wait without progress.");
+}
+
+static void describe(Type& type, const JobSearch& plain) {
+  set_record(type, "JobSearch", "");
+  add(type, plain.jobs, "jobs", "The oldest first.");
+  add(type, plain.omitted, "omitted", "This many others match, but exceed a limit.");
 }
 
 static void describe(Type& type, const JobOptions& plain) {

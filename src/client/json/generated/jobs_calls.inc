@@ -62,6 +62,14 @@ static void add_jobs_calls(std::vector<Method>& table) {
     encode_result(client.jobs(), done);
   };
 
+  method = &add_method(table, "search_jobs", subject,
+      "Lists the jobs that match all filters. The leader sends only these.");
+  add_parameter<JobSearchOptions>(*method);
+  method->result = &type_of<JobSearch>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.search_jobs(take<JobSearchOptions>(given, 0)), done);
+  };
+
   method = &add_method(table, "find_jobs", subject,
       "Lists the job with this id, or else those with this name, the oldest first. Fails with"
       " `not_found` if there is none.");
@@ -235,5 +243,16 @@ static void add_jobs_calls(std::vector<Method>& table) {
   method->result = &type_of<Explanation>();
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.why(take<std::string>(given, 0), take<WhyOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "failures", subject,
+      "Yields the failed tasks of a batch with their last lines, first those without attempts"
+      " left. For a service, it yields the latest failure of each current version. `name` may"
+      " also be a task.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<FailureOptions>(*method);
+  method->result = &type_of<std::vector<FailedTask>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.failures(take<std::string>(given, 0), take<FailureOptions>(given, 1)), done);
   };
 }

@@ -188,6 +188,38 @@ void describe(Type& type, const TaskTotals& plain) {
   add(type, plain.cpu_time, "cpu_time", "");
 }
 
+void describe(Type& type, const TaskInfo& plain) {
+  set_record(type, "TaskInfo", "A task, or an instance of a job that waits for its launch.");
+  add(type, plain.id, "id", "");
+  add(type, plain.framework, "framework", "Ids are unique within a framework.");
+  add(type, plain.name, "name", "");
+  add(type, plain.state, "state", "");
+  add(type, plain.why, "why", "Says why it waits, if it has no agent yet.");
+  add(type, plain.exit, "exit", "");
+  add(type, plain.reason, "reason",
+      "One word: \"agent_lost\", \"launch_failed\", \"memory_limit\" ...");
+  add(type, plain.message, "message", "");
+  add(type, plain.healthy, "healthy", "None: it has no such check, or no result yet.");
+  add(type, plain.ready, "ready", "");
+  add(type, plain.job, "job", "Empty: it belongs to no job, and the next three are 0.");
+  add(type, plain.stage, "stage", "");
+  add(type, plain.index, "index", "");
+  add(type, plain.attempt, "attempt", "");
+  add(type, plain.role, "role", "");
+  add(type, plain.task_class, "task_class", "");
+  add(type, plain.priority, "priority", "");
+  add(type, plain.resources, "resources", "");
+  add(type, plain.agent, "agent", "Empty: it has not been launched.");
+  add(type, plain.hostname, "hostname", "");
+  add(type, plain.agent_endpoint, "agent_endpoint", "");
+  add(type, plain.launched_at, "launched_at", "");
+  add(type, plain.updated_at, "updated_at", "");
+  add(type, plain.data, "data", "Its result, or the data of its executor. Lists may omit it.");
+  add(type, plain.totals, "totals", "None: no process has ended, or it was not measured.");
+  add(type, plain.address, "address", "Its address on the task network. Empty: it has none.");
+  add(type, plain.detail, "detail", "Restates `why`, or `reason` and `message`, for programs.");
+}
+
 void describe(Type& type, const AuthoritySettings& plain) {
   set_record(type, "AuthoritySettings", "In a change, 0 keeps the present value.");
   add(type, plain.certificate_lifetime, "certificate_lifetime",
@@ -222,38 +254,6 @@ void describe(Type& type, const JobHandle& plain) {
   set_record(type, "JobHandle",
       "A job that a change has started or stopped. `Client::wait` takes it.");
   add(type, plain.id, "id", "");
-}
-
-void describe(Type& type, const TaskInfo& plain) {
-  set_record(type, "TaskInfo", "A task, or an instance of a job that waits for its launch.");
-  add(type, plain.id, "id", "");
-  add(type, plain.framework, "framework", "Ids are unique within a framework.");
-  add(type, plain.name, "name", "");
-  add(type, plain.state, "state", "");
-  add(type, plain.why, "why", "Says why it waits, if it has no agent yet.");
-  add(type, plain.exit, "exit", "");
-  add(type, plain.reason, "reason",
-      "One word: \"agent_lost\", \"launch_failed\", \"memory_limit\" ...");
-  add(type, plain.message, "message", "");
-  add(type, plain.healthy, "healthy", "None: it has no such check, or no result yet.");
-  add(type, plain.ready, "ready", "");
-  add(type, plain.job, "job", "Empty: it belongs to no job, and the next three are 0.");
-  add(type, plain.stage, "stage", "");
-  add(type, plain.index, "index", "");
-  add(type, plain.attempt, "attempt", "");
-  add(type, plain.role, "role", "");
-  add(type, plain.task_class, "task_class", "");
-  add(type, plain.priority, "priority", "");
-  add(type, plain.resources, "resources", "");
-  add(type, plain.agent, "agent", "Empty: it has not been launched.");
-  add(type, plain.hostname, "hostname", "");
-  add(type, plain.agent_endpoint, "agent_endpoint", "");
-  add(type, plain.launched_at, "launched_at", "");
-  add(type, plain.updated_at, "updated_at", "");
-  add(type, plain.data, "data", "Its result, or the data of its executor. Lists may omit it.");
-  add(type, plain.totals, "totals", "None: no process has ended, or it was not measured.");
-  add(type, plain.address, "address", "Its address on the task network. Empty: it has none.");
-  add(type, plain.detail, "detail", "Restates `why`, or `reason` and `message`, for programs.");
 }
 
 void describe(Type& type, const RestoreStep&) {
@@ -374,10 +374,10 @@ template const Shape& public_shape<CertificateExpiry>();
 template const Shape& public_shape<AgentInfo>();
 template const Shape& public_shape<TaskExit>();
 template const Shape& public_shape<TaskTotals>();
+template const Shape& public_shape<TaskInfo>();
 template const Shape& public_shape<AuthoritySettings>();
 template const Shape& public_shape<AuthorityInfo>();
 template const Shape& public_shape<JobHandle>();
-template const Shape& public_shape<TaskInfo>();
 template const Shape& public_shape<RestoredVolumeInfo>();
 template const Shape& public_shape<VolumeRestoreInfo>();
 template const Shape& public_shape<VolumeRef>();

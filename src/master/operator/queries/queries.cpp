@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/lists/job_search.hpp"
 #include "api/lists/standing.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/task/spec_rules.hpp"
@@ -52,11 +53,19 @@ wire::FrameworkRows framework_rows(const View& view, const CallerRights& rights)
   return response;
 }
 
-// Omits commands and the ids of tasks, so that all stored jobs fit into one message.
-wire::JobRows job_rows(const View& view, const CallerRights& rights) {
-  wire::JobRows response;
+std::vector<const JobRecord*> jobs_visible_in(const View& view, const CallerRights& rights) {
+  std::vector<const JobRecord*> jobs;
   for (const auto& [id, record] : view.state.jobs) {
-    if (!rights.allows(Right::view, object_of(record.spec))) continue;
+    if (rights.allows(Right::view, object_of(record.spec))) jobs.push_back(&record);
+  }
+  return jobs;
+}
+
+// Omits commands and the ids of tasks, so that all stored jobs fit into one message.
+wire::JobRows abridged_jobs(const std::vector<const JobRecord*>& jobs) {
+  wire::JobRows response;
+  for (const JobRecord* job : jobs) {
+    const JobRecord& record = *job;
     JobRecord& row = response.jobs.emplace_back();
     row.spec = {.id = record.spec.id,
                 .name = record.spec.name,
@@ -99,6 +108,17 @@ wire::JobRows job_rows(const View& view, const CallerRights& rights) {
     }
   }
   return response;
+}
+
+wire::JobRows job_rows(const View& view, const CallerRights& rights) {
+  return abridged_jobs(jobs_visible_in(view, rights));
+}
+
+wire::FoundJobs found_jobs(const View& view, const wire::SearchJobs& request,
+                           const CallerRights& rights) {
+  std::vector<const JobRecord*> jobs = jobs_visible_in(view, rights);
+  const std::uint64_t omitted = keep_matching_jobs(jobs, request);
+  return {.jobs = abridged_jobs(jobs).jobs, .omitted = omitted};
 }
 
 wire::TaskRows task_rows(const View& view, const wire::GetTasks& request,
@@ -181,6 +201,7 @@ RequestKind handle_with(Handler<wire::GetFrameworks> handler) {
 }
 RequestKind handle_with(Handler<wire::GetTasks> handler) { return handler.answers<task_rows>(); }
 RequestKind handle_with(Handler<wire::GetJobs> handler) { return handler.answers<job_rows>(); }
+RequestKind handle_with(Handler<wire::SearchJobs> handler) { return handler.answers<found_jobs>(); }
 RequestKind handle_with(Handler<wire::GetRoles> handler) { return handler.answers<role_rows>(); }
 RequestKind handle_with(Handler<wire::GetBookings> handler) {
   return handler.answers<booking_rows>();

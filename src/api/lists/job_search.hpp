@@ -1,0 +1,17 @@
+// Applies the filters of a search for jobs: in the leader, or in the client of an older one. Pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "api/wire/task_messages.hpp"
+
+namespace cluster::operators {
+
+Result<void> check_job_search(const JobSearchOptions&);
+
+// Leaves the jobs that the request selects, the oldest first. Returns how many others match, but
+// exceed a limit.
+std::uint64_t keep_matching_jobs(std::vector<const JobRecord*>& jobs, const wire::SearchJobs&);
+
+}  // namespace cluster::operators

@@ -1,0 +1,86 @@
+// Tests the calls of `Client` that find jobs, and say why they wait or have failed.
+#include <atomic>
+
+#include "api/wire/member_messages.hpp"
+#include "api/wire/task_messages.hpp"
+#include "tests/unit/client/intercepted_client.hpp"
+
+namespace cluster::test {
+namespace {
+
+using FollowedTexts = std::vector<std::string>;
+
+JobHandle submit_followed(const Client& client, const std::string& name,
+                          const std::string& shell = "true") {
+  return value_of(client.submit({.name = name, .stages = {{.command = {.shell = shell}}}}));
+}
+
+TEST_CASE("a search for jobs has the same result with new and old masters", "[client][jobs]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client admin = cluster.connect();
+  value_of(admin.volume_restores());  // This waits for the latest format.
+  FollowedTexts ids;
+  for (const char* name : {"a", "b", "b", "c"}) ids.push_back(submit_followed(admin, name).id);
+  value_of(admin.wait(value_of(admin.stop_job(ids[1]))));
+  const JobInfo last = value_of(admin.wait(value_of(admin.stop_job(ids[2]))));
+  const bool is_old = GENERATE(false, true);
+  std::atomic<int> whole_lists = 0;
+  const Client client =
+      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+        if (request.body.is<wire::GetJobs>()) ++whole_lists;
+        if (!is_old || !request.body.is<wire::GetStatus>()) return network.send(std::move(request));
+        wire::MasterStatus status;
+        status.format = 11;
+        return Op<wire::AdminBody>::ready(wire::AdminBody(status));
+      });
+  const auto found = [&](const JobSearchOptions& filter) {
+    const JobSearch search = value_of(client.search_jobs(filter));
+    FollowedTexts selected;
+    for (const JobInfo& job : search.jobs) selected.push_back(job.id);
+    return selected;
+  };
+
+  CHECK(found({}) == ids);
+  CHECK(found({.states = {"active", "failed"}}) == FollowedTexts{ids[0], ids[3]});
+  CHECK(found({.name = "b"}) == FollowedTexts{ids[1], ids[2]});
+  CHECK(found({.name = ids[1]}) == FollowedTexts{ids[1]});
+  CHECK(found({.since = last.ended_at + std::chrono::seconds(1)}) == FollowedTexts{ids[0], ids[3]});
+  CHECK(found({.states = {"stopped"}, .limit = 1}) == FollowedTexts{ids[2]});
+  CHECK(found({.ended_max = 1}) == FollowedTexts{ids[0], ids[2], ids[3]});
+  CHECK(value_of(client.search_jobs({.limit = 0})).omitted == 4);
+  CHECK(value_of(client.with_project("shop").search_jobs({.limit = 0})).omitted == 0);
+  CHECK(error_of(client.search_jobs({.states = {"done"}})).code == Errc::invalid_argument);
+  CHECK(value_of(client.job("b")).id == ids[2]);
+  CHECK((whole_lists > 0) == is_old);
+}
+
+TEST_CASE("a failure has its last lines until the task succeeds", "[client][jobs]") {
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  value_of(client.wait(submit_followed(client, "flaky", R"(test $CLUSTER_ATTEMPT = 2 && exit
+      seq 100; { seq 99999 | tr '\n' '\r'; printf '\n\377\n%02000d' 7; } >&2; exit 3)")));
+
+  const auto failures = value_of(client.failures("flaky", {.lines = 3}));
+
+  REQUIRE(failures.size() == 1);
+  CHECK(failures[0].problem.empty());
+  CHECK(failures[0].standard_output == FollowedTexts{"98", "99", "100"});
+  const std::string cut = std::string(500, '0') + " ... " + std::string(499, '0') + "7";
+  CHECK(failures[0].standard_error == FollowedTexts{"99999", "\xef\xbf\xbd", cut});
+  CHECK(error_of(client.failures("other")).code == Errc::not_found);
+  CHECK(error_of(client.failures("flaky", {.lines = 1001})).code == Errc::invalid_argument);
+
+  const Client cut_off =
+      intercepted_client(cluster, [](admin::Envelope request, calls::Backend& network) {
+        if (!request.agent) return network.send(std::move(request));
+        return Op<wire::AdminBody>::ready(Error{Errc::unreachable, "no route"});
+      });
+  CHECK(value_of(cut_off.failures("flaky")).at(0).problem == "no route");
+
+  value_of(client.wait(value_of(client.retry_job("flaky"))));
+  CHECK(value_of(client.failures("flaky")).empty());
+  CHECK(value_of(client.failures(failures[0].task.id)).size() == 1);
+}
+
+}  // namespace
+}  // namespace cluster::test
