@@ -21,9 +21,8 @@ void add_commands(CliCommand program, std::string_view only) {
       "Jobs, services and other objects share verbs: `cluster jobs list`, `show NAME`, `remove "
       "NAME`.\n"
       "`cluster COMMAND --help` has examples for each command.\n"
-      "Exit codes: 0 done, 1 failed, 2 wrong usage. `run`, `lock` and `elect` exit with the code "
-      "of\n"
-      "their command.");
+      "Exit codes: 0 done, 1 failed, 2 wrong usage. `run`, `wait`, `lock` and `elect` exit with\n"
+      "the code of their command.");
   program.group("Every day");
   ADD(up);
   ADD(down);
@@ -46,7 +45,9 @@ void add_commands(CliCommand program, std::string_view only) {
   ADD(import);
   program.group("Batch jobs");
   ADD(job);
+  ADD(wait);
   ADD(retry);
+  ADD(result);
   ADD(outputs);
   ADD(schedules);
   program.group("Changing a service");
@@ -80,7 +81,6 @@ void add_commands(CliCommand program, std::string_view only) {
   ADD(apis);
   ADD(restore);
   program.group("Jobs and tasks", true);
-  ADD(result);
   ADD(build);
   ADD(mpirun);
   ADD(task);

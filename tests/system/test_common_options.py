@@ -70,7 +70,7 @@ NAMING = commands("""
     retry, rights grant, rights remove, rights revoke, rollback, run, scale, scaling, schedules pause, schedules remove,
     schedules resume, schedules run, secrets remove, secrets set, services remove, submit, task, tasks remove, usage,
     versions, volumes assign, volumes backup, volumes copy, volumes forget-backup, volumes grow, volumes move,
-    volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, why,
+    volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, wait, why,
     jobs show, routes show, schedules show, secrets show, services show, tasks show, volumes show, volumes cancel-restore""")
 # They print this text for the project shop, and not for blog.
 SHOWING = dict.fromkeys(commands("""

@@ -190,16 +190,26 @@ std::string pass_options_on(const CLI::App& command) {
   return {};
 }
 
-// In `run echo -n 3`, the user has most likely meant the option for the program.
-void warn_of_option_after_program(const CLI::App& command) {
+// In `run echo -n 3`, the user has most likely meant the option for the program. Scripts of release
+// 1.0 may rely on such a line, so it only gets a warning. They cannot have used --detach.
+Result<void> check_options_after_program(const CLI::App& command) {
   const auto& order = command.parse_order();
-  const auto program = std::ranges::find(order, command.get_option_no_throw("command"));
-  const auto option =
-      std::find_if(program, order.end(), [](const auto* one) { return !one->get_positional(); });
-  if (option == order.end()) return;
-  complain(fmt::format(
-      "warning: {} is taken as an option of `{}`; write -- before the program to pass it on",
-      (*option)->get_name(), command.get_name()));
+  std::vector<std::string> names;
+  for (auto at = std::ranges::find(order, command.get_option_no_throw("command"));
+       at != order.end(); ++at) {
+    if (!(*at)->get_positional() && std::ranges::count(names, (*at)->get_name()) == 0)
+      names.push_back((*at)->get_name());
+  }
+  if (names.empty()) return {};
+  const bool is_one = names.size() == 1;
+  const std::string text =
+      fmt::format("{} {} of `{}`; write -- before the program to pass {} on",
+                  fmt::join(names, ", "), is_one ? "is taken as an option" : "are taken as options",
+                  command.get_name(), is_one ? "it" : "them");
+  const CLI::Option* detach = command.get_option_no_throw("--detach");
+  if (detach != nullptr && detach->count() > 0) return Error{Errc::invalid_argument, text};
+  complain("warning: " + text);
+  return {};
 }
 
 void parse_words(CliNode& program, std::vector<std::string> words) {
@@ -264,7 +274,8 @@ int run_program(int argc, char** argv) {
     if (run_with_verb_as_name(innermost(*program), words) == 0) return 0;
     return usage_error(*program, error);
   }
-  warn_of_option_after_program(innermost(*program));
+  if (const auto checked = check_options_after_program(innermost(*program)); !checked)
+    return fail(checked.error());
   return node_of(innermost(*program)).run();
 }
 

@@ -26,7 +26,7 @@ ProjectUse project_use_of(std::string_view command) {
                  "volumes restores", "volumes cancel-restore", "volumes snapshot",
                  "volumes use"}) ||
       is_one_of({"secrets set", "secrets remove", "events", "can-i", "services"}) ||
-      is_one_of({"jobs show", "routes show", "secrets show"});
+      is_one_of({"jobs show", "routes show", "secrets show", "wait"});
   if (takes_names) return ProjectUse::names;
   if (is_one_of({"status", "projects", "jobs", "routes", "secrets", "migrations"}) ||
       is_one_of({"quota", "quota show", "roles", "reservations", "apis env", "apis proxy"}) ||

@@ -63,6 +63,7 @@ std::string option_for(std::string_view name) {
                                                                    {"--output", "--json"},
                                                                    {"--publish", "--port"},
                                                                    {"--replicas", "--instances"},
+                                                                   {"--status", "--state"},
                                                                    {"--time", "--time-max"},
                                                                    {"--workdir", "--directory"},
                                                                    {"-o", "--json"}};
@@ -86,7 +87,7 @@ std::string misplaced_verb(const std::string& kind, const std::string& word) {
   static const std::set<std::string> actions{"attach", "cancel",  "deploy", "exec",     "kill",
                                              "logs",   "outputs", "pause",  "promote",  "restart",
                                              "result", "resume",  "retry",  "rollback", "run",
-                                             "scale",  "submit",  "top",    "why"};
+                                             "scale",  "submit",  "top",    "wait",     "why"};
   if (kind != "jobs" && kind != "services" && kind != "tasks") return {};
   const std::string meant = actions.contains(word) ? word : command_for(word);
   if (!actions.contains(meant) || !verb_for(word).empty()) return {};

@@ -62,7 +62,11 @@ std::set<std::string> names_in_cluster(const Client& client, Names kind, const s
     case Names::files:
     case Names::directories: break;
     case Names::services: add(client.services(), &ServiceInfo::name); break;
-    case Names::jobs: add(client.jobs(), &JobInfo::id, &JobInfo::name); break;
+    case Names::jobs:
+      if (const auto found = client.search_jobs({.ended_max = 1000}).get()) {
+        for (const JobInfo& one : found->jobs) names.insert({one.id, one.name});
+      }
+      break;
     case Names::schedules: add(client.schedules(), &ScheduleInfo::name); break;
     case Names::tasks: add(client.tasks({.ended_max = 100}), &TaskInfo::id); break;
     case Names::agents: add(client.agents(), id_of, &AgentInfo::hostname); break;

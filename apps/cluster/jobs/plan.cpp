@@ -4,8 +4,11 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
 #include "jobs/job_file.hpp"
+#include "json.hpp"
+#include "last_lines.hpp"
 #include "listing.hpp"
 #include "text.hpp"
 
@@ -43,11 +46,17 @@ int cmd_why(const WhyArguments& options) {
           .get();
   if (!answer) return fail(answer.error());
   if (options.json) {
-    std::printf("%s\n", to_json(*answer).c_str());
+    Json json = parse_json(to_json(*answer));
+    if (options.from.empty()) {
+      const auto failures = (*client)->failures(*name).get();
+      if (failures && !failures->empty()) json["failures"] = parse_json(record_to_json(*failures));
+    }
+    std::puts(dump_json(json).c_str());
     return 0;
   }
   print_answer(answer->summary);
   for (const std::string& reason : answer->reasons) print_answer("  " + reason);
+  if (options.from.empty()) print_failures(**client, *name, stdout);
   if (!answer->changes.empty()) print_answer("One of these changes would help:");
   for (const std::string& change : answer->changes) print_answer("  " + with_called_name(change));
   if (!answer->reach.empty()) print_answer("How clients reach it:");

@@ -24,6 +24,13 @@ class WaitLimit {
   std::jthread timer_;
 };
 
+// Prints on standard error the progress of a job, why it waits, and the last lines of its failures.
+// Returns what `Client::wait` yields.
+Result<JobInfo> follow_job(const Client&, const JobHandle&);
+
+// Mentions --upload if the stage's program, which an agent has not found, is a local file.
+void suggest_upload(const StageSpec&);
+
 // Prints the job's id. With `wait`, follows a service until every instance is launched, and a batch
 // to its end. Returns the exit code.
 int report_job(const Client&, const JobHandle&, WaitOption wait, bool as_json);

@@ -12,6 +12,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "jobs/progress.hpp"
 #include "jobs/run_settings.hpp"
 #include "jobs/schedules.hpp"
 #include "run_session.hpp"
@@ -39,6 +40,7 @@ struct RunOptions {
   bool has_input = false;
   bool has_terminal = false;
   bool fails_on_gap = false;
+  bool detaches = false;
 
   bool is_connected() const { return has_input || has_terminal; }
 };
@@ -156,14 +158,6 @@ void explain(const Client& client, const JobInfo& job) {
                        job.message.empty() ? "" : ": " + job.message));
 }
 
-void suggest_upload(const StageSpec& stage) {
-  if (stage.command.argv.empty() || !stage.settings.uploads.empty()) return;
-  const std::string& program = stage.command.argv.front();
-  if (program.starts_with('/') || ::access(program.c_str(), F_OK) != 0) return;
-  complain(
-      fmt::format("{0} is a file of this machine; add --upload {0} to send it along", program));
-}
-
 void warn_of_oom_kills(const Client& client, const JobInfo& job, const TaskSettings& settings) {
   const auto history = client.with({.timeout = std::chrono::seconds(2)})
                            .event_history({.job = job.id, .kind = "task_oom_killed"})
@@ -192,10 +186,23 @@ int schedule_command(const RunOptions& options, const JobSpec& job) {
   return submit_schedule(**client, job);
 }
 
+int detach_command(const RunOptions& options, const JobSpec& job) {
+  if (options.is_connected()) {
+    return fail(Error{Errc::invalid_argument,
+                      "a detached job has no input; leave out --interactive and --tty"});
+  }
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto submitted = (*client)->submit(job).get();
+  return submitted ? report_job(**client, *submitted, WaitOption(), false)
+                   : fail(submitted.error());
+}
+
 int cmd_run(const RunOptions& options) {
   auto job = job_of(options);
   if (!job) return fail(job.error());
   if (!options.schedule.times.empty()) return schedule_command(options, *job);
+  if (options.detaches) return detach_command(options, *job);
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
@@ -262,6 +269,9 @@ void add_run(CliCommand program) {
       command.flag("--fail-on-gap", options->fails_on_gap,
                    "Exit with 1 if the command succeeds but its output is not complete");
   command
+      .flag("-d,--detach", options->detaches, "Print the job's id and return; see `cluster wait`")
+      .excludes(fail_on_gap);
+  command
       .option("--schedule", options->schedule.times,
               "Create a schedule instead of running now: \"0 2 * * *\", @daily")
       .not_empty()
@@ -283,6 +293,7 @@ void add_run(CliCommand program) {
       "  cluster run --image alpine:3 --volume /srv/data:/data:ro -- ls /data\n"
       "  cluster run --schedule @daily --name backup -- /srv/backup.sh\n"
       "  cluster run --upload train.py --upload data --output model.bin -- python3 train.py\n"
+      "  cluster run --detach --name train -- /srv/train.sh\n"
       "  cluster run --tty --image alpine:3 --mem 512 -- sh\n"
       "  cluster run -i -- wc -l < words.txt\n\n"
       "The command's standard output and error appear here; with several instances, each line\n"

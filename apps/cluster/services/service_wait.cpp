@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "jobs/progress.hpp"
+#include "last_lines.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -19,7 +20,9 @@ int wait_for(const Client& client, const Deployment& deployment, Duration limit)
     said = progress.text;
     for (const std::string& reason : progress.reasons)
       std::fprintf(stderr, "  %s\n", for_terminal(reason).c_str());
-    if (progress.outcome == DeploymentOutcome::failed) return 1;
+    if (progress.outcome != DeploymentOutcome::failed) continue;
+    print_failures(limited.client(), deployment.service, stderr);
+    return 1;
   }
 }
 

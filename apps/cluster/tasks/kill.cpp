@@ -40,8 +40,8 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
             name)};
   }
   std::vector<std::string> known;
-  if (const auto jobs = client.jobs().get()) {
-    for (const JobInfo& job : *jobs) known.push_back(job.id);
+  if (const auto found = client.search_jobs({.ended_max = 200}).get()) {
+    for (const JobInfo& job : found->jobs) known.push_back(job.id);
   }
   const std::string meant = nearest(name, known);
   return missing_object("job", name,

@@ -11,6 +11,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
+#include "last_lines.hpp"
 #include "log_printer.hpp"
 #include "task_options.hpp"
 #include "text.hpp"
@@ -48,24 +49,7 @@ LogsOptions logs_options_of(const ReadLogsOptions& options) {
   return wanted;
 }
 
-// Returns "FRAMEWORK/TASK" if the name stands for one task, and else an empty text.
-Result<std::string> single_task_of(const Client& client, const ReadLogsOptions& options) {
-  if (options.all_tasks) return std::string();
-  const auto task = client.task(options.task).get();
-  if (!task && task.error().code == Errc::not_found) return std::string();
-  if (!task && task.error().code == Errc::invalid_argument) return options.task;
-  if (!task) return task.error();
-  const TaskInfo& info = task->info;
-  const std::string key = info.framework + "/" + info.id;
-  if (!is_terminal(info.state) || options.task == info.id || options.task == key) return key;
-  if (options.needs_running) {
-    return Error{Errc::not_found, fmt::format("no task of '{}' is running; the latest is '{}'",
-                                              options.task, info.id)};
-  }
-  complain(
-      fmt::format("no task of '{}' is running; this is the output of '{}'", options.task, info.id));
-  return key;
-}
+std::string full_name_of(const TaskInfo& task) { return task.framework + "/" + task.id; }
 
 int fail_logs(const ReadLogsOptions& options, const LogPrinter& printer,
               const std::string& problem) {
@@ -140,21 +124,12 @@ int print_search(const Client& client, const ReadLogsOptions& options, SignalWai
   }
 }
 
-int cmd_logs(ReadLogsOptions options) {
-  SignalWait signals;
-  auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  const auto name = (*client)->name_to_read(options.task);
-  if (!name) return fail(name.error());
-  options.task = *name;
-  if (needs_search(**client, options)) return print_search(**client, options, signals);
-  options.both = !options.standard_output && !options.standard_error;
-  const auto task = single_task_of(**client, options);
-  if (!task) return fail(task.error());
+// Prints all that `Client::logs` has for the name, and returns the exit code.
+int print_output(const Client& client, const std::string& name, LogPrinter::Prefix prefix,
+                 const ReadLogsOptions& options, SignalWait& signals) {
   const LogsOptions wanted = logs_options_of(options);
-  LogPrinter printer(task->empty() ? LogPrinter::Prefix::task : LogPrinter::Prefix::none,
-                     options.timestamps, options.both ? stderr : stdout);
-  Stream<LogEvent> events = (*client)->logs(task->empty() ? options.task : *task, wanted);
+  LogPrinter printer(prefix, options.timestamps, options.both ? stderr : stdout);
+  Stream<LogEvent> events = client.logs(name, wanted);
   for (bool is_first = true;; is_first = false) {
     auto pending = with_wakeup(events.next(), signals);
     if (const int signal = signals.wait()) return 128 + signal;
@@ -167,10 +142,94 @@ int cmd_logs(ReadLogsOptions options) {
     if (error == EPIPE) return 128 + SIGPIPE;  // The reader has closed the pipe, as in `| head`.
     if (error != 0)
       return fail_logs(options, printer, std::string("cannot write it: ") + std::strerror(error));
-    if (task->empty() && event.standard_error != wanted.standard_output)
+    if (prefix == LogPrinter::Prefix::task && event.standard_error != wanted.standard_output)
       complain_if_incomplete(event);
   }
   return 0;
+}
+
+std::vector<TaskInfo> failed_tasks_of(const Client& client, const std::string& name) {
+  std::vector<TaskInfo> tasks;
+  if (const auto failures = client.failures(name, {.tasks_max = 20, .lines = 0}).get()) {
+    for (const FailedTask& failure : *failures) tasks.push_back(failure.task);
+  }
+  return tasks;
+}
+
+// Also prints the latest task if it is of another stage, such as a handler.
+int print_failed_tasks(const Client& client, const std::vector<TaskInfo>& failed,
+                       const TaskInfo& latest, ReadLogsOptions options, SignalWait& signals) {
+  std::vector<TaskInfo> shown = failed;
+  if (std::ranges::count(failed, latest.stage, &TaskInfo::stage) == 0) shown.push_back(latest);
+  const auto prefix = shown.size() > 1 ? LogPrinter::Prefix::task : LogPrinter::Prefix::none;
+  int code = 0;
+  for (std::size_t i = 0; i < shown.size(); ++i) {
+    if (i < failed.size()) complain(failure_heading(shown[i]));
+    options.task = shown[i].id;
+    const int its = print_output(client, full_name_of(shown[i]), prefix, options, signals);
+    if (its > 128) return its;
+    if (i < failed.size()) code = std::max(code, its);
+  }
+  return code;
+}
+
+// The user has named a job or service, and `task` is its only running task, or else its latest.
+int print_for_job(const Client& client, const TaskInfo& task, const ReadLogsOptions& options,
+                  SignalWait& signals) {
+  const auto jobs = client.find_jobs(task.job).get();
+  const bool is_batch = jobs && jobs->back().kind == JobKind::batch;
+  if (is_batch && jobs->back().counts.total > 1) {
+    complain(fmt::format("{}: {}; --all-tasks prints every task", task.job,
+                         progress_text(jobs->back())));
+    if (is_terminal(task.state) && jobs->back().counts.failed > 0) {
+      const std::vector<TaskInfo> failed = failed_tasks_of(client, task.job);
+      if (!failed.empty()) return print_failed_tasks(client, failed, task, options, signals);
+    }
+  }
+  if (is_terminal(task.state))
+    complain(fmt::format("no task of '{}' is running; this is the output of '{}'", options.task,
+                         task.id));
+  const int code =
+      print_output(client, full_name_of(task), LogPrinter::Prefix::none, options, signals);
+  if (code != 0) return code;
+  const Client brief = client.with({.timeout = std::chrono::seconds(8)});
+  const std::vector<TaskInfo> failed = failed_tasks_of(brief, is_batch ? task.job : options.task);
+  if (failed.empty()) return 0;
+  if (failed.front().id == task.id) {
+    complain(failure_heading(failed.front()));
+  } else if (is_batch || wall_now() - failed.front().updated_at < std::chrono::hours(1)) {
+    print_failures(brief, full_name_of(failed.front()), stderr);
+  }
+  return 0;
+}
+
+int cmd_logs(ReadLogsOptions options) {
+  SignalWait signals;
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto name = (*client)->name_to_read(options.task);
+  if (!name) return fail(name.error());
+  options.task = *name;
+  if (needs_search(**client, options)) return print_search(**client, options, signals);
+  options.both = !options.standard_output && !options.standard_error;
+  const auto show = [&](const std::string& target, LogPrinter::Prefix prefix) {
+    return print_output(**client, target, prefix, options, signals);
+  };
+  if (options.all_tasks) return show(*name, LogPrinter::Prefix::task);
+  const auto task = (*client)->task(*name).get();
+  if (!task && task.error().code == Errc::not_found) return show(*name, LogPrinter::Prefix::task);
+  if (!task && task.error().code == Errc::invalid_argument)
+    return show(*name, LogPrinter::Prefix::none);
+  if (!task) return fail(task.error());
+  const TaskInfo& info = task->info;
+  const bool is_named = *name == info.id || *name == full_name_of(info);
+  if (options.needs_running && !is_named && is_terminal(info.state)) {
+    return fail({Errc::not_found,
+                 fmt::format("no task of '{}' is running; the latest is '{}'", *name, info.id)});
+  }
+  if (is_named || options.needs_running || info.job.empty())
+    return show(full_name_of(info), LogPrinter::Prefix::none);
+  return print_for_job(**client, info, options, signals);
 }
 
 }  // namespace
@@ -223,7 +282,9 @@ void add_logs(CliCommand program) {
       "  cluster logs -f --stderr web-1f0c9a3b.main.0.1\n"
       "  cluster logs --timestamps --since 10m web-1f0c9a3b.main.0.1\n\n"
       "A project, a service with several instances, --grep, --until and --json make a search: it\n"
-      "includes ended tasks and both streams, and merges the lines by time.");
+      "includes ended tasks and both streams, and merges the lines by time. For a failed batch, "
+      "it\n"
+      "prints the failed tasks. `cluster wait` exits with the code of a job.");
 }
 
 void add_attach(CliCommand program) {

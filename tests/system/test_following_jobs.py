@@ -1,0 +1,101 @@
+"""`run --detach`, `wait`, the filters of `jobs`, and the commands that show the cause of a failure."""
+import unittest
+from pathlib import Path
+
+from harness import ClusterTest, Terminal, until
+
+SWEEP = """
+name = "sweep"
+array = "1-5"
+running_max = 1
+keep_going = true
+shell = 'case $CLUSTER_INPUT in 2|3) echo part $CLUSTER_INPUT; printf "bad\\033[2J value" >&2; exit 4; esac'
+"""
+SERVICE = 'name = "shop"\nkind = "service"\ndeployment = { healthy_for = "%s", rollback = false }\nshell = "%s"\n'
+
+
+class FollowingJobs(ClusterTest):
+    up = ("--masters", "1", "--agents", "1", "--agent-cpus", "2")
+
+    def detach(self, name, script, *options):
+        return self.cluster("run", "--detach", "--name", name, *options, "--", "sh", "-c", script, check=True).stdout.strip()
+
+    def terminal(self, command, *arguments):
+        terminal = Terminal(command, "--dir", self.cluster.directory, *arguments)
+        self.addCleanup(terminal.wait)
+        self.addCleanup(terminal.process.kill)
+        return terminal
+
+    def test_wait_has_the_states_and_the_first_bad_code(self):
+        good, bad = self.detach("good", "true"), self.detach("bad", "echo sorry; exit 7")
+        done = self.cluster("wait", bad, "good")
+        self.assertEqual((done.returncode, done.stdout), (7, "failed\nsucceeded\n"))
+        self.assertIn("exited with code 7\n  | sorry\n", done.stderr)
+        self.assertEqual(self.cluster.json("wait", good)["state"], "succeeded")
+        self.assertIn("did you mean 'good'", self.cluster("wait", "godo").stderr)
+        followed = self.cluster("logs", "-f", bad, check=True)
+        self.assertEqual(followed.stdout, "sorry\n")
+        self.assertIn("exited with code 7", followed.stderr)
+
+    def test_a_job_that_fits_nowhere_says_so_and_outlasts_the_wait(self):
+        file = Path(self.cluster.base, "huge.toml")
+        file.write_text('name = "huge"\ncpus = 64\nshell = "true"', encoding="utf-8")
+        self.terminal("submit", "--wait", str(file)).read_until("waiting: needs cpus:64")
+        done = self.cluster("wait", "--timeout", "1s", "huge")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        second = self.detach("huge", "true", "--cpus", "64")
+        self.assertIn("several jobs", self.cluster("wait", "huge").stderr)
+        self.cluster("kill", second, check=True)
+        self.assertEqual(self.cluster("wait", second).stdout, "stopped\n")
+
+    def test_detach_takes_no_option_of_the_program(self):
+        for line in ("ls -d", "-d echo -n 2", "-d -i -- cat"):
+            self.assertEqual(self.cluster("run", "--name", "never", *line.split()).returncode, 2, line)
+        self.assertEqual(self.cluster.json("jobs", "--name", "never"), [])
+        warning = self.cluster("run", "echo", "a", "--name", "b", "--mem", "64", check=True).stderr
+        self.assertIn("--name, --mem are taken as options of `run`", warning)
+
+    def test_a_failed_sweep_shows_its_failed_tasks(self):
+        done = self.cluster("submit", "--wait", "-", input=SWEEP)
+        job, = done.stdout.split()
+        self.assertEqual(done.returncode, 4)
+        for text in done.stderr, self.cluster("why", "sweep", check=True).stdout:
+            self.assertRegex(text, r'main.2.1 \(input "3"\) failed .*\n  \| part 3\n  \| bad \[2J value\n')
+        self.assertEqual([one["standard_output"] for one in self.cluster.json("why", job)["failures"]], [["part 2"], ["part 3"]])
+        self.assertEqual(self.cluster("logs", "sweep", check=True).stdout, f"[{job}.main.1.1] part 2\n[{job}.main.2.1] part 3\n")
+
+    def test_logs_has_the_failed_task_before_its_hook(self):
+        job = self.cluster("submit", "--wait", "-", input='shell = "echo cause; false"\non_failure = "echo hook"').stdout.strip()
+        self.assertEqual(self.cluster("logs", job, check=True).stdout, f"[{job}.main.0.1] cause\n[{job}.on-failure.0.1] hook\n")
+
+    def test_logs_of_a_successful_batch_names_the_other_tasks(self):
+        self.cluster("wait", self.detach("pair", "echo same", "-n", "2"), check=True)
+        done = self.cluster("logs", "pair", check=True)
+        self.assertEqual(done.stdout, "same\n")
+        self.assertIn("--all-tasks", done.stderr)
+
+    def test_a_failing_version_shows_beside_the_healthy_one(self):
+        self.cluster("deploy", "--wait", "-", input=SERVICE % ("0s", "echo fine; exec sleep 600"), check=True)
+        self.addCleanup(self.cluster, "kill", "shop")
+        failed = self.cluster("deploy", "--wait", "-", input=SERVICE % ("1m", "echo no database; false"))
+        self.assertIn("| no database", failed.stderr)
+        self.assertIn("| no database", self.cluster("why", "shop").stdout)
+        until(lambda: (done := self.cluster("logs", "shop")).stdout == "fine\n" and "| no database" in done.stderr, 30, "both")
+        self.assertIn("is a service", self.cluster("wait", "shop").stderr)
+
+    def test_jobs_are_filtered_and_only_a_terminal_has_a_default_limit(self):
+        def ids(*options):
+            return [row["id"] for row in self.cluster.json("jobs", "--name", "many", *options)]
+
+        first, *others = [self.detach("many", "true", "--cpus", "64") for _ in range(52)]
+        self.cluster("kill", "--wait", *others, check=True)
+        self.assertEqual(ids("--state", "active,failed"), [first])
+        self.assertEqual(ids("--state", "stopped", "--since", "1h", "--limit", "1"), others[-1:])
+        self.assertEqual(self.cluster("jobs", "--name", "many").stdout.count("many-"), 52)
+        self.assertIn(first, self.terminal("jobs", "--name", "many").read_until("1 earlier job"))
+        self.terminal("jobs", "--name", "many", "--all").read_until(others[0])
+        self.assertIn("the states are active", self.cluster("jobs", "--state", "done").stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
