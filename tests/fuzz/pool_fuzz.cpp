@@ -1,12 +1,13 @@
 // link: cluster::jobfile
 // runs: 10000
-// Reads pool files, the documents of pools and size limits, and the output of provider programs.
+// Reads pool files, the documents of pools and limits, and the output of provider programs.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "api/model/job_ages.hpp"
 #include "api/model/pool.hpp"
 #include "api/model/size_limits.hpp"
 #include "base/check.hpp"
@@ -22,6 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(parse_pool_document<PoolStatusRecord>(text));
   static_cast<void>(parse_pool_document<PoolMachineRecord>(text));
   static_cast<void>(parse_size_limits(text));
+  static_cast<void>(parse_job_ages(text));
   const auto output = parse_provider_output("list", text);
   CLUSTER_CHECK(output || !output.error().context.empty(), "an error says why");
   return 0;

@@ -1,4 +1,5 @@
 """Which logs an agent keeps, and what `cluster logs` prints of them."""
+import glob
 import json
 import re
 import unittest
@@ -122,6 +123,33 @@ class ReusedIdTest(ClusterTest):
         until(lambda: self.readings("api.1.main.0.1", bob) == ["blue"] * 3, 30, "bob reads the new task")
         self.assertEqual(self.readings("api.1.main.1.1", ann), ["red"] * 3)
         self.assertEqual(self.readings("api.1.main.1.1", bob), [])
+
+
+class JobLifetimeTest(ClusterTest):
+    up = ("--masters", "1", "--agents", "1")
+
+    def restart(self, daemon: str, *options: str) -> None:
+        self.cluster.kill(daemon)
+        self.addClassCleanup(self.cluster.start(daemon, *options).wait)
+
+    def files_of(self, name: str) -> list[str]:
+        return glob.glob(f"{self.cluster.directory}/**/jobs/{name}-*", recursive=True)
+
+    def test_files_stay_as_long_as_their_job_and_go_after_it(self) -> None:
+        self.cluster("run", "--name", "model", "--output", "x", "--", "sh", "-c", "echo 42 > x", check=True)
+        self.cluster("run", "--name", "bad", "--", "sh", "-c", "echo the cause; exit 1")
+        self.cluster("run", "--name", "plain", "--", "true", check=True)
+        self.cluster("run", "--", "true", check=True)
+        self.restart("agent-1", "--sandboxes-max", "1", "--sandbox-age", "1ms", "--log-age", "1ms")
+        until(lambda: not self.files_of("plain"), 90, "the agent's limits apply to other files")
+        self.assertIn("the cause", self.cluster("logs", "bad", check=True).stdout)
+        self.cluster("outputs", "model", "--to", f"{self.cluster.base}/got", check=True)
+        self.assertEqual(Path(self.cluster.base, "got/main/x").read_text(), "42\n")
+
+        self.restart("master-1", "--job-age", "1s")
+        until(lambda: not self.cluster.json("jobs"), 30, "the jobs expire")
+        self.restart("master-1")  # The agent asks when it registers, and otherwise each minute.
+        until(lambda: not self.files_of("model") + self.files_of("bad"), 90, "their files are removed")
 
 
 if __name__ == "__main__":

@@ -142,7 +142,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
 void ProcessLauncher::release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) {
   loop_.give([this, tasks, done] {
     keeper_.release(tasks);
-    if (!tasks.empty()) collect_at_ = {};
+    keeper_.collect(SandboxKeeper::Clock::now());
     tell([done, held = keeper_.next_held()](LaunchObserver&) { done(held); });
   });
 }

@@ -53,11 +53,19 @@ TEST_CASE("a command has each setting unless the table says why not", "[app][set
 TEST_CASE("a master and a machine make the same of a setting", "[app][settings]") {
   using namespace std::chrono_literals;
   for (const NodeKind kind : {NodeKind::master, NodeKind::machine}) {
-    std::vector<std::string> words{
-        "offer-timeout=1m",          "agent-gone-after=2m",    "partition-timeout=3m",
-        "ping-interval=2s",          "election-timeout=100ms", "job-history=7",
-        "snapshot-entries=8",        "digest-interval=4m",     "http-advertise=front.test:443",
-        "zk=zk://127.0.0.1:1/mesos", "http-tls=true",          "http-login=false"};
+    std::vector<std::string> words{"offer-timeout=1m",
+                                   "agent-gone-after=2m",
+                                   "partition-timeout=3m",
+                                   "ping-interval=2s",
+                                   "election-timeout=100ms",
+                                   "job-history=7",
+                                   "job-age=48h",
+                                   "snapshot-entries=8",
+                                   "digest-interval=4m",
+                                   "http-advertise=front.test:443",
+                                   "zk=zk://127.0.0.1:1/mesos",
+                                   "http-tls=true",
+                                   "http-login=false"};
     if (kind == NodeKind::master)
       words.insert(words.end(), {"id=1", "members=1=127.0.0.1:1", "cluster-id=c0ffee"});
 
@@ -71,6 +79,7 @@ TEST_CASE("a master and a machine make the same of a setting", "[app][settings]"
     CHECK(made.node.log.election_timeout == 100ms);
     CHECK(made.node.log.heartbeat_interval == 20ms);
     CHECK(made.node.job_history == 7);
+    CHECK(made.node.job_age_max == 48h);
     CHECK(made.node.log.snapshots.after_entries == 8);
     CHECK(made.http->advertise == Endpoint{"front.test", 443});
     CHECK(made.http->zookeeper == "zk://127.0.0.1:1/mesos");

@@ -42,6 +42,13 @@ TEST_CASE("a role gets no more space for logs by using many names", "[logs]") {
   CHECK(logs.victims() == "b a web.1 c ");
 }
 
+TEST_CASE("a role gets no more space for logs by using many subroles", "[logs]") {
+  SharedLogs logs;
+  logs.add("web.1", 15, "red");
+  for (const std::string job : {"a", "b", "c"}) logs.add(job, 10, "blue/" + job);
+  CHECK(logs.victims() == "a b web.1 c ");
+}
+
 TEST_CASE("the tails of failures keep up to half of a job's space", "[logs]") {
   SharedLogs logs;
   for (const char* job : {"a.1", "a.2"}) logs.add(job, 10, "*", true);

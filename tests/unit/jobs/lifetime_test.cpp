@@ -1,0 +1,136 @@
+// Tests how long the state keeps ended jobs and the records of their failures.
+#include "api/model/job_ages.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "api/model/schedule.hpp"
+#include "master/state/digest.hpp"
+#include "master/state/event_rules.hpp"
+#include "master/state/job_files.hpp"
+#include "tests/snapshot_text.hpp"
+#include "tests/unit/jobs/world.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+struct LifetimeWorld {
+  explicit LifetimeWorld(RegistryLimits chosen = {.ended_tasks_kept = 5, .ended_jobs_kept = 2},
+                         std::uint32_t format = 12)
+      : limits(chosen), state(chosen) {
+    apply(RaiseFormat{format, "test"});
+    apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
+    apply(RegisterAgent{{.id = AgentId("a"), .hostname = "a", .total = amount("cpus:4")}});
+  }
+  void apply(const ClusterCommand& command) {
+    const auto events = state.apply(state.applied().next(), command);
+    if (events.front().kind == ClusterEvent::Kind::refused) FAIL(events.front().message);
+  }
+  void submit(const std::string& id, const std::string& role, std::uint32_t tasks = 1,
+              std::uint32_t attempts = 1) {
+    StageSpec stage = stage_of("main", tasks);
+    stage.attempts_max = attempts;
+    stage.settings.role = role;
+    stage.settings.keep_going = true;
+    apply(SubmitJob{job_of(id, JobKind::batch, {stage}), wall});
+  }
+  void run(const std::string& id, std::uint32_t index, TaskState end, std::uint32_t attempt = 1) {
+    const JobRef ref{JobId(id), 0, index, attempt};
+    const TaskKey key{jobs_framework(), task_id_of(state.find(ref.job)->spec, ref)};
+    apply(
+        LaunchTask{{.key = key, .agent = AgentId("a"), .resources = amount("cpus:1"), .job = ref}});
+    wall += std::chrono::seconds(1);
+    apply(EndTask{key, {.task = key.task, .state = end, .at = wall}});
+    apply(AcknowledgeTask{key});
+  }
+  void add(const std::string& id, const std::string& role, TaskState end = TaskState::finished,
+           std::uint32_t tasks = 1) {
+    submit(id, role, tasks);
+    for (std::uint32_t i = 0; i < tasks; ++i) run(id, i, end);
+  }
+  void reload() {
+    test::SnapshotText written;
+    REQUIRE(state.begin_snapshot()(written));
+    test::SnapshotText read(written.bytes);
+    state = ClusterState::restore(read, limits).value();
+  }
+  bool has(const std::string& id) const { return state.find(JobId(id)) != nullptr; }
+  bool has_task(const std::string& id) const {
+    return registry::find_latest_task(state, {jobs_framework(), TaskId(id)}) != nullptr;
+  }
+
+  RegistryLimits limits;
+  ClusterState state;
+  WallTime wall{std::chrono::hours(10'000)};
+};
+
+TEST_CASE("a workflow of thousands of jobs is kept once all masters are upgraded", "[lifetime]") {
+  const std::uint32_t format = GENERATE(11U, 12U);
+  LifetimeWorld world({}, format);
+  for (int i = 0; i < 2100; ++i) world.add("rule-" + std::to_string(i), "lab");
+  CHECK(world.state.jobs().size() == (format == 12 ? 2100 : 1000));
+}
+
+TEST_CASE("a flood erases neither the jobs nor the failures of a modest role", "[lifetime]") {
+  const std::string modest = GENERATE("", "lab", "org", "org/lab");
+  const bool has_subroles = GENERATE(false, true);
+  LifetimeWorld world;
+  for (const char* id : {"a", "b", "c"}) world.add(id, modest, TaskState::failed);
+  for (int i = 0; i < 60; ++i) {
+    const std::string id = "f" + std::to_string(i);
+    world.add(id, has_subroles ? "org/flood/" + id : "org/flood", TaskState::failed);
+    if (i == 30) world.reload();
+  }
+  for (const std::string id : {"a", "b", "c", "f43", "f59"}) {
+    CHECK(world.has(id));
+    CHECK(world.has_task(id + ".main.0.1"));
+  }
+  CHECK(world.state.jobs().size() == 20);
+  CHECK(world.state.history().size() == 20);
+  CHECK(world.state.digest() == registry::recompute_digest(world.state));
+}
+
+TEST_CASE("large jobs take more room, and no clock decides which goes first", "[lifetime]") {
+  LifetimeWorld world;
+  for (const char* id : {"a", "b", "c"}) {
+    world.wall -= std::chrono::hours(100);
+    world.add(id, "lab", TaskState::failed, 120);
+  }
+  CHECK_FALSE(world.has("a"));
+  CHECK(world.state.jobs().size() == 2);
+  CHECK(world.state.history().size() == 200);
+  CHECK(world.has_task("b.main.0.1"));
+  CHECK(world.has_task("b.main.119.1"));
+}
+
+TEST_CASE("failures that a later attempt has repaired displace no final one", "[lifetime]") {
+  LifetimeWorld world;
+  world.submit("j", "lab", 200, 2);
+  for (std::uint32_t i = 0; i < 200; ++i) {
+    world.run("j", i, TaskState::failed);
+    world.run("j", i, i == 50 ? TaskState::failed : TaskState::finished, 2);
+  }
+  CHECK(world.has_task("j.main.50.2"));
+  const wire::JobFilesQuery held{.outputs = {TaskId("j.main.7.2"), TaskId("gone.main.0.1")},
+                                 .logs = {TaskId("j.main.50.2"), TaskId("j.main.60.1")}};
+  CHECK(registry::unneeded_files(world.state, held).tasks ==
+        std::vector{held.outputs[1], held.logs[1]});
+}
+
+TEST_CASE("age spares a retried job and the latest runs of a schedule", "[lifetime]") {
+  LifetimeWorld world;
+  world.apply(SetDocument{.name = document_of_schedule("s"), .value = Bytes("{}")});
+  for (const char* id : {"old", "retried", "s.20260131T020000Z"})
+    world.add(id, "lab", TaskState::failed);
+  const JobAgesRecord ages{.expired_before = world.state.applied().next().value()};
+  world.apply(RetryJob{.job = JobId("retried")});
+  world.run("retried", 0, TaskState::finished, 2);
+  world.add("young", "lab", TaskState::finished, 10);
+
+  world.apply(documents::job_ages.write({}, ages, 0));
+
+  CHECK_FALSE(world.has("old"));
+  CHECK_FALSE(world.has_task("old.main.0.1"));
+  CHECK(world.state.jobs().size() == 3);
+  CHECK(world.has_task("retried.main.0.1"));
+}
+
+}  // namespace
+}  // namespace cluster::jobs
