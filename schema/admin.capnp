@@ -165,6 +165,7 @@ struct TaskRow {
   priority @12 :UInt32;
   address @13 :UInt32;
   whyTyped @14 :Spec.TypedReason;
+  input @15 :Text;
 }
 
 struct LogTime {
@@ -669,6 +670,8 @@ struct AdminMessage {
     jobs @21 :List(Registry.JobRecord);
     searchJobs @184 :Text;
     foundJobs @185 :FoundJobs;
+    rerunJob @186 :RerunJob;
+    paceJob @187 :Registry.PaceJob;
     logChunk @22 :LogChunk;
     getMembers @23 :Void;
     changeMembers @24 :List(MemberEdit);
@@ -1148,6 +1151,13 @@ struct DiscoveryUpdate {
   dropped @2 :List(DiscoveryTopic);
   buckets @3 :List(DiscoveryBucket);
   cluster @4 :Text;
+}
+
+struct RerunJob {
+  job @0 :Text;
+  stage @1 :Text;
+  chosen @2 :List(Registry.ChosenTasks);
+  spec @3 :Spec.JobInfo;
 }
 
 struct SetJobNetwork {

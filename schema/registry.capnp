@@ -226,6 +226,7 @@ struct JobRecord {
   attemptBase @10 :UInt32;        # Since format 10.
   failures @11 :List(Failure);    # This and the next since format 12.
   endedRevision @12 :UInt64;
+  isHeld @13 :Bool;               # Since format 12.
 
   struct Failure {
     task @0 :Text;
@@ -466,6 +467,33 @@ struct AgentLabelChange {
   remove @1 :List(Text);
 }
 
+struct ChosenTasks {
+  stage @0 :UInt32;
+  first @1 :UInt32;
+  count @2 :UInt32;
+}
+
+struct RerunJob {
+  job @0 :Text;
+  stage @1 :Text;
+  chosen @2 :List(ChosenTasks);
+  spec @3 :Spec.JobInfo;
+  at @4 :Int64;
+}
+
+struct PaceJob {
+  job @0 :Text;
+  action @1 :Action;
+  stage @2 :Text;
+  runningMax @3 :UInt32;
+
+  enum Action {
+    hold @0;
+    resume @1;
+    throttle @2;
+  }
+}
+
 struct LabelAgent {
   agent @0 :Text;
   change @1 :AgentLabelChange;
@@ -653,6 +681,8 @@ struct Command {
     labelAgent @42 :LabelAgent;
     launchTasks @43 :LaunchTasks;
     endTasks @44 :EndTasks;
+    rerunJob @45 :RerunJob;
+    paceJob @46 :PaceJob;
   }
 }
 

@@ -123,6 +123,49 @@ func (c *Client) RetryJob(
 	return invoke[JobHandle](ctx, c, "retry_job", given)
 }
 
+// RerunJob is like `retry_job`, with corrections and a choice of tasks. The stages after the chosen
+// tasks run again too; all other results stay. A changed spec needs the permissions of `submit`.
+func (c *Client) RerunJob(
+	ctx context.Context,
+	name string,
+	options ...RerunJobOption,
+) (JobHandle, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, c, "rerun_job", given)
+}
+
+// HoldJob starts no more tasks of an active batch. Running tasks and time limits continue.
+func (c *Client) HoldJob(
+	ctx context.Context,
+	name string,
+	options ...ChangeOptions,
+) (JobHandle, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, c, "hold_job", given)
+}
+
+// ResumeJob lets a held batch start tasks again.
+func (c *Client) ResumeJob(
+	ctx context.Context,
+	name string,
+	options ...ChangeOptions,
+) (JobHandle, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, c, "resume_job", given)
+}
+
+// ThrottleJob sets `running_max` for one stage of an active batch, or for each that is no gang. 0
+// removes the limit. Running tasks continue.
+func (c *Client) ThrottleJob(
+	ctx context.Context,
+	name string,
+	runningMax int,
+	options ...ThrottleJobOption,
+) (JobHandle, error) {
+	given := withOptions(arguments{"name": name, "running_max": runningMax}, options)
+	return invoke[JobHandle](ctx, c, "throttle_job", given)
+}
+
 // Results yields the results of a batch's tasks: of one stage, or of all but those that handle
 // failures.
 func (c *Client) Results(

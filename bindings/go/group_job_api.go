@@ -137,3 +137,42 @@ func (g JobAPI) Failures(
 ) ([]FailedTask, error) {
 	return g.client.Failures(ctx, name, options...)
 }
+
+// Rerun is like `Retry`, with corrections and a choice of tasks. The stages after the chosen tasks
+// run again too; all other results stay. A changed spec needs the permissions of `Submit`.
+func (g JobAPI) Rerun(
+	ctx context.Context,
+	name string,
+	options ...RerunJobOption,
+) (JobHandle, error) {
+	return g.client.RerunJob(ctx, name, options...)
+}
+
+// Hold starts no more tasks of an active batch. Running tasks and time limits continue.
+func (g JobAPI) Hold(
+	ctx context.Context,
+	name string,
+	options ...ChangeOptions,
+) (JobHandle, error) {
+	return g.client.HoldJob(ctx, name, options...)
+}
+
+// Resume lets a held batch start tasks again.
+func (g JobAPI) Resume(
+	ctx context.Context,
+	name string,
+	options ...ChangeOptions,
+) (JobHandle, error) {
+	return g.client.ResumeJob(ctx, name, options...)
+}
+
+// Throttle sets `running_max` for one stage of an active batch, or for each that is no gang. 0
+// removes the limit. Running tasks continue.
+func (g JobAPI) Throttle(
+	ctx context.Context,
+	name string,
+	runningMax int,
+	options ...ThrottleJobOption,
+) (JobHandle, error) {
+	return g.client.ThrottleJob(ctx, name, runningMax, options...)
+}

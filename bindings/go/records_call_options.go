@@ -29,6 +29,24 @@ func (StageOptions) isRetryJobOption() {}
 
 func (ChangeOptions) isRetryJobOption() {}
 
+// RerunJobOption is RerunOptions or ChangeOptions.
+type RerunJobOption interface {
+	isRerunJobOption()
+}
+
+func (RerunOptions) isRerunJobOption() {}
+
+func (ChangeOptions) isRerunJobOption() {}
+
+// ThrottleJobOption is StageOptions or ChangeOptions.
+type ThrottleJobOption interface {
+	isThrottleJobOption()
+}
+
+func (StageOptions) isThrottleJobOption() {}
+
+func (ChangeOptions) isThrottleJobOption() {}
+
 // RollbackOption is RollbackOptions or ChangeOptions.
 type RollbackOption interface {
 	isRollbackOption()

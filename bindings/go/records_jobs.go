@@ -53,10 +53,12 @@ type JobTaskInfo struct {
 	// Attempts that ended because of their agent.
 	Losses int       `json:"losses"`
 	Exit   *TaskExit `json:"exit"`
-	// Set if a service no longer wants this instance.
+	// Set if a service no longer wants it, or a retry has left it out.
 	RetiredAt time.Time `json:"retired_at"`
 	// The task wrote this to the file CLUSTER_RESULT.
 	Result []byte `json:"result"`
+	// Its CLUSTER_INPUT, if the stage is an array.
+	Input string `json:"input"`
 }
 
 type StageInfo struct {
@@ -81,6 +83,8 @@ type JobFailure struct {
 	Message string `json:"message"`
 	// Restates both for programs.
 	Detail *TypedReason `json:"detail"`
+	// Its CLUSTER_INPUT, if the stage is an array.
+	Input string `json:"input"`
 }
 
 type JobInfo struct {
@@ -117,6 +121,8 @@ type JobInfo struct {
 	FailedTasks []JobFailure `json:"failed_tasks"`
 	// Only a watch sets it, when tasks wait without progress.
 	WhyWaiting string `json:"why_waiting"`
+	// No task starts until `resume_job`. Lists have this member too.
+	IsHeld bool `json:"is_held"`
 }
 
 type JobSearch struct {
@@ -134,6 +140,25 @@ type JobOptions struct {
 type StageOptions struct {
 	// The name of a stage.
 	Stage string `json:"stage"`
+}
+
+type RerunOptions struct {
+	// The chosen tasks of this stage run again even if they have succeeded.
+	Stage string `json:"stage"`
+	// Chooses these stages, and `stage`.
+	Only []string `json:"only"`
+	// Chooses the tasks with these inputs.
+	Inputs []string `json:"inputs"`
+	// Chooses the tasks with these indexes, from 0.
+	Indexes []int `json:"indexes"`
+	// Replaces the job's spec, except for its id, name and `after_jobs`. It needs the same stages,
+	// roles and numbers of tasks.
+	Spec *JobSpec `json:"spec"`
+	// Each replaces the uploads with the same path in the sandbox, or else is added to all stages.
+	Uploads []Upload `json:"uploads"`
+	// Replaces these amounts in the named stages. Default: in those with a failed task, or else in all
+	// that have not succeeded.
+	Resources Resources `json:"resources"`
 }
 
 // A successful task wrote this to the file CLUSTER_RESULT.
@@ -160,6 +185,8 @@ type StageDownload struct {
 	Directory string `json:"directory"`
 	// Why outputs are missing. Empty: they are complete.
 	Problem string `json:"problem"`
+	// Its tasks have inputs, after which `by_input` names their directories.
+	IsArray bool `json:"is_array"`
 }
 
 type OutputsOptions struct {
@@ -167,4 +194,6 @@ type OutputsOptions struct {
 	Stage string `json:"stage"`
 	// Reports missing outputs in `problem` instead of failing.
 	AllowMissing bool `json:"allow_missing"`
+	// Names the directories of an array's tasks by input instead of index.
+	ByInput bool `json:"by_input"`
 }

@@ -45,6 +45,8 @@ type TaskInfo struct {
 	Address string `json:"address"`
 	// Restates `why`, or `reason` and `message`, for programs.
 	Detail *TypedReason `json:"detail"`
+	// Its CLUSTER_INPUT in an array, cut after 1024 bytes.
+	Input string `json:"input"`
 }
 
 type TaskListOptions struct {

@@ -172,6 +172,21 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Runs again what has not succeeded of an ended batch, and also `stage` with all stages after it.
   Op<JobHandle> retry_job(std::string name, StageOptions from = defaults_of<StageOptions>(),
                           ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Like `retry_job`, with corrections and a choice of tasks. The stages after the chosen tasks run
+  // again too; all other results stay. A changed spec needs the permissions of `submit`.
+  Op<JobHandle> rerun_job(std::string name, RerunOptions rerun = defaults_of<RerunOptions>(),
+                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Starts no more tasks of an active batch. Running tasks and time limits continue.
+  Op<JobHandle> hold_job(std::string name,
+                         ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Lets a held batch start tasks again.
+  Op<JobHandle> resume_job(std::string name,
+                           ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Sets `running_max` for one stage of an active batch, or for each that is no gang. 0 removes the
+  // limit. Running tasks continue.
+  Op<JobHandle> throttle_job(std::string name, std::uint32_t running_max,
+                             StageOptions of = defaults_of<StageOptions>(),
+                             ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Yields the results of a batch's tasks: of one stage, or of all but those that handle failures.
   Op<JobResults> results(std::string job, StageOptions options = defaults_of<StageOptions>()) const;
   // Downloads the outputs of a batch to `directory`/STAGE, which must not exist and appears only

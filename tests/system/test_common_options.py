@@ -45,7 +45,7 @@ ARGUMENTS = {
     "rights grant": "ghost view", "run": "--cpus 0.01 --mem 32 -- printenv CLUSTER_JOB", "scale": "ghost 1",
     "scaling": "ghost", "secrets set": "key --json", "submit": "job.toml", "usage": "ghost", "volumes assign": "ghost --all-roles",
     "volumes grow": "ghost 10", "volumes use": "ghost --empty", "agents maintain": "ghost --for 1h", "kill": "idle",
-    "kv txn": "steps.txt",
+    "kv txn": "steps.txt", "jobs throttle": "ghost 1",
 }
 # These concern the whole cluster, or their argument is another project.
 REJECTING = commands("""
@@ -70,6 +70,7 @@ NAMING = commands("""
     retry, rights grant, rights remove, rights revoke, rollback, run, scale, scaling, schedules pause, schedules remove,
     schedules resume, schedules run, secrets remove, secrets set, services remove, submit, task, tasks remove, usage,
     versions, volumes assign, volumes backup, volumes copy, volumes forget-backup, volumes grow, volumes move,
+    jobs hold, jobs resume, jobs throttle,
     volumes recover, volumes remove, volumes remove-backups, volumes restore, volumes snapshot, volumes use, wait, why,
     jobs show, routes show, schedules show, secrets show, services show, tasks show, volumes show, volumes cancel-restore""")
 # They print this text for the project shop, and not for blog.

@@ -56,7 +56,8 @@ def entry(method: Method) -> list[str]:
 def http_entry(method: Method) -> str:
     fields = {"name": method.name, "refusal": http_methods.refusal(method),
               "local_options": " ".join(one.name for one in method.optional() if one.name in http_methods.LOCAL_OPTIONS),
-              "job_argument": next((one.name for one in method.required if one.type.name == "JobSpec"), "")}
+              "job_argument": next((one.name for one in [*method.required, *method.optional()]
+                                    if any(kind.name == "JobSpec" for kind in [one.type, *one.type.items])), "")}
     return "{" + ", ".join(f".{name} = {json.dumps(text)}" for name, text in fields.items() if text) + "},"
 
 

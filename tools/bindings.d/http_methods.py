@@ -14,7 +14,7 @@ READS = """
 CHANGES = """
     create_team submit release_image stop_job retry_job set_schedule pause_schedule resume_schedule
     run_schedule remove_schedule deploy scale rollback restart promote pause_deployment resume_deployment
-    take_over_migration
+    take_over_migration rerun_job
     cancel_deployment remove_service kill_task signal_task pause_task resume_task exec copy_volume
     drain_agent deactivate_agent activate_agent remove_agent set_weight set_quota remove_role drain_agents
     activate_agents grant set_grant revoke remove_grant create_token remove_token create_login_link""".split()
@@ -28,7 +28,7 @@ NOT_OFFERED = {name: reason for reason, names in {
     "it needs the socket of a node": "node_status",
 }.items() for name in names.split()}
 # Options with these names must be empty, because they would name files of the master.
-LOCAL_OPTIONS = ("directory", "directories", "packages", "path", "file", "place", "source", "destination")
+LOCAL_OPTIONS = ("directory", "directories", "packages", "path", "file", "place", "source", "destination", "uploads")
 # With a key, the first would not report a right that the grant lacks. The second cannot yield its secret again.
 WITHOUT_RANDOM_KEY = ("revoke", "create_token")
 # These streams yield states, so they can begin again at another master.

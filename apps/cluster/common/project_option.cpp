@@ -17,6 +17,7 @@ ProjectUse project_use_of(std::string_view command) {
       is_one_of({"tasks", "task", "tasks remove", "kill", "logs", "exec", "attach", "cp", "top",
                  "usage"}) ||
       is_one_of({"deploy", "services remove", "instances", "versions", "scale", "scaling"}) ||
+      is_one_of({"jobs hold", "jobs resume", "jobs throttle"}) ||
       is_one_of({"restart", "rollback", "promote", "pause", "resume", "cancel"}) ||
       is_one_of({"schedules", "schedules pause", "schedules resume", "schedules run",
                  "schedules remove"}) ||

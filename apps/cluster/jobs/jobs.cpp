@@ -69,6 +69,7 @@ void add_job_filters(CliCommand command, ListJobsOptions& options) {
 }  // namespace
 
 void add_job_details(CliCommand parent, const std::string& name);  // In job.cpp.
+void add_job_pacing(CliCommand jobs);                              // In pacing.cpp.
 
 void add_jobs(CliCommand program) {
   const auto options = std::make_shared<ListJobsOptions>();
@@ -81,6 +82,7 @@ void add_jobs(CliCommand program) {
   add_job_details(jobs, "show");
   add_removal(jobs, "Stop a job with all its tasks; its record stays in the history",
               "  cluster jobs remove report-1f0c9a3b --wait", stop_job);
+  add_job_pacing(jobs);
 }
 
 }  // namespace cluster::app

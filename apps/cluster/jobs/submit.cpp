@@ -1,14 +1,11 @@
 // `cluster submit`: submits a job file. The job does not depend on this program afterwards.
 #include <cstdio>
-#include <filesystem>
 #include <memory>
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "cluster/setting_text.hpp"
 #include "jobs/job_file.hpp"
 #include "jobs/progress.hpp"
-#include "jobs/run_settings.hpp"
 #include "jobs/schedules.hpp"
 #include "json.hpp"
 #include "text.hpp"
@@ -21,7 +18,7 @@ struct SubmitOptions {
   std::string file;
   JobFileOptions parameters;
   std::vector<std::string> after_jobs;
-  std::vector<SettingOption> uploads;
+  std::vector<std::string> uploads;
   ChangeOptions change;
   WaitOption wait;
   bool json = false;
@@ -40,17 +37,12 @@ Result<void> add_after(JobSpec& job, const std::vector<std::string>& jobs) {
   return checked ? Result<void>() : checked.error();
 }
 
-// Adds what `--upload` names to all stages. Unlike in the file, sources begin in the working
-// directory.
-Result<void> add_uploads(JobSpec& job, const std::vector<SettingOption>& options) {
-  auto given = settings_of(options);
-  if (!given) return std::move(given).error();
-  for (Upload& upload : given->uploads) {
-    const std::string path = sandbox_path(upload);
-    std::error_code ignored;
-    upload = {.source = std::filesystem::absolute(upload.source, ignored).string(), .path = path};
-    for (StageSpec& stage : job.stages) stage.settings.uploads.push_back(upload);
-  }
+// Adds what `--upload` names to all stages.
+Result<void> add_uploads(JobSpec& job, const std::vector<std::string>& values) {
+  const auto uploads = uploads_of_option(values);
+  if (!uploads) return uploads.error();
+  for (StageSpec& stage : job.stages)
+    stage.settings.uploads.insert(stage.settings.uploads.end(), uploads->begin(), uploads->end());
   return {};
 }
 
@@ -113,10 +105,7 @@ void add_submit(CliCommand program) {
       "Begin when this job has succeeded; JOB:failed and JOB:ended wait for another end; "
       "may be repeated");
   command.each(
-      "--upload",
-      [options](const std::string& value) {
-        options->uploads.push_back({"--upload", "uploads", value, true});
-      },
+      "--upload", [options](const std::string& value) { options->uploads.push_back(value); },
       "SOURCE[:PATH]: a file or directory of this machine for every task; may be repeated");
   command.wait(options->wait, "Show progress until a batch ends or a service is launched");
   command.flag("--check", options->check, "Only check the file");

@@ -45,9 +45,10 @@ struct JobTaskInfo {
   std::uint32_t failures = 0;  // Attempts that count towards `attempts_max`.
   std::uint32_t losses = 0;    // Attempts that ended because of their agent.
   std::optional<TaskExit> exit{};
-  WallTime retired_at{};  // Set if a service no longer wants this instance.
+  WallTime retired_at{};  // Set if a service no longer wants it, or a retry has left it out.
   Bytes result{};         // The task wrote this to the file CLUSTER_RESULT.
-  CLUSTER_FIELDS(state, task, attempt, failures, losses, exit, retired_at, result)
+  std::string input{};    // Its CLUSTER_INPUT, if the stage is an array.
+  CLUSTER_FIELDS(state, task, attempt, failures, losses, exit, retired_at, result, input)
 };
 
 enum class StageOutcome : std::uint8_t {
@@ -78,7 +79,8 @@ struct JobFailure {
   std::string reason{};
   std::string message{};  // The reason as a sentence.
   TypedReason detail{};   // Restates both for programs.
-  CLUSTER_FIELDS(task, attempts, exit, reason, message, detail)
+  std::string input{};    // Its CLUSTER_INPUT, if the stage is an array.
+  CLUSTER_FIELDS(task, attempts, exit, reason, message, detail, input)
 };
 
 struct JobInfo {
@@ -107,9 +109,10 @@ struct JobInfo {
   std::optional<JobFailure> cause{};       // The task that decided an unsuccessful end.
   std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
   std::string why_waiting{};  // Only a watch sets it, when tasks wait without progress.
+  bool is_held = false;  // No task starts until `resume_job`. Lists have this member too.
   CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
                  priority, submitted_at, ended_at, waits_for, counts, stages, spec, retried_at,
-                 exit_code, cause, failed_tasks, why_waiting)
+                 exit_code, cause, failed_tasks, why_waiting, is_held)
 };
 
 struct JobSearch {
@@ -126,6 +129,22 @@ struct JobOptions {
 struct StageOptions {
   std::string stage{};  // The name of a stage.
   CLUSTER_FIELDS(stage)
+};
+
+struct RerunOptions {
+  std::string stage{};  // The chosen tasks of this stage run again even if they have succeeded.
+  std::vector<std::string> only{};       // Chooses these stages, and `stage`.
+  std::vector<std::string> inputs{};     // Chooses the tasks with these inputs.
+  std::vector<std::uint32_t> indexes{};  // Chooses the tasks with these indexes, from 0.
+  // Replaces the job's spec, except for its id, name and `after_jobs`. It needs the same stages,
+  // roles and numbers of tasks.
+  std::optional<JobSpec> spec{};
+  // Each replaces the uploads with the same path in the sandbox, or else is added to all stages.
+  std::vector<Upload> uploads{};
+  // Replaces these amounts in the named stages. Default: in those with a failed task, or else in
+  // all that have not succeeded.
+  Resources resources{};
+  CLUSTER_FIELDS(stage, only, inputs, indexes, spec, uploads, resources)
 };
 
 // A successful task wrote this to the file CLUSTER_RESULT.
@@ -149,13 +168,15 @@ struct StageDownload {
   std::string stage{};
   std::string directory{};  // Empty: nothing was downloaded.
   std::string problem{};    // Why outputs are missing. Empty: they are complete.
-  CLUSTER_FIELDS(stage, directory, problem)
+  bool is_array = false;  // Its tasks have inputs, after which `by_input` names their directories.
+  CLUSTER_FIELDS(stage, directory, problem, is_array)
 };
 
 struct OutputsOptions {
   std::string stage{};         // Default: all stages that have outputs.
   bool allow_missing = false;  // Reports missing outputs in `problem` instead of failing.
-  CLUSTER_FIELDS(stage, allow_missing)
+  bool by_input = false;  // Names the directories of an array's tasks by input instead of index.
+  CLUSTER_FIELDS(stage, allow_missing, by_input)
 };
 
 // Returns "12 of 60 tasks succeeded, 8 launched, 40 waiting; 2 failures; 1 loss".

@@ -43,9 +43,10 @@ struct TaskInfo {
   std::optional<TaskTotals> totals{};  // None: no process has ended, or it was not measured.
   std::string address{};               // Its address on the task network. Empty: it has none.
   TypedReason detail{};                // Restates `why`, or `reason` and `message`, for programs.
+  std::string input{};                 // Its CLUSTER_INPUT in an array, cut after 1024 bytes.
   CLUSTER_FIELDS(id, framework, name, state, why, exit, reason, message, healthy, ready, job, stage,
                  index, attempt, role, task_class, priority, resources, agent, hostname,
-                 agent_endpoint, launched_at, updated_at, data, totals, address, detail)
+                 agent_endpoint, launched_at, updated_at, data, totals, address, detail, input)
 };
 
 struct TaskTransition {

@@ -27,10 +27,11 @@ JobInfo job_summary(const JobRecord& job, const JobCount& counts) {
                .ended_at = job.ended_at,
                .counts = counts};
   for (const JobId& other : job.waits_for) info.waits_for.push_back(other.value());
+  info.is_held = job.is_held;
   return info;
 }
 
-JobTaskInfo job_task_info(const JobTask& task) {
+JobTaskInfo job_task_info(const JobTask& task, std::string input) {
   return {.state = static_cast<JobTaskState>(task.state),
           .task = task.task.value(),
           .attempt = task.attempt,
@@ -38,7 +39,8 @@ JobTaskInfo job_task_info(const JobTask& task) {
           .losses = task.losses,
           .exit = task.exit,
           .retired_at = task.retired_at,
-          .result = task.output->result};
+          .result = task.output->result,
+          .input = std::move(input)};
 }
 
 }  // namespace
@@ -62,7 +64,10 @@ JobInfo details_of(const JobRecord& job, JobOptions options) {
   info.retried_at = job.retried_at;
   for (std::size_t i = 0; i < info.stages.size() && i < job.tasks.size(); ++i) {
     if (!options.tasks && job.tasks[i].size() != 1) continue;
-    for (const JobTask& task : job.tasks[i]) info.stages[i].tasks.push_back(job_task_info(task));
+    std::vector<std::string> inputs = inputs_of_stage(job.spec.stages[i]);
+    inputs.resize(job.tasks[i].size());
+    for (std::size_t index = 0; index < inputs.size(); ++index)
+      info.stages[i].tasks.push_back(job_task_info(job.tasks[i][index], std::move(inputs[index])));
   }
   return info;
 }

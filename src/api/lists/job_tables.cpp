@@ -33,6 +33,7 @@ WithText<std::uint64_t> shown_task_count(const JobInfo& job) {
 }
 
 WithText<std::string> shown_job_message(const JobInfo& job) {
+  if (job.is_held) return {job.message, job.message.empty() ? "held" : "held; " + job.message};
   if (!job.message.empty() || job.waits_for.empty()) return {job.message, ""};
   return {job.message, "waits for " + joined(job.waits_for)};
 }
@@ -69,6 +70,7 @@ const FieldTable<JobTaskInfo>& job_task_table() {
       {"failures", &Row::failures},
       {"losses", &Row::losses},
       {"task", &Row::task},
+      {"input", &Row::input, omit_empty},
       {"retired_at", or_null(&Row::retired_at), omit_empty},
       {"result", [](const Row& row) { return row.result.view(); }, omit_empty},
       {"exit", [](const Row& row) { return shown_exit(row.exit); }, omit_empty},
@@ -142,6 +144,7 @@ const FieldTable<JobInfo>& job_row_table() {
        {"launches", [](const Row& row) { return row.counts.launches; }},
        {"failures", [](const Row& row) { return row.counts.failures; }, "FAILURES"},
        {"losses", [](const Row& row) { return row.counts.losses; }, "LOSSES"},
+       {"held", &Row::is_held, OnlyIf(&Row::is_held), SchemaType{"boolean|null"}},
        {"submitted", age_of(&Row::submitted_at), "AGE"},
        {"ended", or_null(&Row::ended_at)},
        {"message", shown_job_message, "MESSAGE"}});
@@ -154,6 +157,8 @@ const FieldTable<JobFailure>& job_failure_table() {
       {"task", &Row::task, "FAILED TASK"},
       {"attempts", &Row::attempts, "ATTEMPTS"},
       {"exit", [](const Row& row) { return shown_exit(row.exit); }, "EXIT"},
+      {"input", &Row::input, omit_empty, SchemaType{"string|null"},
+       HeadingIfAny("INPUT", [](const Row& row) { return !row.input.empty(); })},
       {"why",
        [](const Row& row) {
          return row.reason + (row.reason.empty() || row.message.empty() ? "" : ": ") + row.message;

@@ -33,6 +33,7 @@ wire::TaskRow wire_row_of(const TaskInfo& task) {
       .launched_at = task.launched_at,
       .standing = {.role = task.role, .task_class = task.task_class, .priority = task.priority},
       .why_typed = task.detail};
+  row.input = task.input;
   if (!task.job.empty()) row.job = JobRef{JobId(task.job), task.stage, task.index, task.attempt};
   return row;
 }
@@ -68,7 +69,8 @@ TaskInfo operators::info_of(const wire::TaskRow& row) {
           .data = row.status.data,
           .totals = row.status.totals,
           .address = row.address == 0 ? "" : task_address_text(row.address),
-          .detail = wire::typed_reason_of(row)};
+          .detail = wire::typed_reason_of(row),
+          .input = row.input};
 }
 
 TaskDescription operators::description_of(const wire::TaskAnswer& answer) {

@@ -126,6 +126,8 @@ const FieldTable<wire::TaskRow>& task_row_table() {
        {"updated",
         [](const Row& row) { return null_unless(row.status.at != WallTime(), row.status.at); }},
        {"reason", [](const Row& row) { return row.status.reason; }},
+       {"input", &Row::input, omit_empty, SchemaType{"string|null"},
+        HeadingIfAny("INPUT", [](const Row& row) { return !row.input.empty(); })},
        {"why", why_of_task, "WHY"},
        {"healthy", [](const Row& row) { return row.status.healthy; }},
        {"ready", [](const Row& row) { return row.status.ready; }},

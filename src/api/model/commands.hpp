@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/batch_changes.hpp"
 #include "api/model/receipt_record.hpp"
 #include "api/model/records.hpp"
 #include "base/type_list.hpp"
@@ -323,7 +324,8 @@ struct Audited {
       F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob),         \
       F("resumeTasks", ResumeTasks), F("noChange", NoChange), F("recordEvents", RecordEvents), \
       F("stopTask", StopTask), F("explainLoss", ExplainLoss), F("labelAgent", LabelAgent),     \
-      F("launchTasks", LaunchTasks), F("endTasks", EndTasks)
+      F("launchTasks", LaunchTasks), F("endTasks", EndTasks), F("rerunJob", RerunJob),         \
+      F("paceJob", PaceJob)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,6 +42,12 @@ bool is_discoverable(const JobSpec&);
 bool is_array(const StageSpec&);
 // Returns the CLUSTER_INPUT of the task with this index. Empty: the stage is no array.
 std::string input_of(const StageSpec&, std::uint32_t index);
+std::vector<std::string> inputs_of_stage(const StageSpec&);  // Returns all of them.
+// Returns the input for a list, where a very long one ends with "...". The stage may be null.
+std::string shown_input(const StageSpec*, const std::optional<JobRef>&);
+// Returns ` (input "a.csv")` on one line, or nothing if the stage is no array. The state contains
+// this text, so it may change only together with its format.
+std::string input_note(const StageSpec&, std::uint32_t index);
 
 // Returns the settings without those that only the job scheduler uses.
 TaskSettings without_job_settings(const TaskSettings&);

@@ -40,7 +40,7 @@ struct JobTask {
   // Counts the `losses` in which the task ran or may have run. Counted since format 8 of the state.
   std::uint32_t lost_runs = 0;
   // Set if the instance is not wanted any more: its task is killed, and it is not launched again
-  // until it is wanted. Only services have such instances. Since format 8.
+  // until it is wanted. Since format 8. In a batch, the last retry has left this task out.
   WallTime retired_at{};
   LazilyAllocated<StageOutput> output;  // Since format 9.
 

@@ -238,6 +238,7 @@ struct JobRecord {
   // These two exist since format 12.
   std::vector<FailedAttempt> failures{};  // Oldest first; see master/state/apply_lifetimes.cpp.
   std::uint64_t ended_revision = 0;       // The log position of its end.
+  bool is_held = false;  // No task is launched until it is resumed. Since format 12.
 
   friend bool operator==(const JobRecord&, const JobRecord&) = default;
 };

@@ -27,11 +27,14 @@ JobCount count_tasks(const JobRecord& job, std::size_t stage) {
     all.launches += count * launches_of(job, task);
     all.failures += count * task.failures;
     all.losses += count * task.losses;
-    const bool is_idle = !is_wanted(task) && task.state != JobTask::State::launched;
+    const bool is_idle = job.spec.kind == JobKind::service && !is_wanted(task) &&
+                         task.state != JobTask::State::launched;
     if (is_idle || outcome == Outcome::skipped) return;
     all.total += count;
     switch (effective_state(job.spec, task)) {
-      case JobTask::State::waiting: all.waiting += outcome == Outcome::open ? count : 0; break;
+      case JobTask::State::waiting:
+        all.waiting += outcome == Outcome::open && is_wanted(task) ? count : 0;
+        break;
       case JobTask::State::launched: all.launched += count; break;
       case JobTask::State::succeeded: all.succeeded += count; break;
       case JobTask::State::failed: all.failed += count; break;

@@ -209,6 +209,7 @@ Digest row_of(const JobRecord& job) {
   hash.add(job.spec.id).add(number(job.state)).add(job.message);
   hash.add(job.submitted_at).add(job.ended_at).add(job.revision);
   for (const JobId& other : job.waits_for) hash.add(other);
+  if (job.is_held) hash.add(std::string_view("held"));
   if (job.retried_at != WallTime{}) hash.add(job.retried_at);
   if (job.attempt_base > 0) hash.add(std::uint64_t{job.attempt_base});
   for (const FailedAttempt& failure : job.failures) hash.add(failure.task).add(failure.agent);

@@ -202,6 +202,7 @@ void write(registry::JobRecord::Builder out, const JobRecord& value) {
   out.setEndedRevision(value.ended_revision);
   out.setAttemptBase(value.attempt_base);
   out.setRetriedAt(to_wire(value.retried_at));
+  out.setIsHeld(value.is_held);
   if (value.waits_for.empty()) return;
   auto waits = out.initWaitsFor(list_size(value.waits_for));
   for (unsigned i = 0; i < waits.size(); ++i) waits.set(i, to_text(value.waits_for[i].value()));
@@ -218,6 +219,7 @@ JobRecord read(Decoding& decoding, registry::JobRecord::Reader in) {
                    .stages = {},
                    .waits_for = {},
                    .retried_at = read_wall_time(decoding, in.getRetriedAt())};
+  record.is_held = in.getIsHeld();
   record.attempt_base = in.getAttemptBase();
   for (auto stage : in.getTasks()) record.tasks.push_back(read_tasks(decoding, stage));
   for (auto stage : in.getStages()) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/model/batch_changes.hpp"
 #include "api/model/job.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/records.hpp"
@@ -65,6 +66,20 @@ struct RetryJobRequest {
   CLUSTER_FIELDS(job, stage)
   friend bool operator==(const RetryJobRequest&, const RetryJobRequest&) = default;
 };
+// The command `RerunJob` describes the members.
+struct RerunJobRequest {
+  JobId job;
+  std::string stage{};
+  std::vector<ChosenTasks> chosen{};
+  std::optional<JobSpec> spec{};
+  CLUSTER_FIELDS(job, stage, chosen, spec)
+  friend bool operator==(const RerunJobRequest&, const RerunJobRequest&) = default;
+};
+struct PaceJobRequest {
+  PaceJob change;
+  CLUSTER_FIELDS(change)
+  friend bool operator==(const PaceJobRequest&, const PaceJobRequest&) = default;
+};
 struct SetJobNetwork {
   JobId job;
   std::string network;  // JSON: api/model/job_network.hpp
@@ -110,8 +125,9 @@ struct TaskRow {
   TaskStanding standing{};    // A framework's task has the role of the framework, and no class.
   std::uint32_t address = 0;  // On the task network; 0: none.
   TypedReason why_typed{};    // Masters of version 1.0 leave it empty.
+  std::string input{};        // See `shown_input`.
   CLUSTER_FIELDS(key, name, agent | may_be_empty, hostname, agent_endpoint, resources, status, job,
-                 why, launched_at, standing, address, why_typed)
+                 why, launched_at, standing, address, why_typed, input)
   friend bool operator==(const TaskRow&, const TaskRow&) = default;
 };
 // Says why the task waits, or what its status means.
@@ -239,6 +255,37 @@ inline RequestDescriptor descriptor_of(const RetryJobRequest& request) {
           .row = {RowTable::jobs, request.job.value()}};
 }
 
+inline RequestDescriptor descriptor_of(const RerunJobRequest& request) {
+  return {.effect = changes_object(request.job.value(), ProjectEffect::update),
+          .permission = for_object(Right::run),
+          .format = 12,
+          .row = {RowTable::jobs, request.job.value()},
+          .part_of = "retry_job"};
+}
+inline void normalize_for_receipt(RerunJobRequest& request) {
+  if (!request.spec) return;
+  clear_admission_fields(*request.spec);
+  request.spec->settings.deadline.clear();
+}
+
+// A migration waits for batches, so it must not keep a held one from being resumed.
+inline RequestDescriptor descriptor_of(const PaceJobRequest& request) {
+  static constexpr MethodRoute routes[] = {
+      {.http = "POST jobs/{name}/hold",
+       .call = "hold_job",
+       .summary = "Start no more tasks of a batch"},
+      {.http = "POST jobs/{name}/resume", .call = "resume_job", .summary = "Resume a held batch"},
+      {.http = "POST jobs/{name}/throttle",
+       .call = "throttle_job",
+       .summary = "Change how many tasks of a batch run at a time",
+       .options = "stage"}};
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run),
+          .format = 12,
+          .row = {RowTable::jobs, request.change.job.value()},
+          .routes = {"Jobs", routes}};
+}
+
 inline RequestDescriptor descriptor_of(const SetJobNetwork&) {
   static constexpr MethodRoute routes[] = {{.http = "POST jobs/{id}/network",
                                             .call = "change_job_network",
@@ -256,7 +303,8 @@ using TaskRequests =
                Named<"submitJob", SubmitJobRequest>, Named<"stopJob", StopJobRequest>,
                Named<"killTask", KillTaskRequest>, Named<"getTask", GetTask>,
                Named<"getChanges", GetChanges>, Named<"retryJob", RetryJobRequest>,
-               Named<"setJobNetwork", SetJobNetwork>, Named<"searchJobs", SearchJobs>>;
+               Named<"setJobNetwork", SetJobNetwork>, Named<"searchJobs", SearchJobs>,
+               Named<"rerunJob", RerunJobRequest>, Named<"paceJob", PaceJobRequest>>;
 using TaskAnswers = NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>,
                                Named<"jobs", JobRows>, Named<"task", TaskAnswer>,
                                Named<"changes", ChangesAnswer>, Named<"foundJobs", FoundJobs>>;

@@ -96,6 +96,8 @@ inline constexpr Name restore_outdated{"restore_outdated"};
 inline constexpr Kind<0> launching{"launching", "launching"};
 // A job in `after_jobs` has not ended.
 inline constexpr Kind<1> job_pending{"job_pending", "waits for job {job}"};
+// Its batch is held until `cluster jobs resume`.
+inline constexpr Kind<0> job_held{"job_held", "its job is held until `cluster jobs resume`"};
 // An earlier stage has not ended.
 inline constexpr Kind<3> stage_pending{"stage_pending",
                                        "waits for stage {stage} ({left} of {total} tasks left)"};

@@ -84,4 +84,15 @@ std::uint64_t array_number(std::string_view array, std::uint64_t index) {
   return number;
 }
 
+std::vector<std::uint64_t> array_numbers(std::string_view array, std::size_t count) {
+  std::vector<std::uint64_t> numbers;
+  for_each_part(array, [&](std::string_view part) {
+    const auto range = parse_range(part);
+    for (std::uint64_t i = 0; range && i < range->count() && numbers.size() < count; ++i)
+      numbers.push_back(range->first + i * range->step);
+    return true;
+  });
+  return numbers;
+}
+
 }  // namespace cluster

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "cluster/result.hpp"
 
@@ -15,5 +16,7 @@ Result<std::uint64_t> count_array(std::string_view array);
 
 // Returns the number with this index, from 0. The array must be valid and have it.
 std::uint64_t array_number(std::string_view array, std::uint64_t index);
+// Returns the first `count` numbers of a valid array.
+std::vector<std::uint64_t> array_numbers(std::string_view array, std::size_t count);
 
 }  // namespace cluster

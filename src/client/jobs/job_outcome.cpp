@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "api/model/job_task_ids.hpp"
 #include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
 
@@ -13,13 +14,15 @@ std::optional<JobTask> failed_task_of(const JobRecord& job) {
   if (job.state == JobState::succeeded) return std::nullopt;
   // A task that was killed because the job had failed or was stopped.
   std::optional<JobTask> other;
+  std::optional<JobTask> left_out;  // It had failed before the last retry.
   for (const auto& stage : job.tasks) {
     for (const JobTask& task : stage) {
-      if (task.state == JobTask::State::failed) return task;
+      if (task.state == JobTask::State::failed && is_wanted(task)) return task;
+      if (task.state == JobTask::State::failed && !left_out) left_out = task;
       if (!other && task.exit && task.exit != TaskExit{}) other = task;
     }
   }
-  return other;
+  return left_out ? left_out : other;
 }
 
 int exit_code_of(const JobRecord& job) {
@@ -41,6 +44,8 @@ void add_outcome(JobInfo& info, const JobRecord& job, const std::vector<wire::Ta
       failure.message = end->second->message;
       failure.detail = end->second->detail();
     }
+    if (const auto ref = parse_task_id(job.spec, failure.task))
+      failure.input = input_of(job.spec.stages[ref->stage], ref->index);
     return failure;
   };
   for (const JobTasks& tasks : job.tasks) {
@@ -84,6 +89,7 @@ std::string progress_text(const JobInfo& job) {
   if (count.losses > 0) {
     text += fmt::format("; {} {}", count.losses, count.losses == 1 ? "loss" : "losses");
   }
+  if (job.is_held) text += "; held";
   return text;
 }
 

@@ -1,4 +1,4 @@
-// The calls that list, watch, stop and retry jobs.
+// The calls that list, watch, stop, hold and retry jobs.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -168,6 +168,21 @@ Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options)
   co_return co_await commit_with_result(call, stop, options, key, *handle);
 }
 
+// `change.job` is an id or a name.
+Op<JobHandle> pace_named_job(Call call, PaceJob change, ChangeOptions options) {
+  const std::string name = change.job.value();
+  const CallKey key = call_key(options.idempotency_key, "pace_job", name,
+                               static_cast<int>(change.action), change.stage, change.running_max);
+  const auto first = co_await recall(call, key);
+  if (auto earlier = earlier_result<JobHandle>(first)) co_return *std::move(earlier);
+  const auto jobs = co_await find_jobs(call, name);
+  const Result<JobHandle> handle = jobs ? job_to_stop(*jobs, name) : jobs.error();
+  if (!handle) co_return handle.error();
+  change.job = JobId(handle->id);
+  const wire::PaceJobRequest request{change};
+  co_return co_await commit_with_result(call, request, options, key, *handle);
+}
+
 Op<void> change_network_of_job(Call call, wire::SetJobNetwork request) {
   co_return co_await call.change<void>(request, ChangeOptions());
 }
@@ -242,6 +257,27 @@ Op<void> Client::change_job_network(std::string id, JobNetwork network) const {
   return calls::start(*this, calls::change_network_of_job,
                       wire::SetJobNetwork{JobId(qualified_name(project_, id)),
                                           to_json(JobNetworkRecord{std::move(network)})});
+}
+
+Op<JobHandle> Client::hold_job(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
+  return calls::start(*this, calls::pace_named_job, PaceJob{JobId(name), PaceJob::Action::hold},
+                      std::move(options));
+}
+
+Op<JobHandle> Client::resume_job(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
+  return calls::start(*this, calls::pace_named_job, PaceJob{JobId(name), PaceJob::Action::resume},
+                      std::move(options));
+}
+
+Op<JobHandle> Client::throttle_job(std::string name, std::uint32_t running_max, StageOptions of,
+                                   ChangeOptions options) const {
+  name = qualified_name(project_, name);
+  return calls::start(
+      *this, calls::pace_named_job,
+      PaceJob{JobId(name), PaceJob::Action::throttle, std::move(of.stage), running_max},
+      std::move(options));
 }
 
 Op<JobHandle> Client::retry_job(std::string name, StageOptions from, ChangeOptions options) const {

@@ -91,13 +91,13 @@ Result<void> download_stages(const transfers::OutputAgents& agents, const JobRec
     const JobTasks& tasks = job.tasks[i];
     const auto kept = std::ranges::count_if(
         tasks, [](const JobTask& task) { return !task.output->agent.empty(); });
-    StageDownload download{.stage = stage.name};
+    StageDownload download{.stage = stage.name, .is_array = is_array(stage)};
     if (static_cast<std::size_t>(kept) < tasks.size()) {
       download.problem = fmt::format("stage {}: only {} of {} succeeded and left outputs",
                                      stage.name, kept, count_of(tasks.size(), "task"));
       if (!options.allow_missing) return Error{Errc::not_found, download.problem};
     }
-    const auto count = transfers::download_outputs(agents, job, i, directory);
+    const auto count = transfers::download_outputs(agents, job, i, directory, options.by_input);
     if (!count && !options.allow_missing) return count.error();
     if (!count) download.problem = count.error().context;
     if (count && *count > 0) download.directory = directory + "/" + stage.name;

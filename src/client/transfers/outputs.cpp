@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "api/model/job_task_ids.hpp"
@@ -14,14 +15,19 @@
 #include "base/files/own_tree.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/reasons/sentences.hpp"
+#include "base/text/lower_case.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::transfers {
 namespace {
 
 Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& job,
-                                 std::uint32_t number, const std::string& directory) {
+                                 std::uint32_t number, const std::string& directory,
+                                 bool by_input) {
   const StageSpec& stage = job.spec.stages[number];
   const JobTasks& tasks = job.tasks[number];
+  const auto names =
+      directories_of_inputs(by_input ? inputs_of_stage(stage) : std::vector<std::string>());
   std::size_t count = 0;
   for (std::uint32_t i = 0; i < tasks.size(); ++i) {
     const AgentId& agent = tasks[i].output->agent;
@@ -34,11 +40,12 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
               agents.ask({agent, at->endpoint}, std::move(request)).then(std::move(on_answer));
             },
         .patience = agents.patience};
+    const std::string name = i < names.size() ? names[i] : std::to_string(i);
     const StageFiles from{
         .task = task_id_of(job.spec, {job.spec.id, number, i, tasks[i].attempt}).value(),
         .agent = endpoint == agents.endpoints.end() ? "" : to_string(endpoint->second),
-        .path =
-            tasks.size() > 1 || is_array(stage) ? fmt::format("{}/{}", stage.name, i) : stage.name};
+        .path = tasks.size() > 1 || is_array(stage) ? fmt::format("{}/{}", stage.name, name)
+                                                    : stage.name};
     const auto copied =
         from.agent.empty()
             ? Result<void>(
@@ -56,16 +63,28 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
         error.reason == reasons::outputs_removed) {
       error.context += fmt::format("; `cluster retry {} --stage {}` computes them again",
                                    job.spec.id.value(), stage.name);
+      if (tasks.size() > 1)
+        error.context +=
+            fmt::format(", or with `--index {}` only this task{}", i, input_note(stage, i));
     }
     return error;
   }
   return count;
 }
 
+bool is_plain_in_file_name(std::string_view character, bool is_first) {
+  if (character.size() > 1) return for_terminal(std::string(character)) == character;
+  const char c = character.front();
+  if (c == '.' || c == '-') return !is_first;
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+         std::string_view("_+=,@").find(c) != std::string_view::npos;
+}
+
 }  // namespace
 
 Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord& job,
-                                     std::size_t stage, const std::string& directory) {
+                                     std::size_t stage, const std::string& directory,
+                                     bool by_input) {
   if (std::ranges::all_of(job.tasks[stage],
                           [](const JobTask& task) { return task.output->agent.empty(); }))
     return std::size_t{0};
@@ -79,11 +98,34 @@ Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord
   std::string staging = directory + "/.partial-XXXXXX";
   if (::mkdtemp(staging.data()) == nullptr)
     return agentlib::system_error("write to " + directory, errno);
-  auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging);
+  auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging, by_input);
   if (count) std::filesystem::rename(staging + "/" + name, target, error);
   agentlib::remove_own_tree(staging);
   if (error) return agentlib::system_error("create " + target, error.value());
   return count;
+}
+
+std::vector<std::string> directories_of_inputs(const std::vector<std::string>& inputs) {
+  constexpr std::size_t name_size_max = 200;
+  std::vector<std::string> names;
+  std::set<std::string> taken{""};  // In small letters, because some file systems ignore the case.
+  for (std::string_view rest : inputs) {
+    std::string name;
+    while (!rest.empty() && name.size() < name_size_max) {
+      const std::string_view next =
+          rest.substr(0, std::max<std::size_t>(utf8_character_size(rest), 1));
+      rest.remove_prefix(next.size());
+      if (is_plain_in_file_name(next, name.empty())) {
+        name += next;
+      } else {
+        for (const char c : next) name += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+      }
+    }
+    if (!rest.empty() || !taken.insert(lower_case(name)).second)
+      name += fmt::format("~{}", names.size());
+    names.push_back(std::move(name));
+  }
+  return names;
 }
 
 }  // namespace cluster::transfers

@@ -6,6 +6,7 @@
 #include <map>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "api/admin/agent_target.hpp"
 #include "api/model/records.hpp"
@@ -26,6 +27,10 @@ struct OutputAgents {
 // below 0, 1 and so on if the stage is an array or has several tasks. That directory appears only
 // when it is complete. Returns the number of these tasks; without any, nothing is created.
 Result<std::size_t> download_outputs(const OutputAgents&, const JobRecord&, std::size_t stage,
-                                     const std::string& directory);
+                                     const std::string& directory, bool by_input = false);
+
+// Returns a different file name for each input, which `by_input` uses instead of the index. Special
+// characters are percent-encoded, and "~INDEX" ends a name that is empty, cut or taken.
+std::vector<std::string> directories_of_inputs(const std::vector<std::string>& inputs);
 
 }  // namespace cluster::transfers

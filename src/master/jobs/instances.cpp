@@ -31,6 +31,8 @@ bool is_wanted_of(const JobRecord& job, std::size_t stage, const JobTask& task) 
   return is_open && is_wanted(task);
 }
 
+bool waits_as_whole(const JobRecord& job) { return job.is_held || !job.waits_for.empty(); }
+
 // True if all tasks of the job are launched, and none is to be stopped.
 bool runs_completely(const JobRecord& job) {
   if (job.state != JobState::active) return false;
@@ -118,7 +120,7 @@ void JobInstances::sync(const JobId& id, Time now, WallTime wall) {
   }
   if (book == jobs_.end()) return load(record->second, now, wall);
   mark_changed(id, book->second);
-  if (std::exchange(book->second.waits, !record->second.waits_for.empty())) news_ = true;
+  if (std::exchange(book->second.waits, waits_as_whole(record->second))) news_ = true;
   const bool active = record->second.state == JobState::active;
   if (active == book->second.active) return;
   book->second.active = active;
@@ -137,6 +139,10 @@ void JobInstances::sync_instances(const JobId& id, Time now, WallTime wall) {
   const JobRecord* const stored = registry_.find(id);
   if (book == jobs_.end() || stored == nullptr) return;  // The same entry may have removed it.
   const JobRecord& job = *stored;
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    const std::uint32_t most = job.spec.stages[i].settings.running_max;
+    news_ |= std::exchange(book->second.stages[i].running_max, most) != most;
+  }
   if (unfold(book->second, job, now, wall)) return;
   if (book->second.has_outcomes) return sync_stages(id, book->second, job, now, wall);
   StageProgress& stage = book->second.stages.front();
@@ -182,7 +188,7 @@ void JobInstances::load(const JobRecord& record, Time now, WallTime wall) {
   names_.add(order, record.spec);
   book.active = record.state == JobState::active;
   if (!book.active) stopping_.insert(order);
-  book.waits = !record.waits_for.empty();
+  book.waits = waits_as_whole(record);
   book.has_outcomes = !record.stages.empty();
   book.stages.resize(record.tasks.size());
   const auto& specs = record.spec.stages;
@@ -242,6 +248,7 @@ void JobInstances::add_instances(JobProgress& book, const JobRecord& record, boo
     tasks.for_each_run([&](std::size_t first, std::size_t count, const JobTask& task) {
       // An array's stage has an outcome, so nobody needs to know who has succeeded.
       if (is_long && (task == JobTask() || task.state == JobTask::State::succeeded)) return;
+      if (is_long && !is_wanted(task)) return;  // A retry has left it out.
       // If the task has just ended, the number of its losses before that is needed.
       const bool is_lost = task.state == JobTask::State::waiting && !task.exit;
       for (std::size_t i = first; i < first + count; ++i) {

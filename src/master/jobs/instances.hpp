@@ -55,7 +55,7 @@ struct JobProgress {
   // may be a million of them, and most jobs need nothing for a long time.
   bool is_folded = false;
   bool has_outcomes = false;  // The registry decides when its stages have ended.
-  bool waits = false;         // For other jobs.
+  bool waits = false;         // For other jobs, or because it is held.
   bool is_changed = false;    // Its class has to be computed again.
   bool is_refined = false;
   std::size_t unplaced = 0;  // Ready, resting and launching instances.

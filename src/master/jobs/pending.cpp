@@ -164,6 +164,7 @@ void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) cons
     row.job = JobRef{key.first.job, stage, i, next_attempt(instances_.record(key.first), task)};
     row.key = {jobs_framework(), task_id_of(record.spec, *row.job)};
     row.name = task_name_of(record.spec, spec);
+    row.input = shown_input(&spec, row.job);
     row.resources = spec.resources;
     row.status.task = row.key.task;
     row.status.at = waits_since(instance, task, record);
@@ -189,7 +190,8 @@ Statement JobCore::why_blocked(const StageKey& key) const {
   const JobProgress& book = instances_.jobs().at(order);
   const JobRecord& record = instances_.record(order);
   const auto& specs = record.spec.stages;
-  if (book.waits) return reasons::job_pending(record.waits_for.front().value());
+  if (record.is_held) return reasons::job_held();
+  if (!record.waits_for.empty()) return reasons::job_pending(record.waits_for.front().value());
   if (const auto before = JobInstances::blocked_by(book, book.stages[stage])) {
     const bool has_begun = book.has_outcomes && record.stages[stage].began_at != WallTime{};
     return reasons::stage_pending(specs[*before].name, count_left(record.tasks[*before]),

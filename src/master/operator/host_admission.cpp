@@ -35,10 +35,13 @@ void apply_confinement(JobSpec& job, const Request& request, const ClusterState&
   if (request.was_admitted) return;
   bool lacks_right = false;
   if (registry::enforces_host_privileges(state.tables())) {
-    const bool is_deployed = !request.body.is<wire::SubmitJobRequest>();
+    const bool is_deployed = !request.body.is<wire::SubmitJobRequest, wire::RerunJobRequest>();
+    const JobRecord* corrected =
+        request.body.is<wire::RerunJobRequest>() ? state.find(job.id) : nullptr;
     lacks_right = !registry::AccessControl(state).allows(
         request.caller, Right::host, object_to_run(job, is_deployed ? job.name : job.id.value()));
     if (lacks_right || !project_of(job).empty() ||
+        (corrected != nullptr && has_confined_stage(corrected->spec)) ||
         (is_deployed && replaces_confined(state, job.name)))
       confine_job(job);
   }

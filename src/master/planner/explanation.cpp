@@ -23,6 +23,7 @@
 #include "master/planner/trouble_reasons.hpp"
 #include "master/service_rules/instances.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/job_lookup.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/volume_sets.hpp"
 
@@ -326,7 +327,7 @@ class Explainer {
       if (problem.empty()) {
         ++ready;
       } else if (++unready <= tasks_named_max) {
-        answer.reasons.push_back(task.key.task.value() + " " + problem);
+        answer.reasons.push_back(name_of(task) + " " + problem);
       }
     });
     if (unready > tasks_named_max) {
@@ -359,6 +360,7 @@ class Explainer {
           job.spec.stages.size() == 1 ? "" : " of stage " + job.spec.stages[stage].name;
       answer.reasons.push_back(count_text(count, "task") + name +
                                (count == 1 ? " waits: " : " wait: ") + why);
+      if (kind == reasons::job_held.name) continue;
       if (kind == reasons::quota_exceeded.name) {
         add_once(answer.changes, "see what each role has and uses: `cluster quota show`");
       }
@@ -539,7 +541,7 @@ class Explainer {
     std::size_t wanted = 0;
     for (const auto& stage : job.tasks) {
       for (const JobTask& task : stage) {
-        wanted += is_wanted(task) ? 1 : 0;
+        wanted += job.spec.kind == JobKind::batch || is_wanted(task) ? 1 : 0;
         running += task.state == JobTask::State::launched ? 1 : 0;
         succeeded += task.state == JobTask::State::succeeded ? 1 : 0;
       }
@@ -596,9 +598,14 @@ class Explainer {
     return ended == history.rend() ? std::nullopt : std::optional(of_ended(*ended));
   }
 
+  std::string name_of(const TaskRecord& task) const {
+    const StageSpec* stage = registry::stage_of(facts_.state, task.job);
+    return task.key.task.value() + (stage != nullptr ? input_note(*stage, task.job->index) : "");
+  }
+
   Explanation of_open(const TaskRecord& task, const TaskStatus& status) const {
     Explanation answer;
-    const std::string& name = task.key.task.value();
+    const std::string name = name_of(task);
     answer.summary =
         name + " is " + std::string(to_string(status.state)) + " on agent " + task.agent.value();
     note_cause_of_task(facts_, task, status, answer);
@@ -612,7 +619,7 @@ class Explainer {
 
   Explanation of_ended(const TaskRecord& task) const {
     Explanation answer;
-    answer.summary = task.key.task.value() + " has ended on agent " + task.agent.value() + ": " +
+    answer.summary = name_of(task) + " has ended on agent " + task.agent.value() + ": " +
                      std::string(to_string(task.status.state));
     answer.reasons.push_back("its end was " + end_text(task.status));
     note_cause_of_task(facts_, task, task.status, answer);
@@ -622,7 +629,7 @@ class Explainer {
     const JobTask& instance = job->tasks[task.job->stage][task.job->index];
     if (instance.task != task.key.task && instance.state == JobTask::State::launched) {
       answer.reasons.push_back("it was started again as " + instance.task.value());
-    } else if (!is_wanted(instance)) {
+    } else if (!is_wanted(instance) && job->spec.kind == JobKind::service) {
       answer.reasons.push_back(
           "its service needed it no more: for a new version, because it has "
           "fewer instances now, or because another one replaced it");

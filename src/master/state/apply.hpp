@@ -127,10 +127,13 @@ struct RegistryApply {
   std::string problem_of_dependencies(const JobSpec&, std::vector<JobId>& waits,
                                       bool may_be_forgotten = false) const;
   void release_waiting(const JobId& ended);
-  void stop_waiting(const JobId&);  // The job waits for no other any more.
-  std::string problem_of_retry(const RetryJob&) const;
-  void reset_stages(JobRecord&, const std::string& named);
+  void stop_waiting(const JobId&);  // The job waits for no other any more, and is not held.
   void review_stages(const JobId&, const std::string& named, WallTime);
+
+  // Retries (apply_retries.cpp).
+  void retry(const RerunJob&);
+  std::string problem_of_retry(const RerunJob&) const;
+  std::string reset_stages(JobRecord&, const RerunJob&) const;  // Returns why it cannot.
 
   void skip_attempts_if_restored(ClusterUid log);  // apply_recovery.cpp
   void skip_attempts_of_version(const JobId&);

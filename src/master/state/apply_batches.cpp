@@ -9,6 +9,7 @@
 // going.
 #include <algorithm>
 
+#include "api/model/format.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {
@@ -41,6 +42,11 @@ std::string RegistryApply::problem_of_stage(const JobRecord& job, std::size_t st
   if (!job.waits_for.empty()) return "the job waits for job " + job.waits_for.front().value();
   if (job.stages[stage].outcome != Outcome::open) return "this stage has ended";
   const ClusterState::StageCounts& counts = state_.job_counts_.at(job.spec.id).stages[stage];
+  if (job.is_held) return "the job is held";
+  // A launch may have been under way when the limit was lowered.
+  const std::uint32_t most = job.spec.stages[stage].settings.running_max;
+  if (state_.format_ >= registry::format_of_batch_changes && most > 0 && counts.launched >= most)
+    return "the stage runs as many tasks as running_max allows";
   if (counts.awaited == 0) return {};
   for (const std::uint32_t before : counts.before) {
     if (job.stages[before].outcome == Outcome::open) {
@@ -167,92 +173,6 @@ void RegistryApply::on(const FailJob& command) {
   trim_ended_jobs();
 }
 
-std::string RegistryApply::problem_of_retry(const RetryJob& command) const {
-  const JobRecord* job = state_.find(command.job);
-  if (job == nullptr) return "no such job is known";
-  if (job->spec.kind != JobKind::batch) return "only a batch can be retried; this is a service";
-  if (!is_terminal(job->state)) return "the job has not ended; stop it first, or wait";
-  if (!has_format_9()) return "the masters are being upgraded";
-  if (command.stage.empty()) {
-    return job->state == JobState::succeeded
-               ? "the job has succeeded; name the stage that is to run again"
-               : "";
-  }
-  const bool is_known = std::ranges::find(job->spec.stages, command.stage, &StageSpec::name) !=
-                        job->spec.stages.end();
-  return is_known ? "" : "the job has no stage " + command.stage;
-}
-
-void RegistryApply::on(const RetryJob& command) {
-  std::string problem = problem_of_retry(command);
-  std::vector<JobId> waits;
-  if (problem.empty()) {
-    problem = problem_of_dependencies(state_.find(command.job)->spec, waits, true);
-  }
-  if (!problem.empty()) return refuse({.job = command.job}, std::move(problem));
-  JobRecord job = *tables_.jobs.erase(command.job);
-  state_.ended_jobs_.erase({job.ended_at, command.job});
-  registry::subtract(state_.digest_, registry::rows_of(job));
-  reset_stages(job, command.stage);
-  job.state = JobState::active;
-  job.ended_at = {};
-  job.message.clear();
-  job.waits_for = std::move(waits);
-  job.retried_at = command.at;
-  job.revision = at_.value();
-  registry::add(state_.digest_, registry::rows_of(job));
-  index(state_, tables_.jobs.insert(std::move(job)));
-  tell(Kind::job_submitted, command.job);
-  review_stages(command.job, command.stage, command.at);
-  settle(command.job, command.at);
-}
-
-// Lets the tasks run again that have not succeeded, and the named stage with all that follow it.
-void RegistryApply::reset_stages(JobRecord& job, const std::string& named) {
-  job.stages.resize(job.tasks.size());
-  const std::vector<ClusterState::StageCounts> graph = counts_of(job).stages;
-  const auto is_complete = [&](std::uint32_t i) { return graph[i].open + graph[i].failed == 0; };
-  std::vector<bool> is_again(graph.size());
-  std::vector<std::uint32_t> open;
-  for (std::uint32_t i = 0; i < graph.size(); ++i) {
-    const bool is_left = !is_complete(i) && job.stages[i].outcome != Outcome::skipped;
-    if (is_left || job.spec.stages[i].name == named) open.push_back(i);
-  }
-  while (!open.empty()) {
-    const std::uint32_t number = open.back();
-    open.pop_back();
-    if (is_again[number]) continue;
-    is_again[number] = true;
-    open.insert(open.end(), graph[number].followers.begin(), graph[number].followers.end());
-  }
-  for (std::uint32_t i = 0; i < graph.size(); ++i) {
-    // Outputs that were lost too often may be computed again.
-    if (has_format_10() && !job.spec.stages[i].settings.outputs.empty() &&
-        !graph[i].followers.empty()) {
-      for (std::size_t index = 0; index < job.tasks[i].size(); ++index) {
-        job.tasks[i].change(index, [](JobTask& task) { task.lost_runs = 0; });
-      }
-    }
-    if (!is_again[i]) {
-      // Also if it had failed with others, and its tasks succeeded before they could be stopped.
-      if (job.stages[i].outcome != Outcome::skipped) job.stages[i].outcome = Outcome::succeeded;
-      continue;
-    }
-    job.stages[i] = {};
-    // Its results are out of date if a stage that it comes after runs again. A gang needs all
-    // members.
-    const bool is_whole =
-        (has_format_10() && is_batch_gang(job, i)) || job.spec.stages[i].name == named ||
-        std::ranges::any_of(graph[i].before, [&](std::uint32_t one) { return is_again[one]; });
-    JobTasks tasks;
-    job.tasks[i].for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
-      const bool stays = task.state == JobTask::State::succeeded && !is_whole;
-      tasks.append(count, stays ? task : JobTask{.attempt = task.attempt, .task = task.task});
-    });
-    job.tasks[i] = std::move(tasks);
-  }
-}
-
 // Ends the stages whose condition is not met by those that do not run again. The named one and
 // those of which a part has succeeded go on in any case.
 void RegistryApply::review_stages(const JobId& id, const std::string& named, WallTime at) {
@@ -288,6 +208,7 @@ std::string RegistryApply::problem_of_dependencies(const JobSpec& spec, std::vec
 }
 
 void RegistryApply::stop_waiting(const JobId& id) {
+  if (state_.find(id)->is_held) change_job(id, [](JobRecord& row) { row.is_held = false; });
   if (state_.find(id)->waits_for.empty()) return;
   change_job(id, [&](JobRecord& row) {
     for (const JobId& other : row.waits_for) {

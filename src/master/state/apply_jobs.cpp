@@ -142,10 +142,12 @@ void keep_output(JobTask& instance, const StageSpec& stage, const TaskStatus& st
 }
 
 std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTask& instance,
-                       const TaskStatus& status, bool has_format_8) {
-  const bool is_lost = is_lost_run(status, has_format_8);
+                       const TaskStatus& status, std::uint32_t format) {
+  const bool is_lost = is_lost_run(status, format >= 8);
   const std::uint32_t times = is_lost ? instance.lost_runs : instance.failures;
-  std::string text = "task " + std::to_string(index) + " of stage " + stage.name;
+  std::string text = "task " + std::to_string(index);
+  if (format >= registry::format_of_batch_changes) text += input_note(stage, index);
+  text += " of stage " + stage.name;
   text += is_lost ? " was lost " : " failed ";
   text += times == 1 ? "once: " : std::to_string(times) + " times, at last: ";
   if (status.exit && status.exit->signal != 0) {
@@ -220,7 +222,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
     if (!has_stages) row.state = JobState::stopping;
     if (!has_stages || row.message.empty()) {
       row.message = why_failed(row.spec.stages[ref.stage], ref.index,
-                               row.tasks[ref.stage][ref.index], status, has_format_8());
+                               row.tasks[ref.stage][ref.index], status, state_.format_);
     }
   });
   if (has_stages) stage_progressed(ref, has_failed, is_cancelled, status.at);
@@ -258,6 +260,9 @@ void RegistryApply::settle(const JobId& id, WallTime now) {
 void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {
   stop_waiting(id);
   change(tables_.jobs, id, [&](JobRecord& row) {
+    if (state_.format_ >= registry::format_of_batch_changes && state != JobState::succeeded &&
+        row.retried_at != WallTime{} && row.message.empty())
+      row.message = "the retry has left out tasks that have not succeeded";
     row.state = state;
     row.ended_at = now;
     if (state_.format_ >= registry::format_of_job_lifetimes) row.ended_revision = at_.value();
@@ -317,7 +322,8 @@ ClusterState::JobCounts RegistryApply::counts_of(const JobRecord& job) {
     ClusterState::StageCounts its;
     stage.for_each_run([&](std::size_t, std::size_t run, const JobTask& task) {
       const auto count = static_cast<std::uint32_t>(run);
-      switch (task.state) {
+      const bool is_left_out = !job.stages.empty() && !is_wanted(task);
+      switch (is_left_out ? JobTask::State::failed : task.state) {
         case JobTask::State::launched: its.launched += count; [[fallthrough]];
         case JobTask::State::waiting: its.open += count; break;
         case JobTask::State::failed: its.failed += count; break;

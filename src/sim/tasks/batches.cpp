@@ -65,7 +65,11 @@ bool is_condition_met(const JobRecord& job, const StageSpec& stage) {
 bool has_fatal_failure(const JobRecord& job) {
   for (std::size_t i = 0; i < job.spec.stages.size(); ++i) {
     const bool stops_others = !job.spec.stages[i].settings.keep_going;
-    if (stops_others && count_of(job, i, TaskIs::failed) > 0) return true;
+    // A task that a retry has left out had failed before it.
+    const auto is_fatal = [](const JobTask& task) {
+      return task.state == TaskIs::failed && is_wanted(task);
+    };
+    if (stops_others && std::ranges::any_of(job.tasks[i], is_fatal)) return true;
   }
   return false;
 }
@@ -108,6 +112,21 @@ JobSpec any_batch(Random& random, JobId id) {
   return job;
 }
 
+RerunJob any_rerun(Random& random, const JobRecord& job, const std::string& stage, WallTime now) {
+  RerunJob rerun{.job = job.spec.id, .stage = stage, .at = now};
+  const bool chooses = random.chance(2, 3);
+  for (std::uint32_t i = 0; chooses && i < job.tasks.size(); ++i) {
+    for (std::uint32_t index = 0; index < job.tasks[i].size(); ++index) {
+      if (random.chance(1, 2)) rerun.chosen.push_back({.stage = i, .first = index, .count = 1});
+    }
+  }
+  if (random.chance(1, 2)) return rerun;
+  rerun.spec = job.spec;
+  for (StageSpec& one : rerun.spec->stages)
+    one.resources.set("mem", Scalar::whole(random.chance(1, 2) ? 10 : 20));
+  return rerun;
+}
+
 std::string BatchRules::problem_of(const std::vector<ClusterEvent>& events,
                                    const ClusterState& state) {
   using Kind = ClusterEvent::Kind;
@@ -145,6 +164,8 @@ std::string BatchRules::problem_of_launch(const JobRecord& job, const JobRef& re
   if (stage.settings.when == StageCondition::succeeded && has_fatal_failure(job)) {
     return begins + "although another task has failed for good";
   }
+  if (job.is_held) return begins + "although the batch is held";
+  if (!is_wanted(job.tasks[ref.stage][ref.index])) return begins + "although it was left out";
   const std::uint32_t most = stage.settings.running_max;
   if (most > 0 && count_of(job, ref.stage, TaskIs::launched) > most) {
     return begins + "and more run than running_max allows";

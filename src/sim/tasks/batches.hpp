@@ -5,6 +5,7 @@
 //   2. What has succeeded does not run again, unless an operator asked for that.
 //   3. No task runs again after a failure that its stage does not retry.
 //   4. When a batch has ended, so have all its stages, and it has failed if one of them has.
+//   5. No task starts while its batch is held, or after a retry has left it out.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,8 @@ namespace cluster::sim {
 
 // Its tasks should succeed, or fail with the exit codes 1 or 2. Only 1 may be tried again.
 JobSpec any_batch(Random&, JobId id);
+// Returns a retry that may choose tasks, and may change their resources.
+RerunJob any_rerun(Random&, const JobRecord&, const std::string& stage, WallTime now);
 
 class BatchRules {
  public:

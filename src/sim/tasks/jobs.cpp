@@ -86,13 +86,28 @@ void TaskJobs::act_on(const ClusterState& state, WallTime now) {
 void TaskJobs::act_on_pipeline(const ClusterState& state, WallTime now) {
   const JobRecord* job = state.find(pipeline_->id);
   if (job == nullptr) return propose(SubmitJob{.job = *pipeline_, .at = now});
+  const bool can_change = state.format() >= registry::format_of_batch_changes;
+  if (can_change && job->state == JobState::active) change_pace(*job);
   if (job->state != JobState::failed || is_stopped_) return;
   const std::vector<StageSpec>& stages = job->spec.stages;
   const std::string stage =
       world_.random().chance(1, 2) ? "" : stages[world_.random().below(stages.size())].name;
   cluster_.checker().batches().on_retry(*job, stage);
   retries_ += 1;
+  if (can_change && world_.random().chance(2, 3))
+    return propose(any_rerun(world_.random(), *job, stage, now));
   propose(RetryJob{.job = pipeline_->id, .stage = stage, .at = now});
+}
+
+void TaskJobs::change_pace(const JobRecord& job) {
+  using enum PaceJob::Action;
+  Random& random = world_.random();
+  if (job.is_held && (is_stopped_ || random.chance(1, 3)))
+    return propose(PaceJob{job.spec.id, resume});
+  if (is_stopped_ || !random.chance(1, 8)) return;
+  propose(PaceJob{.job = job.spec.id,
+                  .action = random.chance(1, 2) ? hold : throttle,
+                  .running_max = static_cast<std::uint32_t>(random.below(3))});
 }
 
 void TaskJobs::propose(ClusterCommand command) {

@@ -1,6 +1,7 @@
 // Jobs of a simulated cluster: a batch that must succeed, a service that runs until it is stopped,
-// and perhaps a batch with conditions, which operators retry if it fails. They are submitted and
-// stopped like an operator's tool does it, again and again until the state shows the effect.
+// and perhaps a batch with conditions, which operators hold, throttle, correct and retry. They are
+// submitted and stopped like an operator's tool does it, again and again until the state shows the
+// effect.
 //
 // If they share the cluster, each has a role, a quota and a class, and a large best-effort batch
 // uses whatever they leave.
@@ -37,6 +38,7 @@ class TaskJobs final : public Workload {
   void act();
   void act_on(const ClusterState&, WallTime now);
   void act_on_pipeline(const ClusterState&, WallTime now);
+  void change_pace(const JobRecord&);
   void propose(ClusterCommand);
 
   World& world_;

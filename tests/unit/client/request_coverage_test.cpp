@@ -74,6 +74,8 @@ void call_for_jobs(const Client& client, const std::string& folder) {
   value_of(client.stop_job("sums"));
   value_of(client.wait(job));
   value_of(client.retry_job("sums"));
+  value_of(client.throttle_job("sums", 1));
+  CHECK(error_of(client.rerun_job("sums", {.indexes = {0}})).code == Errc::invalid_argument);
   CHECK(error_of(client.change_job_network(job.id, {})).code == Errc::invalid_argument);
   value_of(client.jobs());
   value_of(client.search_jobs());

@@ -85,7 +85,8 @@ inline void check_stages(const JobRecord& job) {
     for (const JobTask& task : job.tasks[i]) {
       has_run |= task.state != JobTask::State::waiting;
       all_succeeded &= task.state == JobTask::State::succeeded;
-      one_failed |= task.state == JobTask::State::failed;
+      one_failed |=
+          task.state == JobTask::State::failed && is_wanted(task);  // Since the last retry.
     }
     const Outcome outcome = job.stages[i].outcome;
     CLUSTER_CHECK(outcome != Outcome::succeeded || all_succeeded, "success is of all tasks");

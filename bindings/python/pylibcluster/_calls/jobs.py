@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from pylibcluster import api
 from pylibcluster._caller import Caller, Stream
-from pylibcluster._records import Seconds
+from pylibcluster._records import Resources, Seconds
 
 
 class JobsCalls(Caller):
@@ -208,6 +208,138 @@ class JobsCalls(Caller):
             "force": force,
         })
 
+    async def rerun_job(
+        self,
+        name: str,
+        *,
+        stage: str = "",
+        only: Sequence[str] | None = None,
+        inputs: Sequence[str] | None = None,
+        indexes: Sequence[int] | None = None,
+        spec: api.JobSpec | None = None,
+        uploads: Sequence[api.Upload] | None = None,
+        resources: Resources | None = None,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.JobHandle:
+        """Like `retry_job`, with corrections and a choice of tasks. The stages after the chosen
+        tasks run again too; all other results stay. A changed spec needs the permissions of
+        `submit`.
+
+        `stage`: The chosen tasks of this stage run again even if they have succeeded.
+        `only`: Chooses these stages, and `stage`.
+        `inputs`: Chooses the tasks with these inputs.
+        `indexes`: Chooses the tasks with these indexes, from 0.
+        `spec`: Replaces the job's spec, except for its id, name and `after_jobs`. It needs the same
+        stages, roles and numbers of tasks.
+        `uploads`: Each replaces the uploads with the same path in the sandbox, or else is added to
+        all stages.
+        `resources`: Replaces these amounts in the named stages. Default: in those with a failed
+        task, or else in all that have not succeeded.
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.JobHandle, "rerun_job", timeout, {
+            "name": name,
+            "stage": stage,
+            "only": only,
+            "inputs": inputs,
+            "indexes": indexes,
+            "spec": spec,
+            "uploads": uploads,
+            "resources": resources,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
+    async def hold_job(
+        self,
+        name: str,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.JobHandle:
+        """Starts no more tasks of an active batch. Running tasks and time limits continue.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.JobHandle, "hold_job", timeout, {
+            "name": name,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
+    async def resume_job(
+        self,
+        name: str,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.JobHandle:
+        """Lets a held batch start tasks again.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.JobHandle, "resume_job", timeout, {
+            "name": name,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
+    async def throttle_job(
+        self,
+        name: str,
+        running_max: int,
+        *,
+        stage: str = "",
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.JobHandle:
+        """Sets `running_max` for one stage of an active batch, or for each that is no gang. 0
+        removes the limit. Running tasks continue.
+
+        `stage`: The name of a stage.
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.JobHandle, "throttle_job", timeout, {
+            "name": name,
+            "running_max": running_max,
+            "stage": stage,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
     async def results(
         self,
         job: str,
@@ -229,6 +361,7 @@ class JobsCalls(Caller):
         *,
         stage: str = "",
         allow_missing: bool = False,
+        by_input: bool = False,
         timeout: Seconds | None = None,
     ) -> list[api.StageDownload]:
         """Downloads the outputs of a batch to `directory`/STAGE, which must not exist and appears
@@ -236,12 +369,14 @@ class JobsCalls(Caller):
 
         `stage`: Default: all stages that have outputs.
         `allow_missing`: Reports missing outputs in `problem` instead of failing.
+        `by_input`: Names the directories of an array's tasks by input instead of index.
         """
         return await self._call(list[api.StageDownload], "download_outputs", timeout, {
             "job": job,
             "directory": directory,
             "stage": stage,
             "allow_missing": allow_missing,
+            "by_input": by_input,
         })
 
     async def set_schedule(

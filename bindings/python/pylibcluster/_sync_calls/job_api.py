@@ -58,3 +58,13 @@ class SyncJobApi(Group):
     #: For a service, it yields the latest failure of each current version. `name` may also be a
     #: task.
     failures = Alias(JobsCalls.failures)
+    #: Like `retry`, with corrections and a choice of tasks. The stages after the chosen tasks run
+    #: again too; all other results stay. A changed spec needs the permissions of `submit`.
+    rerun = Alias(JobsCalls.rerun_job)
+    #: Starts no more tasks of an active batch. Running tasks and time limits continue.
+    hold = Alias(JobsCalls.hold_job)
+    #: Lets a held batch start tasks again.
+    resume = Alias(JobsCalls.resume_job)
+    #: Sets `running_max` for one stage of an active batch, or for each that is no gang. 0 removes
+    #: the limit. Running tasks continue.
+    throttle = Alias(JobsCalls.throttle_job)

@@ -57,10 +57,12 @@ class JobTaskInfo:
     #: Attempts that ended because of their agent.
     losses: int = 0
     exit: TaskExit | None = None
-    #: Set if a service no longer wants this instance.
+    #: Set if a service no longer wants it, or a retry has left it out.
     retired_at: datetime | None = None
     #: The task wrote this to the file CLUSTER_RESULT.
     result: bytes = b""
+    #: Its CLUSTER_INPUT, if the stage is an array.
+    input: str = ""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -87,6 +89,8 @@ class JobFailure:
     message: str = ""
     #: Restates both for programs.
     detail: TypedReason = field(default_factory=TypedReason)
+    #: Its CLUSTER_INPUT, if the stage is an array.
+    input: str = ""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -124,6 +128,8 @@ class JobInfo:
     failed_tasks: list[JobFailure] = field(default_factory=list)
     #: Only a watch sets it, when tasks wait without progress.
     why_waiting: str = ""
+    #: No task starts until `resume_job`. Lists have this member too.
+    is_held: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
@@ -161,3 +167,5 @@ class StageDownload:
     directory: str = ""
     #: Why outputs are missing. Empty: they are complete.
     problem: str = ""
+    #: Its tasks have inputs, after which `by_input` names their directories.
+    is_array: bool = False

@@ -50,6 +50,8 @@ class TaskInfo:
     address: str = ""
     #: Restates `why`, or `reason` and `message`, for programs.
     detail: TypedReason = field(default_factory=TypedReason)
+    #: Its CLUSTER_INPUT in an array, cut after 1024 bytes.
+    input: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

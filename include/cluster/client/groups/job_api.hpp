@@ -3,6 +3,7 @@
 #pragma once
 // clang-format off
 
+#include <cstdint>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -117,6 +118,33 @@ class JobApi {
       std::string name,
       FailureOptions options = defaults_of<FailureOptions>()) const {
     return client_.failures(std::move(name), options);
+  }
+  // Like `retry`, with corrections and a choice of tasks. The stages after the chosen tasks run
+  // again too; all other results stay. A changed spec needs the permissions of `submit`.
+  Op<JobHandle> rerun(
+      std::string name,
+      RerunOptions rerun = defaults_of<RerunOptions>(),
+      ChangeOptions options = defaults_of<ChangeOptions>()) const {
+    return client_.rerun_job(std::move(name), std::move(rerun), std::move(options));
+  }
+  // Starts no more tasks of an active batch. Running tasks and time limits continue.
+  Op<JobHandle> hold(std::string name, ChangeOptions options = defaults_of<ChangeOptions>()) const {
+    return client_.hold_job(std::move(name), std::move(options));
+  }
+  // Lets a held batch start tasks again.
+  Op<JobHandle> resume(
+      std::string name,
+      ChangeOptions options = defaults_of<ChangeOptions>()) const {
+    return client_.resume_job(std::move(name), std::move(options));
+  }
+  // Sets `running_max` for one stage of an active batch, or for each that is no gang. 0 removes the
+  // limit. Running tasks continue.
+  Op<JobHandle> throttle(
+      std::string name,
+      std::uint32_t running_max,
+      StageOptions of = defaults_of<StageOptions>(),
+      ChangeOptions options = defaults_of<ChangeOptions>()) const {
+    return client_.throttle_job(std::move(name), running_max, std::move(of), std::move(options));
   }
 
  private:

@@ -29,8 +29,10 @@ static void describe(Type& type, const JobTaskInfo& plain) {
   add(type, plain.failures, "failures", "Attempts that count towards `attempts_max`.");
   add(type, plain.losses, "losses", "Attempts that ended because of their agent.");
   add(type, plain.exit, "exit", "");
-  add(type, plain.retired_at, "retired_at", "Set if a service no longer wants this instance.");
+  add(type, plain.retired_at, "retired_at",
+      "Set if a service no longer wants it, or a retry has left it out.");
   add(type, plain.result, "result", "The task wrote this to the file CLUSTER_RESULT.");
+  add(type, plain.input, "input", "Its CLUSTER_INPUT, if the stage is an array.");
 }
 
 static void describe(Type& type, const StageInfo& plain) {
@@ -55,6 +57,7 @@ static void describe(Type& type, const JobFailure& plain) {
       "longer have the task's history.");
   add(type, plain.message, "message", "The reason as a sentence.");
   add(type, plain.detail, "detail", "Restates both for programs.");
+  add(type, plain.input, "input", "Its CLUSTER_INPUT, if the stage is an array.");
 }
 
 static void describe(Type& type, const JobInfo& plain) {
@@ -84,6 +87,8 @@ static void describe(Type& type, const JobInfo& plain) {
   add(type, plain.failed_tasks, "failed_tasks", "The first 100, or all with `JobOptions::tasks`.");
   add(type, plain.why_waiting, "why_waiting",
       "Only a watch sets it, when tasks wait without progress.");
+  add(type, plain.is_held, "is_held",
+      "No task starts until `resume_job`. Lists have this member too.");
 }
 
 static void describe(Type& type, const JobSearch& plain) {
@@ -100,6 +105,24 @@ static void describe(Type& type, const JobOptions& plain) {
 static void describe(Type& type, const StageOptions& plain) {
   set_record(type, "StageOptions", "");
   add(type, plain.stage, "stage", "The name of a stage.");
+}
+
+static void describe(Type& type, const RerunOptions& plain) {
+  set_record(type, "RerunOptions", "");
+  add(type, plain.stage, "stage",
+      "The chosen tasks of this stage run again even if they have succeeded.");
+  add(type, plain.only, "only", "Chooses these stages, and `stage`.");
+  add(type, plain.inputs, "inputs", "Chooses the tasks with these inputs.");
+  add(type, plain.indexes, "indexes", "Chooses the tasks with these indexes, from 0.");
+  add(type, plain.spec, "spec",
+      "Replaces the job's spec, except for its id, name and `after_jobs`. It needs the same "
+      "stages, roles and numbers of tasks.");
+  add(type, plain.uploads, "uploads",
+      "Each replaces the uploads with the same path in the sandbox, or else is added to all "
+      "stages.");
+  add(type, plain.resources, "resources",
+      "Replaces these amounts in the named stages. Default: in those with a failed task, or "
+      "else in all that have not succeeded.");
 }
 
 static void describe(Type& type, const TaskResult& plain) {
@@ -123,6 +146,8 @@ static void describe(Type& type, const StageDownload& plain) {
   add(type, plain.stage, "stage", "");
   add(type, plain.directory, "directory", "Empty: nothing was downloaded.");
   add(type, plain.problem, "problem", "Why outputs are missing. Empty: they are complete.");
+  add(type, plain.is_array, "is_array",
+      "Its tasks have inputs, after which `by_input` names their directories.");
 }
 
 static void describe(Type& type, const OutputsOptions& plain) {
@@ -130,4 +155,6 @@ static void describe(Type& type, const OutputsOptions& plain) {
   add(type, plain.stage, "stage", "Default: all stages that have outputs.");
   add(type, plain.allow_missing, "allow_missing",
       "Reports missing outputs in `problem` instead of failing.");
+  add(type, plain.by_input, "by_input",
+      "Names the directories of an array's tasks by input instead of index.");
 }

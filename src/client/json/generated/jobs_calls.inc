@@ -137,6 +137,47 @@ static void add_jobs_calls(std::vector<Method>& table) {
     encode_result(client.retry_job(take<std::string>(given, 0), take<StageOptions>(given, 1), take<ChangeOptions>(given, 2)), done);
   };
 
+  method = &add_method(table, "rerun_job", subject,
+      "Like `retry_job`, with corrections and a choice of tasks. The stages after the chosen "
+      "tasks run again too; all other results stay. A changed spec needs the permissions of "
+      "`submit`.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<RerunOptions>(*method);
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<JobHandle>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.rerun_job(take<std::string>(given, 0), take<RerunOptions>(given, 1), take<ChangeOptions>(given, 2)), done);
+  };
+
+  method = &add_method(table, "hold_job", subject,
+      "Starts no more tasks of an active batch. Running tasks and time limits continue.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<JobHandle>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.hold_job(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "resume_job", subject, "Lets a held batch start tasks again.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<JobHandle>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.resume_job(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "throttle_job", subject,
+      "Sets `running_max` for one stage of an active batch, or for each that is no gang. 0 "
+      "removes the limit. Running tasks continue.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<std::uint32_t>(*method, "running_max");
+  add_parameter<StageOptions>(*method);
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<JobHandle>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.throttle_job(take<std::string>(given, 0), take<std::uint32_t>(given, 1), take<StageOptions>(given, 2), take<ChangeOptions>(given, 3)), done);
+  };
+
   method = &add_method(table, "results", subject,
       "Yields the results of a batch's tasks: of one stage, or of all but those that handle "
       "failures.");

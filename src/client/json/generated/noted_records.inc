@@ -218,6 +218,7 @@ void describe(Type& type, const TaskInfo& plain) {
   add(type, plain.totals, "totals", "None: no process has ended, or it was not measured.");
   add(type, plain.address, "address", "Its address on the task network. Empty: it has none.");
   add(type, plain.detail, "detail", "Restates `why`, or `reason` and `message`, for programs.");
+  add(type, plain.input, "input", "Its CLUSTER_INPUT in an array, cut after 1024 bytes.");
 }
 
 void describe(Type& type, const AuthoritySettings& plain) {

@@ -78,6 +78,7 @@ wire::JobRows abridged_jobs(const std::vector<const JobRecord*>& jobs) {
     row.submitted_at = record.submitted_at;
     row.ended_at = record.ended_at;
     row.revision = record.revision;
+    row.is_held = record.is_held;
     row.stages = record.stages;
     row.waits_for = record.waits_for;
     row.attempt_base = record.attempt_base;

@@ -171,6 +171,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
       .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
   if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) {
     answer.row.standing = standing_of(stage);
+    answer.row.input = shown_input(stage, task.job);
     answer.role = answer.row.standing.role;
   }
   if (task.job) answer.row.status.data = {};

@@ -64,6 +64,7 @@ wire::TaskRow TasksOfView::row(const KnownTask& task) const {
   wire::TaskRow row =
       task.record == nullptr ? holders_.explained(*task.waiting) : task_row(task, agent_of(task));
   if (row.job) row.status.data = {};  // It is the result, which needs the permission `output`.
+  row.input = shown_input(stage_of(task), row.job);
   row.standing = standing_of(stage_of(task));
   if (row.standing.role.empty()) row.standing.role = role_of(task);
   return row;

@@ -1,4 +1,4 @@
-// Requests that submit, stop and retry jobs, or wait for them.
+// Requests that submit and stop jobs, or wait for them.
 #include <algorithm>
 #include <utility>
 
@@ -124,24 +124,6 @@ void stop_job(const Call& call, const wire::StopJobRequest& stop) {
                refusal_is_done);
 }
 
-RequestNeeds needs_for(const Context& context, const wire::RetryJobRequest& retry) {
-  return needs("retry job " + retry.job.value(), Right::run,
-               registry::object_of(context.state, retry.job));
-}
-
-void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
-  if (!call.state.find(retry.job)) return call.reply(no_job(retry.job));
-  if (auto stored = registry::check_uploads(call.state, call.state.find(retry.job)->spec);
-      !stored) {
-    return call.reply(wire::Failure{std::move(stored).error()});
-  }
-  const JobRecord& job = *call.state.find(retry.job);
-  if (!call.is_allowed(job.spec)) return;
-  if (is_terminal(job.state) && !call.may_grow(registry::growth_by_job(job.spec))) return;
-  call.propose("retry job " + retry.job.value(),
-               RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
-}
-
 RequestNeeds needs_for(const Context& context, const wire::SetJobNetwork& set) {
   return needs("change the network of job " + set.job.value(), Right::run,
                registry::object_of(context.state, set.job));
@@ -216,12 +198,6 @@ void started_jobs(const ClusterState&, const wire::SubmitJobRequest& request,
   each({request.job, request.job.id.value(), StartedJob::Origin::given});
 }
 
-void started_jobs(const ClusterState& state, const wire::RetryJobRequest& request,
-                  const OnStartedJob& each) {
-  if (const JobRecord* job = state.find(request.job))
-    each({job->spec, request.job.value(), StartedJob::Origin::retried});
-}
-
 }  // namespace
 
 RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::string& name) {
@@ -244,9 +220,6 @@ RequestKind handle_with(Handler<wire::SubmitJobRequest> handler) {
 }
 RequestKind handle_with(Handler<wire::StopJobRequest> handler) {
   return handler.needs<needs_for>().performs<stop_job>();
-}
-RequestKind handle_with(Handler<wire::RetryJobRequest> handler) {
-  return handler.starts<started_jobs>().needs<needs_for>().performs<retry_job>();
 }
 RequestKind handle_with(Handler<wire::SetJobNetwork> handler) {
   return handler.needs<needs_for>().performs<set_job_network>();

@@ -183,7 +183,26 @@ Result<WebChange> run_of_schedule(const WebCall& call) {
 Result<WebChange> retry_of_job(const WebCall& call) {
   const auto body = read_body<RetryBody>(call);
   if (!body) return body.error();
-  return call_on_object(call, "retry_job", {{"stage", body->stage}});
+  auto resources = Resources::parse(body->resources);
+  if (!resources) return invalid("resources: " + resources.error().context);
+  RerunOptions rerun{.stage = body->stage,
+                     .only = body->only,
+                     .inputs = body->inputs,
+                     .indexes = body->indexes,
+                     .resources = *std::move(resources)};
+  if (body->file) {
+    if (body->file->size() > job_file_size_max)
+      return Error{Errc::too_large, "a job file has at most 4 MiB"};
+    auto spec = JobSpec::parse(*body->file, {.parameters = body->parameters, .file_name = "file"});
+    if (!spec) return std::move(spec).error();
+    rerun.spec = *std::move(spec);
+  } else if (!body->parameters.empty()) {
+    return invalid("parameters are for a job file; send its text as `file`");
+  }
+  const std::string arguments = record_to_json(rerun);
+  if (arguments == record_to_json(RerunOptions{.stage = body->stage}))
+    return call_on_object(call, "retry_job", {{"stage", body->stage}});
+  return call_on_object(call, "rerun_job", json_from<fields::Json>(arguments));
 }
 
 Result<WebChange> weight_of_role(const WebCall& call) {

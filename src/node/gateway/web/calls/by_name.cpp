@@ -29,6 +29,7 @@ const NamedMethod* find_named_method(std::string_view name) {
 }
 
 Result<void> expect_stored_uploads(const fields::Json& given) {
+  if (given.is_null()) return {};
   const auto spec = record_from_json<JobSpec>(printed(given));
   if (!spec) return spec.error();
   for (const StageSpec& stage : spec->stages) {

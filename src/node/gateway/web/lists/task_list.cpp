@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/task_counts.hpp"
+#include "base/task/array_numbers.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "master/state/access_objects.hpp"
 
@@ -101,7 +102,8 @@ bool TaskList::Search::operator()(std::size_t task) {
   return is_in_framework(one) || is_in_job(one) || is_in_state(one) ||
          contains_text(one.key().task.value(), wanted_) || contains_text(one.name(), wanted_) ||
          contains_text(one.status->reason, wanted_) || contains_text(why, wanted_) ||
-         is_in_agent(one);
+         is_in_agent(one) ||
+         contains_text(shown_input(list_.view_.stage_of(one), one.job()), wanted_);
 }
 
 // The columns are those of `operators::list_of`.
@@ -160,6 +162,17 @@ const std::vector<TaskList::Field>& TaskList::fields() {
        }},
       {"updated", [](List, One task) -> FieldValue { return time_value(task.status->at); }},
       {"reason", [](List, One task) -> FieldValue { return text_or_none(task.status->reason); }},
+      {"input",
+       [](List list, One task) -> FieldValue {
+         const StageSpec* stage = list.view_.stage_of(task);
+         if (stage == nullptr) return {};
+         const TaskSettings& settings = stage->settings;
+         const std::uint32_t index = task.job()->index;
+         if (!settings.array.empty())
+           return static_cast<double>(array_number(settings.array, index));
+         return index < settings.inputs.size() ? text_or_none(settings.inputs[index])
+                                               : FieldValue();
+       }},
       {"why",
        [](List, One task) -> FieldValue {
          return text_or_none(task.waiting != nullptr ? task.waiting->why : task.status->message);

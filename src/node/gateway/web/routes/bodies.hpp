@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +21,13 @@ struct ScaleBody {
 };
 struct RetryBody {
   std::string stage{};
-  CLUSTER_FIELDS(stage)
+  std::vector<std::string> only{};
+  std::vector<std::string> inputs{};
+  std::vector<std::uint32_t> indexes{};
+  std::string resources{};
+  std::optional<std::string> file{};
+  std::map<std::string, std::string> parameters{};
+  CLUSTER_FIELDS(stage, only, inputs, indexes, resources, file, parameters)
 };
 struct RollbackBody {
   std::uint32_t version = 0;

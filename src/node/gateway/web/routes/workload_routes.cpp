@@ -102,7 +102,11 @@ void add_job_routes(RouteTable& table) {
       .sends(wire::StopJobRequest())
       .takes(dry_run_parameter);
   table.post("jobs/{id}/retry", "retry_job", "Retry a batch that has ended")
-      .note("Runs again what has not succeeded, and also `stage` with all stages after it.")
+      .note(
+          "Runs again what has not succeeded, and also `stage` with all stages after it. "
+          "`only` (stages), `inputs` and `indexes` choose tasks. `resources`, and the text of a "
+          "job "
+          "`file` with its `parameters`, correct the job. These also need the permission `view`.")
       .sends(wire::RetryJobRequest())
       .changes(retry_of_job)
       .body(shape_of<RetryBody>());
