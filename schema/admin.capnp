@@ -166,6 +166,9 @@ struct TaskRow {
   address @13 :UInt32;
   whyTyped @14 :Spec.TypedReason;
   input @15 :Text;
+  holder @16 :Text;
+  holderAddress @17 :Text;
+  isAgentGone @18 :Bool;
 }
 
 struct LogTime {
@@ -829,6 +832,10 @@ struct AdminMessage {
     receipt @170 :Receipt;
     discoveryUpdate @171 :DiscoveryUpdate;
     changeMaintenance @178 :Text;
+    fetchJobFiles @188 :Text;
+    fetchedJobFiles @189 :Text;
+    getJobFiles @190 :Text;
+    jobFileHolders @191 :Text;
   }
 }
 

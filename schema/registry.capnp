@@ -357,6 +357,12 @@ struct LoseAgent {
   at @2 :Int64;
 }
 
+struct MoveJobFiles {
+  from @0 :Text;
+  to @1 :Text;
+  tasks @2 :List(Text);
+}
+
 struct ResumeTasks {
   agent @0 :Text;
   tasks @1 :List(Text);
@@ -683,6 +689,7 @@ struct Command {
     endTasks @44 :EndTasks;
     rerunJob @45 :RerunJob;
     paceJob @46 :PaceJob;
+    moveJobFiles @47 :MoveJobFiles;
   }
 }
 

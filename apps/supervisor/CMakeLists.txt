@@ -5,6 +5,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/base/files/file_records.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/access/job_file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/output_times.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/stage_outputs.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/borrowed_thread.cpp

@@ -19,11 +19,13 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "agentlib/access/exec_link.hpp"
+#include "agentlib/access/job_file_stream.hpp"
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
@@ -132,6 +134,13 @@ void send_outputs(const Request& request) {
                                ? send_from_sandbox(task, request.arguments[0], 1, complain)
                                : send_stage_outputs(task, 1, complain);
   send_report(exec_link_file, {.kind = ExecReport::exited, .number = is_complete ? 0 : 1});
+}
+
+int send_files_of_jobs(std::span<const std::string> words) {
+  enter_portable_ids();
+  const bool is_complete =
+      words.size() > 2 && send_job_files(words[0], words[1], words.subspan(2), 1, complain);
+  return report_exit(is_complete ? 0 : 1);
 }
 
 void take_exec_identity(const Request& request, LaunchOrder& order) {
@@ -418,6 +427,7 @@ int run_in_task(int count, char** arguments) {
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   if (request.way == exec_read_outputs || request.way == exec_read_sandbox)
     return send_outputs(request), 0;
+  if (request.way == exec_read_job_files) return send_files_of_jobs(request.arguments);
   if (request.is_of_volumes()) return copy_volume(request);
   const auto order_text = read_file(request.run + "/" + order_file);
   const auto mark_text = read_file(request.run + "/" + started_file);

@@ -85,6 +85,11 @@ type DrainStatus struct {
 	MovingVolumes string `json:"moving_volumes"`
 	// The volumes whose newest backup the agent has. The drain waits for those that can get another.
 	NeededBackups []string `json:"needed_backups"`
+	// The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
+	// drain moves them. If nothing can take them, only `drain_agents` stays incomplete.
+	JobFiles string `json:"job_files"`
+	// Why they cannot move at present.
+	JobFilesProblem string `json:"job_files_problem"`
 }
 
 type StopAgentOptions struct {

@@ -34,7 +34,8 @@ type PoolSpec struct {
 	IdleMax *time.Duration `json:"idle_max"`
 	// A machine that takes longer is deleted. Nil: 600 s.
 	JoinTimeout *time.Duration `json:"join_timeout"`
-	// Outputs of an ended batch keep their machine. Nil: 3600 s.
+	// How long the files of an ended batch keep their machine if no other agent can take them. Nil:
+	// 3600 s.
 	KeepOutputs *time.Duration `json:"keep_outputs"`
 	// False: only empty machines are removed. Nil: true.
 	Consolidate *bool `json:"consolidate"`

@@ -12,9 +12,12 @@
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/retention/archive_files.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/job_file_move.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/wire/image_messages.hpp"
+#include "api/wire/job_file_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/volume_messages.hpp"
 #include "api/wire/without_projects.hpp"
@@ -167,6 +170,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     if (start->kind == wire::ExecKind::serve_volume && !start->arguments.empty()) {
       return {.right = Right::agents, .task = {}, .volume = start->arguments[0]};
     }
+    if (start->kind == wire::ExecKind::read_job_files)
+      return {.right = Right::output, .task = {}, .volume = job_files_in_query};
     if (is_volume_copy(start->kind)) return {Right::agents, {}};
     if (start->kind == wire::ExecKind::signal || start->kind == wire::ExecKind::pause)
       return {Right::kill, {start->framework, start->task}};
@@ -248,6 +253,11 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
           answer(digest ? Result<wire::AdminBody>(wire::ImageDigest{*digest}) : digest.error());
         });
   }
+  if (const auto* fetch = body.get_if<wire::FetchJobFiles>()) {
+    const auto fetched = launcher_.fetch_job_files(*fetch);
+    if (!fetched) return answer(session, id, wire::Failure{fetched.error()});
+    return answer(session, id, *fetched);
+  }
   if (monitor_.serve(body, answerer(session, id))) return;
   if (serve_files(host_, directory_, body, answerer(session, id))) return;
   if (const auto* get = body.get_if<wire::GetNames>()) {
@@ -285,6 +295,7 @@ bool AdminService::serve_exec(runtime::SessionId session, std::uint64_t id,
 void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
                               const wire::StartExec& start) {
   if (start.kind == wire::ExecKind::read_outputs) return start_copy(session, id, start);
+  if (start.kind == wire::ExecKind::read_job_files) return start_job_file_copy(session, id, start);
   if (is_volume_copy(start.kind)) return start_volume_copy(session, id, start);
   const TaskKey key{start.framework, start.task};
   // After a lost connection, a client may still want the last output of an ended task.
@@ -343,6 +354,22 @@ void AdminService::start_copy(runtime::SessionId session, std::uint64_t id,
                    .arguments = start.arguments,
                    .is_check = true},
                   answerer(session, id));
+}
+
+void AdminService::start_job_file_copy(runtime::SessionId session, std::uint64_t id,
+                                       const wire::StartExec& start) {
+  const TaskKey all{jobs_framework(), TaskId()};
+  TaskEntry entry{
+      .session = start.session,
+      .way = exec_read_job_files,
+      .arguments = {task_directory(directory_, all), archived_log_directory(directory_, all)},
+      .is_check = true};
+  for (const std::string& task : start.arguments) {
+    if (!is_safe(TaskKey{all.framework, TaskId(task)}))
+      return refuse(session, id, Errc::invalid_argument, "name the ids of tasks of jobs");
+    entry.arguments.push_back(task);
+  }
+  if (trust_copy(session, id, start.session)) commands_.start(entry, answerer(session, id));
 }
 
 void AdminService::start_volume_copy(runtime::SessionId session, std::uint64_t id,

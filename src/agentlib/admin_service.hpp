@@ -95,6 +95,7 @@ class AdminService final : public relay::ClientHandler {
   // number of a command in a task, and returns false.
   bool trust_copy(runtime::SessionId session, std::uint64_t id, std::uint64_t copy);
   void start_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
+  void start_job_file_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
   void start_volume_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
   TaskCommands::Answer answerer(runtime::SessionId session, std::uint64_t id);
   void begin_read(runtime::SessionId session, std::uint64_t id, const wire::ReadTaskLog&);

@@ -19,6 +19,7 @@
 #include "agentlib/removed_masters.hpp"
 #include "agentlib/storage/staging.hpp"
 #include "agentlib/storage/unmanaged_volumes.hpp"
+#include "api/model/job_file_move.hpp"
 #include "base/certificate_expiry.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/task/spec_rules.hpp"
@@ -118,6 +119,7 @@ Result<void> AgentInstance::open(AgentOptions options, OpenedCheckpoint opened,
   for (const char* name : {wire::feature_relay, wire::feature_disk_reports, wire::feature_history,
                            wire::feature_anonymous})
     features.push_back({.name = name, .missing = ""});
+  if (!options.launcher) features.push_back({.name = feature_job_files, .missing = ""});
   auto external = modules.volumes ? modules.volumes->open_external(options, logger)
                                   : open_unmanaged_volumes(directory);
   if (!external->is_unused()) {

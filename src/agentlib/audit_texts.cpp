@@ -46,6 +46,7 @@ std::vector<std::string> audit_texts_of(const wire::StartExec& start) {
     case Kind::copy_volume: return {with_arguments("copy volumes", words)};
     case Kind::read_files:
     case Kind::read_outputs:
+    case Kind::read_job_files:
     case Kind::serve_volume:
     // Clients repeat these, so the leader records the use of the right `exec` instead.
     case Kind::input:
@@ -103,6 +104,10 @@ std::vector<std::string> audit_texts(const Caller& caller, const wire::AdminBody
   if (const auto* stop = request.get_if<wire::StopAgent>())
     return {stop->kill_tasks ? "stop the agent and its tasks" : "stop the agent"};
   const bool is_node = caller.token.empty() && (caller.is_trusted || is_agent(caller));
+  if (const auto* fetch = request.get_if<wire::FetchJobFiles>()) {
+    if (is_node) return {};
+    return {with_arguments("copy the files of jobs from", {fetch->from})};
+  }
   if (const auto* keep = request.get_if<wire::KeepImage>()) {
     if (is_node && is_agent(caller)) return {};
     return {with_arguments("store image", {keep->image})};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agentlib/model.hpp"
+#include "api/wire/job_file_messages.hpp"
 
 namespace cluster::wire {
 struct ResolveImage;
@@ -82,6 +83,11 @@ class Launcher {
   using OnDigest = std::function<void(Result<std::string>)>;
   virtual void resolve_image(const wire::ResolveImage&, OnDigest done) {
     done(Error{Errc::unsupported, "the agent's launcher knows no digests of images"});
+  }
+
+  // Begins the copy, or says how it has ended.
+  virtual Result<wire::FetchedJobFiles> fetch_job_files(const wire::FetchJobFiles&) {
+    return Error{Errc::unsupported, "the agent's launcher keeps no files of jobs"};
   }
 
   // Returns "cgroup v1 (cpu, memory)", or "none: " and the reason.

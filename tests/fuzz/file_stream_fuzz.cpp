@@ -11,10 +11,12 @@
 #include <filesystem>
 #include <string>
 
+#include "agentlib/retention/job_file_arrival.hpp"
 #include "api/model/uploads.hpp"
 #include "base/check.hpp"
 #include "base/files/file_records.hpp"
 #include "base/files/file_stream.hpp"
+#include "base/files/whole_file.hpp"
 
 namespace {
 
@@ -65,14 +67,22 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string target = parent + "/target";
   fs::create_directory(target);
   const int file = ::memfd_create("stream", MFD_CLOEXEC);
+  // In the files of jobs, a byte precedes each stream.
+  const bool is_of_jobs = size > 0 && data[0] >= 128;
+  if (is_of_jobs) write_all(file, data[0] >= 192 ? "s" : "t");
   if (size > 0 && data[0] % 4 == 0) {
     CLUSTER_CHECK(::write(file, data + 1, size - 1) == static_cast<ssize_t>(size - 1),
                   "memory takes the input", errno);
   } else if (size > 0) {
     write_records(file, data + 1, size - 1);
   }
+  if (is_of_jobs) write_all(file, ".");
   ::lseek(file, 0, SEEK_SET);
-  receive_files(file, {.path = target}, [](const std::string&) {});
+  if (is_of_jobs) {
+    receive_job_files(file, target, {{.task = "a"}, {.task = "b"}}, [](const std::string&) {});
+  } else {
+    receive_files(file, {.path = target}, [](const std::string&) {});
+  }
   ::close(file);
   CLUSTER_CHECK(std::distance(fs::directory_iterator(parent), fs::directory_iterator()) == 1,
                 "a copy stays in its destination");

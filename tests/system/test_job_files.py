@@ -204,12 +204,15 @@ shell = "test $CLUSTER_ATTEMPT = 2 && sha256sum data > $CLUSTER_RESULT"
             {{ name = "use", after = ["make", "gate"], shell = "grep 2 inputs/make/n" }}]""")
         [made] = until(lambda: [task for task in self.cluster.tasks(job) if task["state"] == "finished"], 20, "outputs")
         needed = f"outputs of stage make of job {job}"
+        [other] = [row["id"] for row in self.cluster.json("agents") if row["id"] != made["agent"]]
+        self.ok("agents", "drain", other)  # The outputs have no other place.
         self.assertIn(needed, self.cluster("agents", "drain", made["agent"], check=True).stderr)
-        until(lambda: "drained" in self.ok("agents"), 20, "the agent is drained")
+        until(lambda: self.ok("agents").count("drained") == 2, 20, "the agents are drained")
         self.refused(needed, "agents", "drain", "--wait", "100ms", made["agent"])
         self.assertIn(needed, " ".join(self.cluster("doctor").stdout.split()))
 
         self.cluster.kill(self.sandbox(f"{job}.make.0.1").parents[3].name)
+        self.ok("agents", "reactivate", other)
         self.write("gate", "")
         self.sandbox(f"{job}.use.0.1")
         self.ok("agents", "gone", made["agent"])

@@ -16,6 +16,7 @@ from batch_mutants import MUTANTS as BATCH_MUTANTS
 from clock_mutants import MUTANTS as CLOCK_MUTANTS
 from combined_mutants import MUTANTS as COMBINED_MUTANTS
 from copy_mutants import MUTANTS as COPY_MUTANTS
+from job_file_mutants import MUTANTS as JOB_FILE_MUTANTS
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from fence_mutants import MUTANTS as FENCE_MUTANTS
@@ -470,6 +471,7 @@ MUTANTS = [
 MUTANTS += FLOW_MUTANTS
 MUTANTS += CLOCK_MUTANTS
 MUTANTS += FENCE_MUTANTS
+MUTANTS += JOB_FILE_MUTANTS
 MUTANTS += COMBINED_MUTANTS
 MUTANTS += SHARD_MUTANTS
 MUTANTS += MIGRATION_MUTANTS

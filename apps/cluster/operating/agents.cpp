@@ -87,7 +87,14 @@ int print_agent(const AgentInfo& agent, bool json) {
   return 0;
 }
 
-void warn_of_needed_backups(const Result<DrainStatus>& status) {
+void warn_of_remaining_data(const Result<DrainStatus>& status) {
+  if (status && !status->job_files.empty()) {
+    const std::string& problem = status->job_files_problem;
+    complain(fmt::format(
+        "warning: {} would be lost with agent {}: {}", status->job_files, status->agent.id.value(),
+        problem.empty() ? "they have not moved yet, which `cluster agents drain --wait` awaits"
+                        : problem));
+  }
   if (!status || status->needed_backups.empty()) return;
   complain(
       fmt::format("warning: {} has the newest backups of {}; keep its disk until `cluster volumes "
@@ -97,7 +104,7 @@ void warn_of_needed_backups(const Result<DrainStatus>& status) {
 
 void announce_agent_removal(const Client& client, const std::string& name) {
   const auto status = client.drain_status(name).get();
-  warn_of_needed_backups(status);
+  warn_of_remaining_data(status);
   if (!status) return;
   const AgentInfo& agent = status->agent;
   if (!agent.is_connected && agent.state != AgentPresence::gone && agent.fence_wait > Duration())
@@ -110,13 +117,13 @@ int report_drain(const Client& client, const std::string& agent,
   const bool waits = options.wait > Duration::zero();
   if (waits) {
     const auto drained = client.with({.timeout = options.wait}).wait_until_drained(agent).get();
-    warn_of_needed_backups(drained);
+    warn_of_remaining_data(drained);
     if (drained) return print_agent(drained->agent, options.json);
     if (drained.error().code != Errc::timed_out) return fail(drained.error());
   }
   const auto status = client.drain_status(agent).get();
   if (!status) return fail(status.error());
-  warn_of_needed_backups(status);
+  warn_of_remaining_data(status);
   if (waits && !status->moving_service.empty()) {
     return fail(
         {Errc::failed,
@@ -177,7 +184,7 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
                             .get();
     if (!status && status.error().code == Errc::timed_out) {
       const auto now = client.drain_status(agent.id.value()).get();
-      warn_of_needed_backups(now);
+      warn_of_remaining_data(now);
       const std::string why = now && !now->moving_volumes.empty()
                                   ? now->moving_volumes
                                   : "see `cluster tasks --open` and `cluster pools`";
@@ -185,7 +192,7 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
                                                 agent.hostname, to_text(options.wait), why)});
     }
     if (!status) return fail(status.error());
-    warn_of_needed_backups(status);
+    warn_of_remaining_data(status);
     agent = status->agent;
   }
   print(list_of(*agents, wall_now()), options.json);
@@ -318,8 +325,9 @@ void add_agents(CliCommand program) {
   command.flag("--force", drain->site.force,
                "With an attribute: move only the volumes of ordered instances");
   command.duration("--deadline", drain->site.deadline, "How long tasks of batches may continue");
-  command.wait(drain->wait,
-               "How long to wait for the last task to end, and for its outputs to be copied");
+  command.wait(
+      drain->wait,
+      "How long to wait for the last task to end, and for outputs and failure logs to move");
   command.footer(
       "Examples:\n"
       "  cluster agents drain --wait 10m web-7 && ssh web-7 reboot\n"

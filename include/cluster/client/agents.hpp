@@ -89,7 +89,12 @@ struct DrainStatus {
   std::string moving_volumes{};
   // The volumes whose newest backup the agent has. The drain waits for those that can get another.
   std::vector<std::string> needed_backups{};
-  CLUSTER_FIELDS(agent, moving_service, needed_outputs, is_complete, moving_volumes, needed_backups)
+  // The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
+  // drain moves them. If nothing can take them, only `drain_agents` stays incomplete.
+  std::string job_files{};
+  std::string job_files_problem{};  // Why they cannot move at present.
+  CLUSTER_FIELDS(agent, moving_service, needed_outputs, is_complete, moving_volumes, needed_backups,
+                 job_files, job_files_problem)
   friend bool operator==(const DrainStatus&, const DrainStatus&) = default;
 };
 

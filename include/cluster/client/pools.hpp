@@ -36,8 +36,9 @@ struct PoolSpec {
   std::map<std::string, std::string> settings{};    // The provider gets these. They are not secret.
   Duration idle_max = std::chrono::minutes(2);  // A machine is removed if it is spare for so long.
   Duration join_timeout = std::chrono::minutes(10);  // A machine that takes longer is deleted.
-  Duration keep_outputs = std::chrono::hours(1);  // Outputs of an ended batch keep their machine.
-  bool consolidate = true;                        // False: only empty machines are removed.
+  // How long the files of an ended batch keep their machine if no other agent can take them.
+  Duration keep_outputs = std::chrono::hours(1);
+  bool consolidate = true;      // False: only empty machines are removed.
   bool keep_host_paths = true;  // False: files in host paths are deleted with a spare machine.
 
   // Parses a pool file in TOML or JSON. Errors begin with the file's name.

@@ -57,7 +57,8 @@ inline constexpr const char* exec_inspect = "inspect";  // processes|changes
 inline constexpr const char* exec_check_command = "check";
 // Sends what an ended task has left for later stages (stage_outputs.hpp). It enters no task.
 inline constexpr const char* exec_read_outputs = "outputs";
-inline constexpr const char* exec_read_sandbox = "sandbox";  // One path of an ended task.
+inline constexpr const char* exec_read_sandbox = "sandbox";      // One path of an ended task.
+inline constexpr const char* exec_read_job_files = "job-files";  // DIRECTORY ARCHIVE TASK...
 // These enter no task either: VOLUME is the path of a persistent volume.
 inline constexpr const char* exec_read_volume = "read-volume";      // VOLUME
 inline constexpr const char* exec_write_volume = "write-volume";    // VOLUME PLACE (for mkdtemp)

@@ -113,7 +113,7 @@ void TaskCommands::with(std::uint64_t session, const Answer& answer, F f) {
 void TaskCommands::begin(const TaskEntry& entry, const Answer& answer) {
   if (sessions_.contains(entry.session))
     return answer(wire::AdminBody(wire::Done{}));  // The request came twice.
-  const bool is_copy = entry.way == exec_read_outputs;
+  const bool is_copy = entry.way == exec_read_outputs || entry.way == exec_read_job_files;
   if (is_copy && copies_.size() >= copies_max) {
     return answer(Error{Errc::overloaded, "it sends files to other tasks; try again"});
   }

@@ -43,6 +43,9 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
   void resolve_image(const wire::ResolveImage& request, OnDigest done) override {
     inner_->resolve_image(request, std::move(done));
   }
+  Result<wire::FetchedJobFiles> fetch_job_files(const wire::FetchJobFiles& request) override {
+    return inner_->fetch_job_files(request);
+  }
   std::string isolation() const override { return inner_->isolation(); }
 
  protected:

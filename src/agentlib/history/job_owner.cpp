@@ -42,12 +42,12 @@ bool selects(const wire::JobSelector& selector, std::string_view job) {
 void store_job_role(const std::string& agent_directory, const TaskKey& key,
                     const std::string& role) {
   if (role.empty() || key.framework != jobs_framework()) return;
-  write_file(task_directory(agent_directory, key), "role", role, {});
+  write_file(task_directory(agent_directory, key), job_role_file, role, {});
 }
 
 std::string stored_job_role(const std::string& agent_directory, const TaskKey& key) {
   constexpr std::size_t size_max = 4096;
-  auto role = read_file(task_directory(agent_directory, key) + "/role", size_max);
+  auto role = read_file(task_directory(agent_directory, key) + "/" + job_role_file, size_max);
   return role ? *std::move(role)
               : read_log_record(agent_directory, key).value_or(ArchivedLog()).role;
 }

@@ -12,6 +12,8 @@
 
 namespace cluster::agentlib {
 
+inline constexpr const char* job_role_file = "role";  // In the directory of a task.
+
 struct JobOwner {
   std::string job{};   // Empty: all tasks that are not stored by job.
   std::string role{};  // See `TaskSpec::job_role`.

@@ -19,6 +19,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "agentlib/retention/job_file_arrival.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "agentlib/templates/template_files.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -82,6 +83,7 @@ ProcessLauncher::ProcessLauncher(runtime::Host& host, ProcessLauncherOptions opt
           on_disk_exceeded(key, problem);
         });
       }) {
+  removed_.remove(arriving_files_directory(options_.directory));
   // Signals to the host's process must not be handled on this thread.
   sigset_t all;
   sigset_t before;
@@ -94,6 +96,7 @@ ProcessLauncher::ProcessLauncher(runtime::Host& host, ProcessLauncherOptions opt
 ProcessLauncher::~ProcessLauncher() {
   loop_.close();  // An agent that ends starts nothing new; what it was to do is in its checkpoint.
   thread_.join();
+  thread_end_.request_stop();
   abandon_runs();
   server_.end();
   leave_groups();

@@ -11,11 +11,13 @@
 
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <list>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -74,6 +76,7 @@ class ProcessLauncher final : public Launcher {
   void forget(const TaskKey& key) override;
   void release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) override;
   void resolve_image(const wire::ResolveImage& request, OnDigest done) override;
+  Result<wire::FetchedJobFiles> fetch_job_files(const wire::FetchJobFiles& request) override;
   std::string isolation() const override { return options_.isolation; }
 
  private:
@@ -115,6 +118,14 @@ class ProcessLauncher final : public Launcher {
     bool yields_memory = false;  // See `TaskLimits`.
   };
 
+  struct Fetch {
+    wire::FetchJobFiles request;
+    Time asked_at{};
+    std::future<wire::FetchedJobFiles> result;
+    std::jthread thread;  // It calls `run_fetch`.
+  };
+  wire::FetchedJobFiles run_fetch(const wire::FetchJobFiles&, const std::stop_token& cancel);
+
   // Everything below is used only on the launcher's thread.
   void work();
   // Calls `f(observer)` on the node thread, unless there was another `start`.
@@ -129,6 +140,10 @@ class ProcessLauncher final : public Launcher {
   // Returns the machine's problems before a launch. Launches in quick succession share one look.
   const std::vector<AgentProblem>& problems_now();
   void make_room();
+
+  // launcher_job_files.cpp
+  wire::FetchedJobFiles adopt_job_files(const std::string& staging, const wire::FetchJobFiles&,
+                                        wire::FetchedJobFiles);
 
   // launcher_scope.cpp
   void look_at_scope();
@@ -218,6 +233,9 @@ class ProcessLauncher final : public Launcher {
   OutputLimiter::Clock::time_point scope_retry_at_{};
   // When a shutdown stops waiting for the masters.
   OutputLimiter::Clock::time_point shutdown_deadline_{};
+
+  std::stop_source thread_end_;           // It is requested when `thread_` has ended.
+  std::map<std::string, Fetch> fetches_;  // By source. Only the node thread uses the map.
 
   LifeMark life_;
   runtime::Lifeline lifeline_;

@@ -290,6 +290,15 @@ struct EndTasks {
   std::vector<EndTask> ends{};
 };
 
+// Makes `to` the holder of the outputs or failure logs of the tasks that `from` still holds.
+// Refused if `to` is leaving too. Since format 12.
+struct MoveJobFiles {
+  AgentId from;
+  AgentId to;
+  std::vector<TaskId> tasks{};
+  CLUSTER_FIELDS(from, to, tasks)
+};
+
 struct AnyCommand;
 // A command that somebody requested. If it changes something, it is recorded in the audit trail.
 struct Audited {
@@ -325,7 +334,7 @@ struct Audited {
       F("resumeTasks", ResumeTasks), F("noChange", NoChange), F("recordEvents", RecordEvents), \
       F("stopTask", StopTask), F("explainLoss", ExplainLoss), F("labelAgent", LabelAgent),     \
       F("launchTasks", LaunchTasks), F("endTasks", EndTasks), F("rerunJob", RerunJob),         \
-      F("paceJob", PaceJob)
+      F("paceJob", PaceJob), F("moveJobFiles", MoveJobFiles)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;

@@ -99,6 +99,7 @@ inline constexpr std::uint32_t format_of_settings_revisions = 11;
 inline constexpr std::uint32_t format_of_host_ports = 12;  // Frameworks' tasks have addresses.
 inline constexpr std::uint32_t format_of_batch_changes = 12;
 inline constexpr std::uint32_t format_of_audit_gaps = 12;
+inline constexpr std::uint32_t format_of_job_file_moves = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;
 inline constexpr std::uint32_t format_of_job_lifetimes = 12;
 inline constexpr std::uint32_t format_of_drain_times = 12;

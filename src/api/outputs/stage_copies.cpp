@@ -61,20 +61,19 @@ class AgentAnswer {
 // Creates files from a stream, on a thread of its own.
 class StreamedFiles {
  public:
-  StreamedFiles(std::string directory, bool takes_all_links)
-      : directory_(std::move(directory)), takes_all_links_(takes_all_links) {}
+  StreamedFiles() = default;
   StreamedFiles(const StreamedFiles&) = delete;
   ~StreamedFiles() { stream_.close(); }  // The thread ends with the stream.
 
-  Result<void> start() {
+  Result<void> start(const FilePull& pull) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0) return system_error("create a pipe", errno);
     stream_ = OwnedFile(ends[1]);
-    receiver_ = start_worker([this, in = ends[0]] {
+    receiver_ = start_worker([this, &pull, in = ends[0]] {
       const OwnedFile file(in);
-      is_complete_ =
-          receive_files(file.get(), {.path = directory_, .takes_all_links = takes_all_links_},
-                        [this](const std::string& what) { take_problem(what); });
+      is_complete_ = pull.receive(file.get(), [this](const std::string& what) {
+        if (problem_.empty()) problem_ = what;
+      });
     });
     return {};
   }
@@ -89,23 +88,48 @@ class StreamedFiles {
   }
 
  private:
-  void take_problem(std::string what) {
-    if (!problem_.empty()) return;
-    // Nobody knows the directory by its descriptor.
-    if (const std::size_t at = what.find(directory_ + "/"); at != std::string::npos) {
-      what.erase(at, directory_.size() + 1);
-    }
-    problem_ = std::move(what);
-  }
-
-  const std::string directory_;
-  const bool takes_all_links_;
   OwnedFile stream_;
   // These are the receiver's until it has ended.
   bool is_complete_ = false;
   std::string problem_;
   std::jthread receiver_;
 };
+
+std::string last_complaint(std::string text) {
+  while (text.ends_with('\n')) text.pop_back();
+  text.erase(0, text.rfind('\n') + 1);
+  return text.empty() ? "its agent could not send all of them" : text;
+}
+
+// Passes on the stream to its end, or until `files` takes no more.
+Result<void> pass_on_stream(const AskAgent& ask, const FilePull& pull, std::uint64_t command,
+                            StreamedFiles& files, std::uint64_t& received,
+                            const std::stop_token& cancel) {
+  std::string errors;
+  std::uint64_t errors_size = 0;
+  const auto read_on = [&] {
+    return AgentAnswer(
+        ask, pull.agent,
+        wire::ReadExec{
+            .session = command, .output = received, .error = errors_size, .wait = output_wait});
+  };
+  for (AgentAnswer next = read_on();;) {
+    const auto part = next.wait<wire::ExecOutput>(cancel);
+    if (!part) return part.error();
+    received += part->output.size();
+    errors_size += part->error.size();
+    errors += part->error.view();
+    errors.erase(0, errors.size() - std::min(errors.size(), errors_kept));
+    // The agent sends the next part while this one is written.
+    if (!part->ended) next = read_on();
+    if (auto checked = pull.check(received); !checked) return checked;
+    if (!files.write(part->output.view())) return {};
+    if (!part->ended) continue;
+    if (!part->problem.empty()) return Error{Errc::unreachable, part->problem};
+    if (part->exit == TaskExit{}) return {};
+    return Error{Errc::failed, last_complaint(errors)};
+  }
+}
 
 class StageCopy {
  public:
@@ -191,63 +215,29 @@ class StageCopy {
     return root->open_directory(*path);
   }
 
-  AgentAnswer ask(wire::AdminBody request) const {
-    return AgentAnswer(options_.ask, agent_, std::move(request));
-  }
-
   Result<void> attempt() {
     const auto place = make_place();
     if (!place) return place.error();
-    StreamedFiles files("/proc/self/fd/" + std::to_string(place->get()),
-                        options_.has_outputs != nullptr);
-    if (auto started = files.start(); !started) return started;
-    const std::uint64_t command = system_random();
-    auto sent = start(command);
-    if (sent) sent = receive(command, files);
-    options_.ask(agent_, wire::ControlExec{.session = command, .close = true},
-                 [](const Result<wire::AdminBody>&) {});
-    if (!sent) return sent;
-    std::string problem = files.finish();
-    if (problem.empty()) return {};
-    // A full disk may be the reason.
-    if (auto checked = check_room(); !checked) return checked;
-    return Error{Errc::failed, std::move(problem)};
-  }
-
-  Result<void> start(std::uint64_t command) const {
-    const auto started = ask(wire::StartExec{.session = command,
-                                             .framework = request_.task.framework,
-                                             .task = TaskId(from_.task),
-                                             .kind = wire::ExecKind::read_outputs,
-                                             .arguments = {request_.task.task.value()}})
-                             .wait<wire::Done>(call_.cancel);
-    return started ? Result<void>() : Result<void>(started.error());
-  }
-
-  // Passes on the stream to its end, or until `files` takes no more.
-  Result<void> receive(std::uint64_t command, StreamedFiles& files) {
-    std::string errors;
-    std::uint64_t errors_size = 0;
-    const auto read_on = [&] {
-      return ask(wire::ReadExec{
-          .session = command, .output = received_, .error = errors_size, .wait = output_wait});
+    const FileDestination to{.path = "/proc/self/fd/" + std::to_string(place->get()),
+                             .takes_all_links = options_.has_outputs != nullptr};
+    FilePull pull{.agent = agent_,
+                  .start = {.framework = request_.task.framework,
+                            .task = TaskId(from_.task),
+                            .kind = wire::ExecKind::read_outputs,
+                            .arguments = {request_.task.task.value()}}};
+    pull.receive = [&](int in, const Complaint& complain) {
+      return receive_files(in, to, [&](std::string what) {
+        // Nobody knows the directory by its descriptor.
+        if (const std::size_t at = what.find(to.path + "/"); at != std::string::npos)
+          what.erase(at, to.path.size() + 1);
+        complain(what);
+      });
     };
-    for (AgentAnswer next = read_on();;) {
-      const auto part = next.wait<wire::ExecOutput>(call_.cancel);
-      if (!part) return part.error();
-      received_ += part->output.size();
-      errors_size += part->error.size();
-      errors += part->error.view();
-      errors.erase(0, errors.size() - std::min(errors.size(), errors_kept));
-      // The agent sends the next part while this one is written.
-      if (!part->ended) next = read_on();
-      if (auto checked = check_room(); !checked) return checked;
-      if (!files.write(part->output.view())) return {};
-      if (!part->ended) continue;
-      if (!part->problem.empty()) return Error{Errc::unreachable, part->problem};
-      if (part->exit == TaskExit{}) return {};
-      return Error{Errc::failed, last_line(errors)};
-    }
+    pull.check = [this](std::uint64_t received) {
+      received_ = received;
+      return check_room();
+    };
+    return pull_files(options_.ask, pull, call_.cancel);
   }
 
   Result<void> check_room() const {
@@ -264,12 +254,6 @@ class StageCopy {
     return {};
   }
 
-  static std::string last_line(std::string text) {
-    while (text.ends_with('\n')) text.pop_back();
-    text.erase(0, text.rfind('\n') + 1);
-    return text.empty() ? "its agent could not send all of them" : text;
-  }
-
   const StageCopyOptions& options_;
   const StageCopyRequest& request_;
   const StageFiles& from_;
@@ -280,6 +264,25 @@ class StageCopy {
 };
 
 }  // namespace
+
+Result<void> pull_files(const AskAgent& ask, const FilePull& pull, const std::stop_token& cancel) {
+  StreamedFiles files;
+  if (auto opened = files.start(pull); !opened) return opened;
+  wire::StartExec start = pull.start;
+  start.session = system_random();
+  std::uint64_t received = 0;
+  const auto started = AgentAnswer(ask, pull.agent, start).wait<wire::Done>(cancel);
+  auto sent = started ? pass_on_stream(ask, pull, start.session, files, received, cancel)
+                      : Result<void>(started.error());
+  ask(pull.agent, wire::ControlExec{.session = start.session, .close = true},
+      [](const Result<wire::AdminBody>&) {});
+  if (!sent) return sent;
+  std::string problem = files.finish();
+  if (problem.empty()) return {};
+  // A full disk may be the reason.
+  if (auto checked = pull.check(received); !checked) return checked;
+  return Error{Errc::failed, std::move(problem)};
+}
 
 Result<void> copy_stage_files(const StageCopyOptions& options, const StageCopyRequest& request,
                               const StageFiles& from, const PrepareCall& call) {

@@ -17,7 +17,9 @@
 #include "api/admin/agent_target.hpp"
 #include "api/model/task_key.hpp"
 #include "api/wire/admin_body.hpp"
+#include "api/wire/exec_messages.hpp"
 #include "api/wire/input_messages.hpp"
+#include "base/files/file_stream.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/task_settings.hpp"
 #include "cluster/types.hpp"
@@ -33,6 +35,18 @@ using AskAgent =
 // The same for the leading master.
 using AskMasters = std::function<void(wire::AdminBody request,
                                       std::function<void(Result<wire::AdminBody>)> on_answer)>;
+
+struct FilePull {
+  std::optional<admin::AgentTarget> agent{};  // None: this agent has the files.
+  wire::StartExec start{};                    // It needs no session.
+  // Reads the stream on a thread of its own. Returns false if the files are not complete.
+  std::function<bool(int in, const Complaint&)> receive{};
+  // It gets the number of bytes so far before each part is passed on. An error ends the copy.
+  std::function<Result<void>(std::uint64_t received)> check{};
+};
+
+// Makes one attempt to copy a stream of files from an agent. On return, `receive` has ended.
+Result<void> pull_files(const AskAgent&, const FilePull&, const std::stop_token& cancel);
 
 struct StageCopyOptions {
   // True if this agent has the files of a task. None: a client copies the files.

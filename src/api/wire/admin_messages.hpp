@@ -13,6 +13,7 @@
 #include "api/wire/identity_messages.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/input_messages.hpp"
+#include "api/wire/job_file_messages.hpp"
 #include "api/wire/maintenance_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/migration_messages.hpp"
@@ -31,18 +32,18 @@ namespace cluster::wire {
 
 // Agents answer these; masters answer the others.
 using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests, VolumeRequests,
-                                  AgentHistoryRequests, ImageRequests>::List;
+                                  AgentHistoryRequests, ImageRequests, JobFileRequests>::List;
 using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests,
                 ProtectionRequests, ProjectRequests, PoolRequests, MigrationRequests, ImageQueries,
-                EventRequests, ReceiptRequests, MaintenanceRequests>::List;
+                EventRequests, ReceiptRequests, MaintenanceRequests, JobFileQueries>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
                 ScheduleAnswers, IdentityAnswers, BackupAnswers, ProtectionAnswers, ProjectAnswers,
                 PoolAnswers, MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
-                ReceiptAnswers, DiscoveryAnswers>::List;
+                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -65,8 +65,10 @@ enum class ExecKind : std::uint8_t {
   archive_as = 16,
   pause = 17,    // pause|resume
   inspect = 18,  // processes|changes. Each field of the output ends with a NUL byte.
+  // Sends the outputs and logs of the tasks in `arguments` (agentlib/access/job_file_stream.hpp).
+  read_job_files = 19,
 };
-constexpr ExecKind last_value(ExecKind) { return ExecKind::inspect; }
+constexpr ExecKind last_value(ExecKind) { return ExecKind::read_job_files; }
 
 using WindowSize = TerminalSize;
 

@@ -126,8 +126,12 @@ struct TaskRow {
   std::uint32_t address = 0;  // On the task network; 0: none.
   TypedReason why_typed{};    // Masters of version 1.0 leave it empty.
   std::string input{};        // See `shown_input`.
+  AgentId holder{};           // It has the log, if the job keeps files of this ended task.
+  std::string holder_address{};
+  bool is_agent_gone = false;
   CLUSTER_FIELDS(key, name, agent | may_be_empty, hostname, agent_endpoint, resources, status, job,
-                 why, launched_at, standing, address, why_typed, input)
+                 why, launched_at, standing, address, why_typed, input, holder | may_be_empty,
+                 holder_address, is_agent_gone)
   friend bool operator==(const TaskRow&, const TaskRow&) = default;
 };
 // Says why the task waits, or what its status means.

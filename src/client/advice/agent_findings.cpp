@@ -195,6 +195,17 @@ void look_at_agents(const Evidence& seen, std::vector<Finding>& findings) {
         {advised({.kind = RemedyKind::wait},
                  "If it does not run when these tasks start, the outputs are computed again")}));
   }
+  for (const wire::JobFileHolder& held : seen.job_files) {
+    if (held.problem.empty()) continue;
+    findings.push_back(finding_with(
+        seen, held.is_awaited ? FindingSeverity::soon : FindingSeverity::advice,
+        fmt::format("If agent {} leaves, {} are lost: {}.", held.agent, held.files, held.problem),
+        {advised({.agent = held.agent},
+                 "Keep it running until they have moved, or save them with `cluster outputs` and "
+                 "`cluster logs`"),
+         remark("They need an agent outside of pools with free disk space, which may be "
+                "deactivated. Without one, a pool deletes them after `keep_outputs`.")}));
+  }
   if (seen.agents > 0 && seen.active_agents == 0) {
     findings.push_back(finding_with(seen, FindingSeverity::soon,
                                     "No agent gets new tasks: all are draining or deactivated.",

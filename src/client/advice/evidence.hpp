@@ -11,6 +11,7 @@
 
 #include "api/model/service_volumes.hpp"
 #include "api/wire/agent_problem.hpp"
+#include "api/wire/job_file_messages.hpp"
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -89,8 +90,9 @@ struct Evidence {
   std::vector<SeenAgentProblem> agent_problems;
   // Agents that are out of service or lost, with the outputs that later tasks need from them.
   std::map<std::string, std::string> outputs_at_risk;
-  std::size_t agents = 0;         // Registered agents.
-  std::size_t active_agents = 0;  // Agents that get new tasks.
+  std::vector<wire::JobFileHolder> job_files;  // These agents are drained or belong to a pool.
+  std::size_t agents = 0;                      // Registered agents.
+  std::size_t active_agents = 0;               // Agents that get new tasks.
   std::vector<SeenService> unready_services;
   std::vector<ServiceVolumes> volumes;  // Those of deployed services.
   std::vector<VolumeHome> unassigned_volumes;

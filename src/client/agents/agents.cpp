@@ -12,6 +12,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/agents/agent_finder.hpp"
+#include "client/agents/job_files.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/jobs/waiting.hpp"
@@ -188,7 +189,13 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
   const auto backups = co_await backups_for_drain(call);
   if (!backups) co_return backups.error();
   const bool moves_backups = note_needed_backups(*backups, status);
-  status.is_complete = is_drained && !is_moving && !moves_backups && status.needed_outputs.empty();
+  const auto files = co_await get_job_files(call, status.agent.id.value());
+  if (!files) co_return files.error();
+  const wire::JobFileHolder held = files->rows.empty() ? wire::JobFileHolder() : files->rows[0];
+  status.job_files = held.files;
+  status.job_files_problem = held.problem;
+  status.is_complete = is_drained && !is_moving && !moves_backups && !held.is_awaited &&
+                       status.needed_outputs.empty();
   co_return status;
 }
 
@@ -207,7 +214,8 @@ Op<DrainStatus> wait_for_drain(Call call, std::string name) {
       co_return Error{Errc::failed,
                       fmt::format("agent {} is {}, not draining", name, word_of(mode))};
     }
-    const Duration pause = status->needed_outputs.empty() && status->needed_backups.empty()
+    const Duration pause = status->needed_outputs.empty() && status->needed_backups.empty() &&
+                                   status->job_files.empty()
                                ? drain_poll_interval
                                : outputs_poll_interval;
     const auto slept = co_await call.sleep(pause);

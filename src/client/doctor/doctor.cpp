@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/pool.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/migration_messages.hpp"
 #include "api/wire/protection_messages.hpp"
@@ -10,6 +11,7 @@
 #include "client/access/host_privileges.hpp"
 #include "client/advice/diagnosis.hpp"
 #include "client/advice/disk_findings.hpp"
+#include "client/agents/job_files.hpp"
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/acme_findings.hpp"
 #include "client/doctor/directories.hpp"
@@ -158,6 +160,11 @@ bool is_in_service(const wire::AgentRow& row) {
          row.record.service == AgentRecord::Service::active;
 }
 
+bool may_leave_soon(const wire::AgentRow& row) {
+  return row.record.service >= AgentRecord::Service::draining ||
+         row.record.attributes.contains(pool_machine_attribute);
+}
+
 bool has_project(const SeenService& service) { return !project_of_name(service.name).empty(); }
 
 Op<void> examine_workloads(Call call, Evidence* seen) {
@@ -172,6 +179,11 @@ Op<void> examine_workloads(Call call, Evidence* seen) {
       if (!needed || !needed->contains(id) || is_in_service(row)) continue;
       seen->outputs_at_risk[id.value()] = needed->at(id);
     }
+  }
+  if (std::ranges::any_of(agents->rows, may_leave_soon)) {
+    const auto files = co_await get_job_files(call, std::string());
+    if (files) seen->job_files = files->rows;
+    if (!files) note_failed_check("the files of jobs", files.error(), *seen);
   }
   const auto backups = co_await get_backup_schedule(call);
   if (backups) seen->master_backups = *backups;

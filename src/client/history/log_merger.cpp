@@ -5,6 +5,7 @@
 #include "base/check.hpp"
 #include "base/reasons/sentences.hpp"
 #include "client/history/history_agents.hpp"
+#include "client/tasks/log_agent.hpp"
 #include "client/tasks/output_text.hpp"
 #include "cluster/text.hpp"
 
@@ -49,9 +50,14 @@ void LogMerger::on_tasks(const LogTasks& tasks) {
     const bool is_running = !is_terminal(row.status.state);
     if (row.agent.empty() || (!is_running && row.status.at < options_.since)) continue;
     is_final_ = is_final_ && !is_running;
-    Agent& agent = agents_[row.agent];
-    agent.target = {row.agent, row.agent_endpoint};
-    agent.hostname = row.hostname;
+    // A log that moves during the search is not read a second time.
+    if (row.holder && !has_tasks_) holders_[row.key] = log_agent_of(row);
+    const admin::AgentTarget place = holders_.contains(row.key)
+                                         ? holders_.at(row.key)
+                                         : admin::AgentTarget{row.agent, row.agent_endpoint};
+    Agent& agent = agents_[place.id];
+    agent.target = place;
+    if (place.id == row.agent) agent.hostname = row.hostname;
     if (has_tasks_ && is_running && !agent.is_outdated) agent.excuse.clear();  // It may be back.
     if (!agent.excuse.empty()) skip(agent, agent.excuse);
     add(agent, {row.key.framework, row.key.task}, &row);
@@ -62,6 +68,8 @@ void LogMerger::on_tasks(const LogTasks& tasks) {
 
 void LogMerger::add(Agent& agent, const wire::LoggedTask& task, const wire::TaskRow* known) {
   has_found_tasks_ = true;
+  const auto holder = holders_.find({task.framework, task.task});
+  if (holder != holders_.end() && holder->second.id != agent.target.id) return;
   for (const bool standard_error : {false, true}) {
     if (!(standard_error ? options_.standard_error : options_.standard_output)) continue;
     const auto [entry, is_new] =

@@ -83,6 +83,7 @@ class LogMerger {
   const LogSearchOptions options_;
   const std::optional<wire::JobSelector> jobs_;
   std::map<AgentId, Agent> agents_;
+  std::map<TaskKey, admin::AgentTarget> holders_;  // Other agents may have copies of these logs.
   LogBatch batch_;
   RemovedLogs removed_;
   std::optional<Error> failure_;

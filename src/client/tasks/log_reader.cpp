@@ -7,6 +7,7 @@
 
 #include "base/check.hpp"
 #include "base/reasons/sentences.hpp"
+#include "client/tasks/log_agent.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -98,7 +99,8 @@ void LogReader::add(const JobRef& ref, const wire::TaskRow& row) {
 }
 
 void LogReader::update(const JobRef& ref, Task& task, const wire::TaskRow& row) {
-  task.agent = {row.agent, row.agent_endpoint};
+  task.agent = log_agent_of(row);
+  task.is_agent_gone = row.is_agent_gone && !row.holder;
   task.has_ended = is_terminal(row.status.state);
   const bool was_lost = std::exchange(task.is_lost, row.status.state == TaskState::lost);
   if (was_lost && !task.is_lost) reopen(ref, task);
@@ -296,6 +298,11 @@ bool is_log_refusal(const Error& error) {
 
 void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, const Error& error,
                            Time now) {
+  if (task.is_agent_gone && !task.is_lost) {
+    return close(ref, task, standard_error,
+                 Error{Errc::unreachable,
+                       "the log was on agent " + task.agent.id.value() + ", which is gone"});
+  }
   const bool is_refused = is_log_refusal(error);
   // The masters may have forgotten whose task an ended one was.
   const bool has_lost_access = is_refused && error.code == Errc::permission && !task.has_ended;

@@ -77,6 +77,7 @@ class LogReader {
     bool has_tail = false;  // `LogsOptions::tail` applies.
     bool has_ended = false;
     bool is_lost = false;
+    bool is_agent_gone = false;
     std::array<Output, 2> outputs{};  // The second one is the standard error.
 
     bool is_open() const { return outputs[0].is_open || outputs[1].is_open; }

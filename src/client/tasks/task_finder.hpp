@@ -6,6 +6,7 @@
 
 #include "api/wire/task_messages.hpp"
 #include "client/call.hpp"
+#include "client/tasks/log_agent.hpp"
 
 namespace cluster::calls {
 
@@ -19,7 +20,7 @@ TaskKey task_key_of(const std::string& text);
 // Like `qualified_name`, but also for "FRAMEWORK/ID".
 std::string qualified_task(const std::string& project, const std::string& text);
 inline admin::AgentTarget agent_of(const wire::TaskRow& row) {
-  return {row.agent, row.agent_endpoint};
+  return row.is_agent_gone ? log_agent_of(row) : admin::AgentTarget{row.agent, row.agent_endpoint};
 }
 // True if a lookup has failed because the caller sees no such object, or the leader lacks the
 // feature for such objects.

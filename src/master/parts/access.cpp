@@ -7,6 +7,7 @@
 #include "api/model/caller.hpp"
 #include "api/model/format.hpp"
 #include "api/model/host_privileges.hpp"
+#include "api/model/job_file_move.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
@@ -131,10 +132,14 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
 }
 
 // True if the caller is the agent to which `question.volume` moves from the agent that asks,
-// or which stores or restores its backup.
+// or which stores or restores its backup. The files of jobs move in the same way.
 bool copies_for_move(const ClusterState& state, const Caller& caller, const AgentId& asking,
                      const wire::AccessQuery& question) {
   if (!is_agent(caller)) return false;
+  if (question.volume == job_files_in_query) {
+    const auto files = documents::job_file_moves.find(state, asking.value());
+    return question.right == Right::output && files && may_be_agent(caller, files->to);
+  }
   for (const std::string& reader : registry::readers_of_backup(state, question.volume, asking)) {
     if (may_be_agent(caller, reader)) return true;
   }

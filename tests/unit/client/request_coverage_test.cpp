@@ -20,6 +20,7 @@ const RequestNames sent_only_by_daemons = {
     "readTaskInput",      // An agent fetches the uploads and inputs of its task.
     "getAcmeSecret",      // An ingress fetches a certificate.
     "resolveImage",       // The leader asks an agent for the digest of an image.
+    "fetchJobFiles",      // The leader moves files away from a drained agent.
     "readImageBlob",      // An agent copies a built image.
     "changeMaintenance",  // The gateway translates the maintenance calls of Mesos.
 };
@@ -95,6 +96,7 @@ void call_for_resources(const Client& client) {
                                              .resources = value_of(Resources::parse("cpus:1"))}))
             .code == Errc::invalid_argument);
   value_of(client.deactivate_agent("host-0"));
+  value_of(client.drain_status("host-0"));
   value_of(client.stop_agent("host-0", {.kill_tasks = true}));
 }
 

@@ -90,6 +90,7 @@ inline MemberRows member_lists() {
           {listed, wire::GetVolumeBackups{}},
           {listed, wire::GetVolumeProtection{}},
           {common, wire::GetVolumeRestores{}},  // restores_test.cpp checks its filter.
+          {common, wire::GetJobFiles{}},        // test_job_file_moves.py checks its filter.
           {listed, wire::GetUsage{}},
           {listed, wire::GetVolumes{}},
           {listed, wire::ListLoggedTasks{}},
@@ -155,6 +156,10 @@ inline MemberRows member_requests_to_agents(const MatrixTeam& team) {
            Errc::not_found},
           {own, wire::KeepImage{team.image()}, Errc::not_found},
           {own, wire::PutImageBlob{.digest = team.digest()}},
+          {denied, wire::FetchJobFiles{.tasks = {{.task = team.task().value()}}}},
+          {denied, wire::StartExec{.session = 77,
+                                   .kind = wire::ExecKind::read_job_files,
+                                   .arguments = {team.task().value()}}},
           {denied, wire::ReadImageBlob{.digest = team.digest()}},
           {denied, wire::ResolveImage{.image = team.image(), .task = team.task().value()}},
           {denied,

@@ -94,6 +94,11 @@ class DrainStatus:
     #: The volumes whose newest backup the agent has. The drain waits for those that can get
     #: another.
     needed_backups: list[str] = field(default_factory=list)
+    #: The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
+    #: drain moves them. If nothing can take them, only `drain_agents` stays incomplete.
+    job_files: str = ""
+    #: Why they cannot move at present.
+    job_files_problem: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -36,7 +36,7 @@ class PoolSpec:
     idle_max: Seconds = 120
     #: A machine that takes longer is deleted.
     join_timeout: Seconds = 600
-    #: Outputs of an ended batch keep their machine.
+    #: How long the files of an ended batch keep their machine if no other agent can take them.
     keep_outputs: Seconds = 3600
     #: False: only empty machines are removed.
     consolidate: bool = True

@@ -16,6 +16,11 @@ static void describe(Type& type, const DrainStatus& plain) {
   add(type, plain.needed_backups, "needed_backups",
       "The volumes whose newest backup the agent has. The drain waits for those that can get "
       "another.");
+  add(type, plain.job_files, "job_files",
+      "The outputs and failure logs that would be lost with the agent: \"the outputs of job "
+      "train\". A drain moves them. If nothing can take them, only `drain_agents` stays "
+      "incomplete.");
+  add(type, plain.job_files_problem, "job_files_problem", "Why they cannot move at present.");
 }
 
 static void describe(Type& type, const StopAgentOptions& plain) {

@@ -22,7 +22,9 @@ static void describe(Type& type, const PoolSpec& plain) {
   add(type, plain.settings, "settings", "The provider gets these. They are not secret.");
   add(type, plain.idle_max, "idle_max", "A machine is removed if it is spare for so long.");
   add(type, plain.join_timeout, "join_timeout", "A machine that takes longer is deleted.");
-  add(type, plain.keep_outputs, "keep_outputs", "Outputs of an ended batch keep their machine.");
+  add(type, plain.keep_outputs, "keep_outputs",
+      "How long the files of an ended batch keep their machine if no other agent can take "
+      "them.");
   add(type, plain.consolidate, "consolidate", "False: only empty machines are removed.");
   add(type, plain.keep_host_paths, "keep_host_paths",
       "False: files in host paths are deleted with a spare machine.");

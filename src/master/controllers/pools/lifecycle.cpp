@@ -292,6 +292,7 @@ class Lifecycle {
     if (!machine_.load.data.empty()) return machine_.load.data;
     if (machine_.agent->service != Service::drained) return "its tasks have yet to move or end";
     if (!machine_.load.outputs.empty()) return machine_.load.outputs;
+    if (!machine_.load.moving_files.empty()) return machine_.load.moving_files;
     if (!machine_.files.empty()) return machine_.files + forced_removal_advice(machine_.record);
     // After a change of the pool's region, `delete` would succeed and leave the machine running.
     if (machine_.listed == nullptr) return "the provider does not list it";

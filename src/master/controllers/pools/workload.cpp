@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "api/model/evacuation.hpp"
+#include "api/model/format.hpp"
 #include "api/model/migration.hpp"
 #include "api/model/pool.hpp"
 #include "api/model/schedule.hpp"
@@ -11,11 +13,13 @@
 #include "base/task/task_needs.hpp"
 #include "base/text/base64.hpp"
 #include "master/controllers/pools/arrivals.hpp"
+#include "master/job_file_places.hpp"
 #include "master/jobs/bookings/bookings.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/stage_agents.hpp"
 #include "master/jobs/task.hpp"
 #include "master/state/backup_holders.hpp"
+#include "master/state/file_holders.hpp"
 #include "master/volume_generations.hpp"
 
 namespace cluster::pools {
@@ -173,13 +177,12 @@ void Workload::read_job(const JobRecord& job) {
           stays_.try_emplace(mount.source, true).first->second &= runs_everywhere(job.spec);
       }
     }
-    if (settings.outputs.empty()) continue;
-    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
-      if (!task.output->agent) return;
-      const JobRecord*& known = outputs_[task.output->agent];
-      if (known == nullptr || end_of_job(*known) < end_of_job(job)) known = &job;
-    });
   }
+  const auto note = [&](const JobRecord*& known) {
+    if (known == nullptr || end_of_job(*known) < end_of_job(job)) known = &job;
+  };
+  for (const AgentId& agent : registry::holders_of_outputs(job)) note(outputs_[agent]);
+  for (const FailedAttempt& failure : job.failures) note(failure_logs_[failure.agent]);
 }
 
 bool Workload::is_connected(const AgentRecord* agent) const {
@@ -204,11 +207,7 @@ AgentLoad Workload::load_of(const AgentRecord& agent, const PoolSpec& pool) cons
   AgentLoad load;
   add_volumes(agent, load);
   if (host_paths_.contains(agent.id)) load.host_paths = host_paths_.at(agent.id);
-  if (const auto found = outputs_.find(agent.id); found != outputs_.end()) {
-    const JobRecord& job = *found->second;
-    if (!is_terminal(job.state) || live_.at - job.ended_at < pool.keep_outputs)
-      load.outputs = "it has outputs of job " + job.spec.id.value() + " (keep_outputs)";
-  }
+  add_job_files(agent, pool, load);
   const auto is_dynamic = [](const Reservation& one) { return !one.holders.back().is_static; };
   if (booked_.contains(agent.id) || std::ranges::any_of(agent.reservations, is_dynamic))
     load.pinned = "it is reserved for a role";
@@ -239,6 +238,32 @@ void Workload::add_volumes(const AgentRecord& agent, AgentLoad& load) const {
   }
   for (const Volume& volume : agent.volumes)
     load.immovable = load.data = only_copy_status + volume.id.value();
+}
+
+void Workload::add_job_files(const AgentRecord& agent, const PoolSpec& pool,
+                             AgentLoad& load) const {
+  const bool can_send = state_.format() >= registry::format_of_job_file_moves &&
+                        is_connected(&agent) && master::may_move_job_files(live_, agent.id);
+  // An agent outside of pools counts even while it is down or drained, because it will return.
+  const auto is_place = [&](const auto& entry) {
+    const AgentRecord& other = entry.second;
+    const bool stays = other.state != AgentRecord::State::gone && !is_evacuated(other) &&
+                       !registry::is_pool_agent(other);
+    return other.id != agent.id && (stays || registry::takes_job_files(other)) &&
+           master::may_move_job_files(live_, other.id);
+  };
+  const auto add = [&](const std::map<AgentId, const JobRecord*>& held, const std::string& kind) {
+    if (!held.contains(agent.id)) return;
+    const JobRecord& job = *held.at(agent.id);
+    const std::string text = "it has " + kind + " of job " + job.spec.id.value();
+    if (can_send && std::ranges::any_of(state_.agents(), is_place)) {
+      load.moving_files = text + ", which have yet to move";
+    } else if (!is_terminal(job.state) || live_.at - job.ended_at < pool.keep_outputs) {
+      load.outputs = text + " (keep_outputs)";
+    }
+  };
+  if (can_send) add(failure_logs_, "failure logs");
+  add(outputs_, "outputs");
 }
 
 void Workload::add_task(const TaskRecord& task, const PoolSpec& pool, AgentLoad& load) const {

@@ -17,9 +17,10 @@ namespace cluster::pools {
 
 // Each text is a sentence about "it", the agent, and names one example. Empty: there is none.
 struct AgentLoad {
-  std::string data{};       // This would be lost with the machine.
-  std::string immovable{};  // This is data that a drain does not move.
-  std::string outputs{};
+  std::string data{};                      // This would be lost with the machine.
+  std::string immovable{};                 // This is data that a drain does not move.
+  std::string outputs{};                   // Files of a job that have no other place.
+  std::string moving_files{};              // Files of a job that a drain moves.
   std::string pinned{};                    // A task that a drain would interrupt, or a reservation.
   std::string finishing{};                 // A task that ends by itself.
   std::vector<const TaskRecord*> tasks{};  // Instances that run on every agent are left out.
@@ -67,6 +68,7 @@ class Workload {
   void read_evacuations();
   void read_host_paths(const TaskHistory&);
   void add_volumes(const AgentRecord&, AgentLoad&) const;
+  void add_job_files(const AgentRecord&, const PoolSpec&, AgentLoad&) const;
   void add_task(const TaskRecord&, const PoolSpec&, AgentLoad&) const;
 
   const ClusterState& state_;
@@ -80,6 +82,7 @@ class Workload {
   std::map<AgentId, std::set<std::string>> homes_;
   std::map<std::string, bool> stays_;  // True: only services with `every_agent` mount the volume.
   std::map<AgentId, const JobRecord*> outputs_;  // The job that needs them the longest.
+  std::map<AgentId, const JobRecord*> failure_logs_;
   std::map<AgentId, std::set<std::string>> host_paths_;
   std::set<AgentId> launching_;
   std::set<AgentId> receiving_;

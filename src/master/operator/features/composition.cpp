@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "master/controllers/drains/drain_deadlines.hpp"
+#include "master/controllers/drains/job_file_mover.hpp"
 #include "master/controllers/drains/machine_drains.hpp"
 #include "master/controllers/limits/job_expiry.hpp"
 #include "master/controllers/limits/size_limit_writer.hpp"
@@ -27,6 +28,7 @@ std::vector<master::ControllerKind> Composition::controllers() const {
       {"uploads", with_tasks<jobs::UploadController>},
       {"notices", with_tasks<notices::NoticeManager>},
       {"drains", with_tasks<master::DrainDeadlines>},
+      {"job files", with_tasks<master::JobFileMover>},
       {"maintenance", with_tasks<master::MachineDrains>},
       {"readiness", with_tasks<trouble::ReadinessEvents>},
       {"crash loops", with_tasks<trouble::CrashLoops>},

@@ -174,6 +174,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
     answer.row.input = shown_input(stage, task.job);
     answer.role = answer.row.standing.role;
   }
+  locate_task_files(state.tables(), task, answer.row);
   if (task.job) answer.row.status.data = {};
   if (rights.allows(Right::output, registry::object_of(state.tables(), task.job, framework)) &&
       task.job) {

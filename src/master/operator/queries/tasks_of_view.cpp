@@ -63,6 +63,7 @@ const std::string& TasksOfView::role_of(const KnownTask& task) const {
 wire::TaskRow TasksOfView::row(const KnownTask& task) const {
   wire::TaskRow row =
       task.record == nullptr ? holders_.explained(*task.waiting) : task_row(task, agent_of(task));
+  if (task.record != nullptr) locate_task_files(view_.state, *task.record, row);
   if (row.job) row.status.data = {};  // It is the result, which needs the permission `output`.
   row.input = shown_input(stage_of(task), row.job);
   row.standing = standing_of(stage_of(task));

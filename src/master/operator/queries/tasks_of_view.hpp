@@ -13,6 +13,7 @@
 #include "master/operator/queries/offer_holders.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/state/access_control.hpp"
+#include "master/state/file_holders.hpp"
 
 namespace cluster::operators {
 
@@ -45,6 +46,24 @@ struct KnownTask {
 // Makes the row of a task that has a record, without its standing. `agent` is that of the task, or
 // null if it is not known.
 wire::TaskRow task_row(const KnownTask&, const AgentRecord* agent);
+
+// Tells readers where the files of an ended task of a job are. Takes the tables or a view.
+template <class Tables>
+void locate_task_files(const Tables& tables, const TaskRecord& task, wire::TaskRow& row) {
+  if (!task.job || !is_terminal(task.status.state)) return;
+  const auto find = [&](const AgentId& id) {
+    const AgentRecord* agent = id ? tables.agents.get(id) : nullptr;
+    return agent == nullptr || agent->state == AgentRecord::State::gone ? nullptr : agent;
+  };
+  const AgentRecord* own = find(task.agent);
+  const AgentRecord* holder = find(registry::holder_of(tables.jobs.get(task.job->job), task));
+  row.is_agent_gone = own == nullptr;
+  // The task's own agent has kept its copy.
+  if (holder == nullptr || (own != nullptr && holder->state != AgentRecord::State::registered))
+    return;
+  row.holder = holder->id;
+  row.holder_address = to_string(holder->endpoint);
+}
 
 struct TaskFilter {
   JobId job{};           // Empty: all tasks.

@@ -1,6 +1,7 @@
 // Requests that store uploads, and that give agents the inputs of their tasks. Each handles at most
 // one chunk, so that none keeps the leader busy.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "api/model/caller.hpp"
@@ -10,10 +11,12 @@
 #include "api/wire/file_messages.hpp"
 #include "api/wire/image_messages.hpp"
 #include "api/wire/input_messages.hpp"
+#include "api/wire/job_file_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/project_names.hpp"
+#include "master/job_file_places.hpp"
 #include "master/operator/project_admission.hpp"
 #include "master/operator/queries/image_query.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -148,6 +151,13 @@ void read_task_input(const Call& call, const wire::ReadTaskInput& read) {
   }
 }
 
+wire::JobFileHolders list_job_files(const View& view, const wire::GetJobFiles& query,
+                                    const registry::CallerRights& rights) {
+  std::set<AgentId> leaving;
+  if (!query.agent.empty()) leaving.emplace(query.agent);
+  return {master::job_file_holders(view.state, view.live, leaving, rights)};
+}
+
 RequestNeeds needs_for(const Context& context, const wire::LocateImages&) {
   if (is_agent(context.request.caller)) return {};
   return needs_some("store images", Right::run);
@@ -165,6 +175,9 @@ RequestKind handle_with(Handler<wire::PutUploadChunk> handler) {
 }
 RequestKind handle_with(Handler<wire::ReadTaskInput> handler) {
   return handler.needs<needs_for>().performs<read_task_input>();
+}
+RequestKind handle_with(Handler<wire::GetJobFiles> handler) {
+  return handler.answers<list_job_files>();
 }
 RequestKind handle_with(Handler<wire::LocateImages> handler) {
   return handler.needs<needs_for>().answers<image_locations>();

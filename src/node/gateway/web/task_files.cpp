@@ -8,6 +8,7 @@
 #include "master/agent_token.hpp"
 #include "master/driver.hpp"
 #include "master/operator/queries/task_query.hpp"
+#include "master/operator/queries/tasks_of_view.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/web/lists/objects.hpp"
 #include "node/gateway/web/response_tables.hpp"
@@ -117,7 +118,8 @@ TaskFiles::TaskFiles(const MasterParts& parts)
               master::token_for_agents(parts.host, parts.master)),
       downloads_(parts.host, agents_) {}
 
-std::optional<TaskFiles::Place> TaskFiles::find(const WebCall& call, Right right) const {
+std::optional<TaskFiles::Place> TaskFiles::find(const WebCall& call, Right right,
+                                                bool reads_log) const {
   const ClusterState& state = parts_.registry.state();
   const TaskKey key{FrameworkId(call.path[1]), TaskId(call.path[2])};
   const auto task = operators::task_for(state, call.caller, right, key);
@@ -125,7 +127,10 @@ std::optional<TaskFiles::Place> TaskFiles::find(const WebCall& call, Right right
     call.refuse(task.error());
     return std::nullopt;
   }
-  const AgentRecord* agent = state.find((*task)->agent);
+  wire::TaskRow files;
+  operators::locate_task_files(state.tables(), **task, files);
+  const bool asks_holder = files.holder && (reads_log || files.is_agent_gone);
+  const AgentRecord* agent = state.find(asks_holder ? files.holder : (*task)->agent);
   if (agent == nullptr) {
     call.refuse(Errc::not_found, "the task's agent is not known any more");
     return std::nullopt;
@@ -134,7 +139,7 @@ std::optional<TaskFiles::Place> TaskFiles::find(const WebCall& call, Right right
 }
 
 void TaskFiles::respond_output(const WebCall& call) {
-  const auto place = find(call, Right::output);
+  const auto place = find(call, Right::output, true);
   if (!place) return;
   const std::string file = call.parameter("file");
   const auto offset = number_in(call, "offset");

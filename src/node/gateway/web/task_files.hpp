@@ -32,7 +32,7 @@ class TaskFiles {
     admin::AgentTarget target() const { return {agent.id, agent.endpoint}; }
   };
   // Returns nothing, and refuses the call, if the task has no agent or the caller lacks the right.
-  std::optional<Place> find(const WebCall&, Right) const;
+  std::optional<Place> find(const WebCall&, Right, bool reads_log = false) const;
   void read_output(const WebCall&, const Place&, wire::ReadTaskLog);
 
   MasterParts parts_;

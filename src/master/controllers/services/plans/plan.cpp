@@ -12,6 +12,7 @@
 #include "api/model/importance.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/controllers/services/plans/simulation.hpp"
+#include "master/job_file_places.hpp"
 #include "master/jobs/homes.hpp"
 #include "master/planner/quota_notes.hpp"
 #include "master/service_rules/capacity_check.hpp"
@@ -65,7 +66,7 @@ Result<std::vector<AgentId>> agents_named(const ClusterState& state, const std::
                                     : "no agent has " + name};
 }
 
-Result<void> drain(Simulation& simulation, const std::vector<std::string>& names) {
+Result<std::set<AgentId>> drain(Simulation& simulation, const std::vector<std::string>& names) {
   std::set<AgentId> agents;
   for (const std::string& name : names) {
     auto found = agents_named(simulation.state(), name);
@@ -82,7 +83,7 @@ Result<void> drain(Simulation& simulation, const std::vector<std::string>& names
       simulation.apply(SetService{.agent = agent, .service = service, .at = simulation.now()});
     }
   }
-  return {};
+  return agents;
 }
 
 // Sets `rejection` if the deployment would have to be forced.
@@ -272,6 +273,16 @@ bool leaves_volumes(const std::vector<wire::PlannedStep>& steps, const ClusterSt
   });
 }
 
+void note_job_files(const std::vector<wire::JobFileHolder>& holders, wire::PlanAnswer& answer) {
+  if (!holders.empty() && answer.steps.empty()) answer.summary = "no task would change";
+  for (const wire::JobFileHolder& one : holders) {
+    answer.summary +=
+        one.problem.empty()
+            ? "; " + one.files + " move from " + one.agent + " to another agent"
+            : "; warning: " + one.files + " would be lost with " + one.agent + ": " + one.problem;
+  }
+}
+
 // Names one volume set of each evacuated agent that has found no other agent.
 std::string unmoved_sets_of(const ClusterState& state) {
   const jobs::Evacuations evacuations(state);
@@ -317,7 +328,8 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   for (const Happening& one : simulation.take_happenings()) {
     if (one.kind == Kind::wait) waited_before.insert(one.name);
   }
-  if (auto drained = drain(simulation, request.drain); !drained) return std::move(drained).error();
+  const auto drained = drain(simulation, request.drain);
+  if (!drained) return drained.error();
   std::string rejection;
   if (request.deploy) {
     if (auto done = deploy(simulation, *request.deploy, live, rejection); !done)
@@ -332,6 +344,8 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
     return !rights.allows(Right::view, registry::object_of(simulation.state(), owner));
   });
   answer.summary = summary_of(answer.steps);
+  if (!drained->empty())
+    note_job_files(master::job_file_holders(view, live, *drained, rights), answer);
   if (request.deploy && request.deploy->job.kind == JobKind::service && !answer.steps.empty()) {
     const std::string outcome = outcome_of(simulation.state(), request.deploy->job.name);
     if (!outcome.empty()) answer.summary = outcome + "; " + answer.summary;

@@ -1,0 +1,35 @@
+// Records that outputs and the logs of failures have moved to another agent.
+#include <algorithm>
+
+#include "api/model/format.hpp"
+#include "api/model/job_task_ids.hpp"
+#include "master/state/apply.hpp"
+#include "master/state/file_holders.hpp"
+
+namespace cluster {
+
+void RegistryApply::on(const MoveJobFiles& command) {
+  if (state_.format_ < registry::format_of_job_file_moves)
+    return refuse({.agent = command.to}, "the state's format is too old for this command");
+  // A drained agent without files may be shut down at any moment.
+  const AgentRecord* target = state_.find(command.to);
+  if (target == nullptr || !registry::takes_job_files(*target))
+    return refuse({.agent = command.to}, "the agent takes no files any more");
+  for (const TaskId& task : command.tasks) {
+    JobRecord* job = tables_.jobs.change(job_of_task_id(task.value()));
+    if (job == nullptr) continue;
+    const auto failure = std::ranges::find(job->failures, task, &FailedAttempt::task);
+    if (failure != job->failures.end() && failure->agent == command.from)
+      change(*job, [&](JobRecord&) { failure->agent = command.to; });
+    const auto ref = parse_task_id(job->spec, task.value());
+    if (!ref) continue;
+    const JobTask& known = job->tasks[ref->stage][ref->index];
+    if (known.attempt != ref->attempt || known.output->agent != command.from) continue;
+    change_instance(*job, ref->stage, ref->index, [&](JobTask& instance) {
+      instance.output = StageOutput{.agent = command.to, .result = instance.output->result};
+    });
+  }
+  tell(Kind::agent_changed, command.to);
+}
+
+}  // namespace cluster
