@@ -30,4 +30,12 @@ type ScheduleInfo struct {
 	Message string `json:"message"`
 	// As `set_schedule` takes it. Lists leave it out.
 	Spec *JobSpec `json:"spec"`
+	// The times that got no run since a run last began or succeeded.
+	Skipped uint64 `json:"skipped"`
+	// When a run last succeeded; 0: none is known.
+	SucceededAt time.Time `json:"succeeded_at"`
+	// The id of the oldest run that has not ended.
+	ActiveRun string `json:"active_run"`
+	// Describes skipped and delayed times. Empty: it is on time, or paused.
+	Problem string `json:"problem"`
 }

@@ -125,6 +125,13 @@ groups:
         annotations:
           summary: Service {{ $labels.service }} has too few ready instances
           description: "`cluster why {{ $labels.service }}` says why."
+      - alert: ClusterScheduleOverdue
+        expr: max by (schedule) (cluster_schedule_overdue_times) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Runs of schedule {{ $labels.schedule }} are skipped or delayed
+          description: "`cluster doctor` says why."
       - alert: ClusterCertificateExpiring
         expr: cluster_certificate_expiring > 0
         for: 5m

@@ -86,6 +86,25 @@ failures_max = 1""")
         repaired.touch()
         until(lambda: "Schedule report" not in self.doctor(), 60, "a run succeeds")
 
+    def test_a_schedule_whose_run_never_ends(self) -> None:
+        text = 'name = "stuck"\nschedule = "every 1s"\nshell = "true"\n'
+        self.cluster.submit(text + "cpus = 5000")
+        self.addCleanup(self.cluster, "schedules", "remove", "stuck")
+
+        def row() -> dict[str, Any]:
+            return next(one for one in self.cluster.json("schedules") if one["name"] == "stuck")
+
+        until(lambda: row()["skipped"] > 1, 60, "runs are skipped")
+        run = row()["active_run"]
+        self.assertIsNone(row()["succeeded_at"])
+        for said in (self.doctor(), self.output("why", "stuck")):
+            self.assertIn(f"runs were skipped; run {run} has not ended", said)
+        self.assertIn(run, [event["job"] for event in self.events("schedule", "--job", "stuck", "--severity", "warning")])
+        self.assertIn(f"`cluster kill {run}`", self.cluster("submit", "-", input=text, check=True).stderr)
+        self.output("kill", run)
+        until(lambda: row()["succeeded_at"], 60, "the corrected file runs")
+        self.assertRegex(self.output("metrics"), r'last_success_timestamp_seconds\{.*schedule="stuck".*\} [1-9]')
+
     def test_the_oom_kill_of_a_child_process(self) -> None:
         if "memory" not in self.cluster.json("agents")[0]["isolation"]:
             self.skipTest("this machine does not limit memory")

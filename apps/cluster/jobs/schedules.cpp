@@ -11,6 +11,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
+#include "cluster/text.hpp"
 #include "jobs/progress.hpp"
 #include "json.hpp"
 #include "listing.hpp"
@@ -116,6 +117,16 @@ std::string replacement_text(const ScheduleInfo& old) {
   return text;
 }
 
+void warn_of_blocking_run(const ScheduleInfo& before, const ScheduleInfo& now) {
+  const RunOverlap overlap = now.settings.overlap;
+  if (overlap != RunOverlap::skip && overlap != RunOverlap::wait) return;
+  if (before.active_run.empty() || (before.spec == now.spec && before.problem.empty())) return;
+  complain(
+      fmt::format("warning: no new run begins until {} has ended, which keeps the settings that it "
+                  "began with; `cluster kill {}` stops it",
+                  before.active_run, shell_word(before.active_run)));
+}
+
 CliCommand add_schedule_change(CliCommand schedules,
                                const std::shared_ptr<SchedulesOptions>& options, const char* name,
                                const char* help,
@@ -190,6 +201,7 @@ int submit_schedule(const Client& client, const JobSpec& spec, WaitOption wait, 
                              "runs again",
                              name, name)
                : fmt::format("{} {}", name, next_run_text(spec.schedule)));
+  if (before) warn_of_blocking_run(*before, *now);
   return 0;
 }
 

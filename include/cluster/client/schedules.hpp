@@ -28,8 +28,13 @@ struct ScheduleInfo {
   std::vector<std::string> waits_for{};  // The schedules whose next success it waits for.
   std::string message{};                 // The latest time that got no run, and why.
   std::optional<JobSpec> spec{};         // As `set_schedule` takes it. Lists leave it out.
+  std::uint64_t skipped = 0;  // The times that got no run since a run last began or succeeded.
+  WallTime succeeded_at{};    // When a run last succeeded; 0: none is known.
+  std::string active_run{};   // The id of the oldest run that has not ended.
+  std::string problem{};  // Describes skipped and delayed times. Empty: it is on time, or paused.
   CLUSTER_FIELDS(name, revision, settings, is_paused, changed_at, changed_by, runs, last_state,
-                 next, coming, waiting, waits_for, message, spec)
+                 next, coming, waiting, waits_for, message, spec, skipped, succeeded_at, active_run,
+                 problem)
 };
 
 struct ScheduledTime {

@@ -84,7 +84,11 @@ ScheduleInfo info_of(const wire::ScheduleRow& row) {
                     .next = row.next,
                     .coming = row.coming,
                     .waiting = record.waiting,
-                    .message = record.message};
+                    .message = record.message,
+                    .skipped = record.skipped,
+                    .succeeded_at = record.succeeded_at,
+                    .active_run = row.active_run,
+                    .problem = row.problem};
   for (std::size_t i = 0; i < Words<JobState>::all.size(); ++i) {
     const auto state = static_cast<JobState>(i);
     if (to_string(state) == row.last_state) info.last_state = state;

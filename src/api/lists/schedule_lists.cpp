@@ -55,7 +55,14 @@ const FieldTable<ScheduleInfo>& schedule_row_table() {
        {"paused", &Row::is_paused},
        {"waiting", [](const Row& row) { return row.waiting.size(); }},
        {"waits_for", &Row::waits_for},
-       {"coming", &Row::coming}});
+       {"coming", &Row::coming},
+       {"skipped", &Row::skipped},
+       {"succeeded_at",
+        [](const Row& row) {
+          return row.succeeded_at == WallTime() ? std::nullopt : std::optional(row.succeeded_at);
+        }},
+       {"active_run", &Row::active_run},
+       {"problem", &Row::problem}});
   return table;
 }
 

@@ -37,6 +37,7 @@
 //      receipts have a table; documents tell progress from changes of their settings
 //  12  a full audit trail evicts the rows of its most active authors, and marks the gaps
 //      batches can be corrected, retried in part, held and throttled; failures name their input
+//      schedules store their last success, and count skipped times
 //      agents have `fence_after`
 //      ended jobs expire by age, share their room fairly, and keep the records of their failures
 //
@@ -98,6 +99,7 @@ inline constexpr std::uint32_t format_of_receipts = 11;
 inline constexpr std::uint32_t format_of_settings_revisions = 11;
 inline constexpr std::uint32_t format_of_host_ports = 12;  // Frameworks' tasks have addresses.
 inline constexpr std::uint32_t format_of_batch_changes = 12;
+inline constexpr std::uint32_t format_of_schedule_health = 12;
 inline constexpr std::uint32_t format_of_audit_gaps = 12;
 inline constexpr std::uint32_t format_of_job_file_moves = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;

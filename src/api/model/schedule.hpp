@@ -49,11 +49,16 @@ struct ScheduleRecord {
   std::vector<FollowedSchedule> followed{};
   // Texts that the cluster only stores, such as the form in which another API defined the batch.
   std::map<std::string, std::string> notes{};
+  // These three are set from format 12 on. Read them through `schedules::health_of`, which also
+  // considers the runs that have ended since.
+  std::uint64_t skipped = 0;  // Times in a row that got no run.
+  WallTime skipped_at{};
+  WallTime succeeded_at{};
   // Fields that only newer versions know. Masters of this version run no such schedule.
   std::map<std::string, std::string> newer{};
   // `newer` is missing on purpose: its entries stand beside the others.
   CLUSTER_FIELDS(name, settings, job, changed_at, changed_by, is_paused | named("paused"), last,
-                 waiting, runs, message, followed, notes)
+                 waiting, runs, message, followed, notes, skipped, skipped_at, succeeded_at)
   friend bool operator==(const ScheduleRecord&, const ScheduleRecord&) = default;
 };
 

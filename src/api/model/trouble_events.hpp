@@ -12,6 +12,8 @@ inline constexpr const char* task_oom_killed = "task_oom_killed";
 inline constexpr const char* service_crash_loop = "service_crash_loop";
 inline constexpr const char* service_stable = "service_stable";
 inline constexpr const char* job_waiting = "job_waiting";
+inline constexpr const char* schedule_skipped = "schedule_skipped";
+inline constexpr const char* schedule_delayed = "schedule_delayed";
 
 // The reason of both readiness events if the task has not been ready since its start.
 inline constexpr const char* reason_starting = "starting";

@@ -41,7 +41,10 @@ struct ScheduleRow {
   std::string last_state{};  // That of the latest run: "running". Empty: it is not known any more.
   std::vector<WallTime> coming{};  // `next` and those after it, as many as an answer has room for.
   std::uint64_t revision = 0;
-  CLUSTER_FIELDS(record | named("schedule"), next, last_state, coming, revision)
+  std::string active_run{};  // See `ScheduleInfo` for these two.
+  std::string problem{};
+  CLUSTER_FIELDS(record | named("schedule"), next, last_state, coming, revision, active_run,
+                 problem)
   friend bool operator==(const ScheduleRow&, const ScheduleRow&) = default;
 };
 struct ScheduleRows {

@@ -44,6 +44,22 @@ Finding finding_of_trouble(const RecordedEvent& event, WallTime now) {
                                is_service ? "service" : "job", shell_word(name))}};
 }
 
+Finding finding_of_overdue_runs(const wire::ScheduleRow& row) {
+  const ScheduleRecord& record = row.record;
+  const bool is_repeated = record.skipped + record.waiting.size() > 1;
+  Finding finding{.severity = is_repeated ? FindingSeverity::soon : FindingSeverity::advice,
+                  .what = fmt::format("Schedule {}: {}.", record.name, row.problem)};
+  if (row.active_run.empty()) {
+    finding.todo = {"`cluster schedules run " + shell_word(record.name) + "` starts a run now."};
+  } else {
+    const std::string run = shell_word(row.active_run);
+    finding.todo = {"`cluster why " + run + "` says whether it runs or waits.",
+                    "If it hangs, stop it: `cluster kill " + run + "`.",
+                    "Set `job_time_max` in the job file, so that such a run fails."};
+  }
+  return finding;
+}
+
 }  // namespace
 
 Op<std::vector<Finding>> check_recent_trouble(Call call) {
@@ -107,6 +123,7 @@ Op<std::vector<Finding>> check_failing_schedules(Call call) {
   }
   for (const wire::ScheduleRow& row : schedules->rows) {
     const std::string& name = row.record.name;
+    if (!row.problem.empty() && call.shows(name)) findings.push_back(finding_of_overdue_runs(row));
     const rules::FailedRuns failed = rules::failed_runs(std::move(runs[name]));
     if (failed.count == 0 || row.record.is_paused || !call.shows(name)) continue;
     findings.push_back(

@@ -6,6 +6,7 @@
 
 #include "api/model/agent_names.hpp"
 #include "api/rules/failed_runs.hpp"
+#include "api/rules/schedule_health.hpp"
 #include "cluster/text.hpp"
 #include "master/history/trouble.hpp"
 #include "master/state/access_objects.hpp"
@@ -74,6 +75,13 @@ void add_failed_runs(const Facts& facts, const std::string& schedule, wire::Expl
   if (failed.count > 0) answer.reasons.push_back("schedule " + schedule + ": " + failed.text);
 }
 
+void add_overdue_runs(const Facts& facts, const std::string& schedule, wire::Explanation& answer) {
+  const auto record = documents::schedules.find(facts.state, schedule);
+  if (!record || !facts.rights.allows(Right::view, registry::object_of(*record))) return;
+  const std::string problem = schedules::health_of(*record, facts.state.jobs).problem;
+  if (!problem.empty()) answer.reasons.push_back("schedule " + schedule + ": " + problem);
+}
+
 }  // namespace
 
 void note_cause(Cause cause, wire::Explanation& answer) {
@@ -115,7 +123,9 @@ void add_trouble(const Facts& facts, const JobRecord& job, wire::Explanation& an
   }
   add_recent_events(facts, job, rows, answer);
   const std::string schedule = schedule_of_run_id(job.spec.id.value());
-  if (!schedule.empty()) add_failed_runs(facts, schedule, answer);
+  if (schedule.empty()) return;
+  add_failed_runs(facts, schedule, answer);
+  add_overdue_runs(facts, schedule, answer);
 }
 
 void add_trouble(const Facts& facts, const TaskRecord& task, wire::Explanation& answer) {

@@ -6,9 +6,11 @@
 #include <chrono>
 #include <optional>
 
+#include "api/rules/schedule_health.hpp"
 #include "base/random.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/job_ends.hpp"
 
 namespace cluster::schedules {
 namespace {
@@ -21,8 +23,8 @@ using std::chrono::seconds;
 using Texts = std::vector<std::string>;
 
 struct ScheduleWorld {
-  ScheduleWorld() {
-    REQUIRE(apply(RaiseFormat{.format = 8}));
+  explicit ScheduleWorld(std::uint32_t format = 8) {
+    REQUIRE(apply(RaiseFormat{.format = format}));
     lead();
   }
 
@@ -115,6 +117,26 @@ struct ScheduleWorld {
       const JobId job("report.2026" + time + "00Z");
       REQUIRE(apply(StopJob{.job = job, .reason = "done", .at = wall}));
     }
+  }
+  void finish_run(TaskState how) {
+    const auto applier = [this](const ClusterCommand& command) { REQUIRE(apply(command)); };
+    if (state.find(jobs_framework()) == nullptr) test::add_machine(applier);
+    test::run_job(state, JobId(record().runs.back()), how, wall, applier);
+  }
+
+  std::string problem() const { return health_of(record(), state.jobs()).problem; }
+  double metric(const std::string& name) const {
+    const Metrics all = core->metrics();
+    const auto found =
+        std::ranges::find(all, "cluster_schedule_" + name + "{schedule=\"report\"}", &Metric::name);
+    return found == all.end() ? -1 : found->value;
+  }
+  std::uint64_t count_events(const std::string& kind, const std::string& reason) const {
+    std::uint64_t count = 0;
+    for (const auto& [key, row] : state.events()) {
+      if (row.first.kind == kind && row.first.reason == reason) count += row.count;
+    }
+    return count;
   }
 
   ClusterState state;
@@ -292,6 +314,87 @@ TEST_CASE("a time at which the last run goes on is treated as the schedule says"
     world.settle();
     CHECK(world.runs().size() == 120);
   }
+}
+
+TEST_CASE("a hung run is reported until its schedule recovers", "[schedules]") {
+  ScheduleWorld world(12);
+  world.create("* * * * *");
+  world.run(minutes(3));
+  world.lead();
+  world.run(minutes(2) + seconds(10));
+  CHECK(world.problem() == "4 runs were skipped; run report.20260101T000100Z has not ended");
+  CHECK(world.metric("overdue_times") == 4);
+  CHECK(world.count_events("schedule_skipped", "overlap") == 4);
+  CHECK(world.state.events().size() == 1);
+
+  SECTION("it succeeds") { world.finish_run(TaskState::finished); }
+  SECTION("it is paused") { world.change(wire::ScheduleAction::pause); }
+  SECTION("it is stopped, and the next one begins") {
+    world.end_runs();
+    CHECK_THAT(world.problem(), Contains("4 runs were skipped; no run at"));
+    world.run(minutes(1));
+  }
+  CHECK(world.problem().empty());
+  CHECK(world.metric("overdue_times") == 0);
+}
+
+TEST_CASE("delayed and missed runs are reported, and replacements are not", "[schedules]") {
+  ScheduleWorld world(12);
+  SECTION("all wait") {
+    world.create("* * * * *", MissedRuns::all, RunOverlap::wait);
+    world.run(minutes(3));
+    CHECK_THAT(world.problem(), Contains("2 runs were delayed"));
+    CHECK(world.count_events("schedule_delayed", "overlap") == 2);
+  }
+  SECTION("nobody led") {
+    world.create("0 * * * *", MissedRuns::skip);
+    world.run(minutes(90), minutes(90));
+    CHECK_THAT(world.problem(), Contains("1 run was skipped") && Contains("no master led"));
+    CHECK(world.count_events("schedule_skipped", "missed") == 1);
+  }
+  SECTION("an old run is retried") {
+    world.create("* * * * *");
+    for (const TaskState how : {TaskState::failed, TaskState::finished}) {
+      world.run(minutes(1));
+      world.finish_run(how);
+    }
+    REQUIRE(world.apply(RetryJob{.job = JobId("report.20260101T000100Z"), .at = world.wall}));
+    world.run(minutes(1));
+    CHECK(world.problem() == "1 run was skipped; run report.20260101T000100Z has not ended");
+  }
+  SECTION("each replaces the last") {
+    world.create("* * * * *", MissedRuns::latest, RunOverlap::replace);
+    world.run(minutes(3));
+    CHECK(world.problem().empty());
+    CHECK(world.count_events("schedule_delayed", "overlap") == 0);
+  }
+}
+
+TEST_CASE("the last success outlasts later runs, leaders and job files", "[schedules]") {
+  ScheduleWorld world(12);
+  const std::string name = "last_success_timestamp_seconds";
+  world.create("* * * * *");
+  world.run(minutes(1));
+  CHECK(world.metric(name) == 0);
+  world.finish_run(TaskState::finished);
+  const std::chrono::duration<double> success = world.wall.time_since_epoch();
+  for (int i = 0; i < 3; ++i) {
+    CHECK(world.metric(name) == success.count());
+    world.create("every 1m");
+    world.lead();
+    world.run(minutes(1));
+    world.finish_run(TaskState::failed);
+  }
+}
+
+TEST_CASE("a schedule gets no field that a master of format 11 would not know", "[schedules]") {
+  ScheduleWorld world(11);
+  world.create("* * * * *");
+  world.run(minutes(1));
+  world.finish_run(TaskState::finished);
+  world.run(minutes(2));
+  CHECK(world.count_events("schedule_skipped", "overlap") == 1);
+  CHECK_THAT(to_json(world.record()), !Contains("skipped") && !Contains("succeeded_at"));
 }
 
 TEST_CASE("a clock that is set gives no time two runs", "[schedules]") {

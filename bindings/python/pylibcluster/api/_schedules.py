@@ -32,3 +32,11 @@ class ScheduleInfo:
     message: str = ""
     #: As `set_schedule` takes it. Lists leave it out.
     spec: JobSpec | None = None
+    #: The times that got no run since a run last began or succeeded.
+    skipped: int = 0
+    #: When a run last succeeded; 0: none is known.
+    succeeded_at: datetime | None = None
+    #: The id of the oldest run that has not ended.
+    active_run: str = ""
+    #: Describes skipped and delayed times. Empty: it is on time, or paused.
+    problem: str = ""

@@ -16,6 +16,12 @@ static void describe(Type& type, const ScheduleInfo& plain) {
   add(type, plain.waits_for, "waits_for", "The schedules whose next success it waits for.");
   add(type, plain.message, "message", "The latest time that got no run, and why.");
   add(type, plain.spec, "spec", "As `set_schedule` takes it. Lists leave it out.");
+  add(type, plain.skipped, "skipped",
+      "The times that got no run since a run last began or succeeded.");
+  add(type, plain.succeeded_at, "succeeded_at", "When a run last succeeded; 0: none is known.");
+  add(type, plain.active_run, "active_run", "The id of the oldest run that has not ended.");
+  add(type, plain.problem, "problem",
+      "Describes skipped and delayed times. Empty: it is on time, or paused.");
 }
 
 static void describe(Type& type, const ScheduledTime& plain) {

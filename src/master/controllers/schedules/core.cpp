@@ -121,7 +121,9 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
 
   ScheduleRecord record = *stored;
   const std::vector<std::string> going_on = runs_going_on(state_, record);
-  take_times(record, *times, at.wall, !going_on.empty());
+  Lateness lateness(state_, record, going_on, at.wall);
+  for (const auto& [time, cause] : take_times(record, *times, at.wall, !going_on.empty()))
+    leave_out(name, time, cause, lateness);
   pause_if_orphaned(state_, record);
   std::vector<JobSpec> jobs;
   const RunOverlap overlap = record.settings.overlap;
@@ -136,13 +138,17 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
       jobs = *std::move(begun);
       ++started_;
     } else {
-      leave_out(record, record.waiting.front(), begun.error().context);
+      leave_out(name, record.waiting.front(), {"refused", begun.error().context}, lateness);
     }
     record.waiting.erase(record.waiting.begin());
+  } else if (!record.waiting.empty() && record.waiting != stored->waiting &&
+             overlap != RunOverlap::replace) {
+    lateness.delay(record.waiting.back());
   }
   if (record != *stored) {
     SetDocument command = documents::schedules.write(name, record, stored.revision(), at.wall);
     command.jobs = std::move(jobs);
+    command.events = lateness.events();
     command.is_progress = true;
     if (record.waiting.empty()) {
       live.proposed = command.value;
@@ -165,9 +171,9 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
   keys_.set_wall_timer(name, times->next(record.last).value_or(never));
 }
 
-void ScheduleCore::take_times(ScheduleRecord& record, const Times& times, WallTime now,
-                              bool goes_on) {
-  LeftOut left_out;
+SkippedTimes ScheduleCore::take_times(ScheduleRecord& record, const Times& times, WallTime now,
+                                      bool goes_on) {
+  SkippedTimes left_out;
   for (const WallTime time : take_successes(state_, record)) {
     take_time(record, time, false, goes_on, left_out);
   }
@@ -184,9 +190,10 @@ void ScheduleCore::take_times(ScheduleRecord& record, const Times& times, WallTi
   const std::size_t most = takes_all ? tuning_.waiting_max : 1;
   std::vector<WallTime> passed = times.latest(record.last, now, most + 1);
   if (passed.size() > most) {
-    left_out.emplace(passed.front(), takes_all ? "so many were missed that only the latest " +
-                                                     std::to_string(most) + " are run"
-                                               : "a later one was due before it could begin");
+    const std::string why =
+        takes_all ? "so many were missed that only the latest " + std::to_string(most) + " are run"
+                  : "a later one was due before it could begin";
+    left_out.emplace(passed.front(), SkipCause{"missed", why});
     passed.erase(passed.begin());
   }
   for (const WallTime time : passed) {
@@ -195,16 +202,16 @@ void ScheduleCore::take_times(ScheduleRecord& record, const Times& times, WallTi
   }
   if (record.waiting.size() > tuning_.waiting_max) {
     const auto kept = record.waiting.end() - static_cast<std::ptrdiff_t>(tuning_.waiting_max);
-    left_out.emplace(*std::prev(kept), "too many runs waited");
+    left_out.emplace(*std::prev(kept), SkipCause{"overlap", "too many runs waited"});
     record.waiting.erase(record.waiting.begin(), kept);
   }
-  for (const auto& [time, why] : left_out) leave_out(record, time, why);
+  return left_out;
 }
 
 void ScheduleCore::take_time(ScheduleRecord& record, WallTime time, bool is_missed, bool goes_on,
-                             LeftOut& left_out) {
+                             SkippedTimes& left_out) {
   if (is_missed && record.settings.missed == MissedRuns::skip) {
-    left_out.emplace(time, "no master led");
+    left_out.emplace(time, SkipCause{"missed", "no master led"});
     return;
   }
   const bool takes_all = record.settings.missed == MissedRuns::all;
@@ -212,21 +219,22 @@ void ScheduleCore::take_time(ScheduleRecord& record, WallTime time, bool is_miss
   const bool must_wait = is_missed && takes_all;
   const bool is_busy = goes_on || !record.waiting.empty();
   if (record.settings.overlap == RunOverlap::skip && is_busy && !must_wait) {
-    left_out.emplace(time, "the run before it went on");
+    left_out.emplace(time, SkipCause{"overlap", "the run before it went on"});
     return;
   }
   if (!takes_all && record.settings.overlap != RunOverlap::allow) {
     for (const WallTime earlier : std::exchange(record.waiting, {})) {
-      left_out.emplace(earlier, "a later one was due before it could begin");
+      left_out.emplace(earlier, SkipCause{"overlap", "a later one was due before it could begin"});
     }
   }
   record.waiting.push_back(time);
 }
 
-void ScheduleCore::leave_out(ScheduleRecord& record, WallTime time, std::string_view why) {
+void ScheduleCore::leave_out(const std::string& name, WallTime time, const SkipCause& cause,
+                             Lateness& lateness) {
   ++left_out_;
-  record.message = "no run at " + iso_time(time) + ": " + std::string(why);
-  logger_.info("run left out", "schedule", record.name, "time", iso_time(time), "why", why);
+  lateness.skip(time, cause);
+  logger_.info("run left out", "schedule", name, "time", iso_time(time), "why", cause.text);
 }
 
 void ScheduleCore::propose(const std::string& name, ClusterCommand command,
@@ -236,18 +244,20 @@ void ScheduleCore::propose(const std::string& name, ClusterCommand command,
 }
 
 Metrics ScheduleCore::metrics() const {
-  return {{.name = "cluster_schedules",
-           .help = "Schedules.",
-           .kind = Metric::Kind::gauge,
-           .value = static_cast<double>(schedules_.size())},
-          {.name = "cluster_schedule_runs_total{result=\"started\"}",
-           .help = "Nominal times of schedules, by what became of them.",
-           .kind = Metric::Kind::counter,
-           .value = static_cast<double>(started_)},
-          {.name = "cluster_schedule_runs_total{result=\"left_out\"}",
-           .help = "Nominal times of schedules, by what became of them.",
-           .kind = Metric::Kind::counter,
-           .value = static_cast<double>(left_out_)}};
+  Metrics all{{.name = "cluster_schedules",
+               .help = "Schedules.",
+               .kind = Metric::Kind::gauge,
+               .value = static_cast<double>(schedules_.size())},
+              {.name = "cluster_schedule_runs_total{result=\"started\"}",
+               .help = "Nominal times of schedules, by what became of them.",
+               .kind = Metric::Kind::counter,
+               .value = static_cast<double>(started_)},
+              {.name = "cluster_schedule_runs_total{result=\"left_out\"}",
+               .help = "Nominal times of schedules, by what became of them.",
+               .kind = Metric::Kind::counter,
+               .value = static_cast<double>(left_out_)}};
+  std::ranges::move(lateness_metrics(state_), std::back_inserter(all));
+  return all;
 }
 
 std::string ScheduleCore::broken_invariant() const {

@@ -17,6 +17,7 @@
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
 #include "master/control/key_queue.hpp"
+#include "master/controllers/schedules/lateness.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -63,15 +64,14 @@ class ScheduleCore {
     std::uint64_t revision = 0;  // That of the document when that happened.
   };
   using Schedules = std::map<std::string, Live>;
-  using LeftOut = std::map<WallTime, std::string>;  // Times that get no run, and why.
 
   void wake_followers(const std::string& schedule);
   void look(const std::string& name, Live&, master::Timestamp, ScheduleEffects&);
   // Finds the times that have passed, and decides which of them get a run.
-  void take_times(ScheduleRecord&, const Times&, WallTime now, bool goes_on);
+  SkippedTimes take_times(ScheduleRecord&, const Times&, WallTime now, bool goes_on);
   // Decides whether this nominal time gets a run.
-  void take_time(ScheduleRecord&, WallTime time, bool is_missed, bool goes_on, LeftOut&);
-  void leave_out(ScheduleRecord&, WallTime time, std::string_view why);
+  void take_time(ScheduleRecord&, WallTime time, bool is_missed, bool goes_on, SkippedTimes&);
+  void leave_out(const std::string& name, WallTime time, const SkipCause&, Lateness&);
   void propose(const std::string& name, ClusterCommand, ScheduleEffects&);
 
   const ClusterState& state_;

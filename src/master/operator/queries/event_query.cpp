@@ -50,6 +50,8 @@ constexpr EventKind event_kinds[] = {{"agent_activated"},
                                      {"restore_failed", EventSeverity::error},
                                      {"restore_started"},
                                      {"restore_succeeded", EventSeverity::warning},
+                                     {"schedule_delayed", EventSeverity::warning},
+                                     {"schedule_skipped", EventSeverity::warning},
                                      {"service_changed"},
                                      {"service_crash_loop", EventSeverity::error},
                                      {"service_not_scaled"},
@@ -159,8 +161,8 @@ wire::AdminBody event_history(const View& view, const wire::GetEventHistory& req
   if (std::ranges::none_of(event_kinds, is_named)) {
     return failure(Errc::invalid_argument,
                    "there are no events of kind " + filter.kind +
-                       "; use agent, backup, deployment, job, leader, pool, restore, service, "
-                       "task, or one kind such as task_failed");
+                       "; use agent, backup, deployment, job, leader, pool, restore, schedule, "
+                       "service, task, or one kind such as task_failed");
   }
   std::set<std::string> agents{filter.agent};
   if (filter.agent.find(':') != std::string::npos) {

@@ -108,6 +108,9 @@ class ProjectReader {
           schedule->waiting.push_back(due);
       }
       schedule->runs.clear();
+      // The target may be of a version that does not know these.
+      schedule->skipped = 0;
+      schedule->skipped_at = schedule->succeeded_at = {};
       report_.contents.schedules.push_back(to_json(*schedule));
     }
     return {};

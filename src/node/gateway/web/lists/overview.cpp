@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/lists/lists.hpp"
+#include "api/rules/schedule_health.hpp"
 #include "base/certificate_expiry.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
@@ -132,6 +133,15 @@ void add_certificate_problems(const operators::View& view, const wire::MasterSta
     check("agent", id.value(), process.certificate);
 }
 
+void add_schedule_problems(const operators::View& view, const registry::CallerRights& rights,
+                           std::vector<Problem>& problems) {
+  for (const auto& record : documents::schedules.all(view.state)) {
+    std::string problem = schedules::health_of(*record, view.state.jobs).problem;
+    if (!problem.empty() && rights.allows(Right::view, registry::object_of(*record)))
+      problems.push_back({"schedule", record->name, std::move(problem)});
+  }
+}
+
 const FieldTable<OverviewResponse::Amount>& resource_total_table() {
   using Row = OverviewResponse::Amount;
   static const auto& table = *new FieldTable<Row>(
@@ -158,13 +168,13 @@ const FieldTable<OverviewResponse::Master>& master_summary_table() {
 
 const FieldTable<Problem>& overview_problem_table() {
   using Row = Problem;
-  static const auto& table =
-      *new FieldTable<Row>("OverviewProblem", "A problem of a service, master, agent or job.",
-                           {{"kind", &Row::kind},
-                            {"id", &Row::id},
-                            {"name", &Row::name},
-                            {"message", &Row::message},
-                            {"blocks", &Row::blocks}});
+  static const auto& table = *new FieldTable<Row>(
+      "OverviewProblem", "A problem of a service, master, agent, schedule or job.",
+      {{"kind", &Row::kind},
+       {"id", &Row::id},
+       {"name", &Row::name},
+       {"message", &Row::message},
+       {"blocks", &Row::blocks}});
   return table;
 }
 
@@ -213,6 +223,7 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
     }
   }
   add_certificate_problems(view, masters, problems);
+  add_schedule_problems(view, rights, problems);
 
   Counts frameworks = {{"total", 0}, {"connected", 0}};
   for (const auto& [id, framework] : view.state.frameworks) {

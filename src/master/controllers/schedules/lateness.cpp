@@ -1,0 +1,64 @@
+#include "master/controllers/schedules/lateness.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "api/calendar/times.hpp"
+#include "api/model/format.hpp"
+#include "api/model/trouble_events.hpp"
+#include "api/rules/schedule_health.hpp"
+#include "master/state/access_objects.hpp"
+
+namespace cluster::schedules {
+
+void Lateness::skip(WallTime time, const SkipCause& cause) {
+  record_.message = "no run at " + iso_time(time) + ": " + cause.text;
+  note(trouble::schedule_skipped, cause.reason, time, record_.message);
+  if (state_.format() < registry::format_of_schedule_health) return;
+  record_.skipped = health_of(record_, state_.jobs()).skipped + 1;
+  record_.skipped_at = now_;
+}
+
+void Lateness::delay(WallTime time) {
+  note(trouble::schedule_delayed, "overlap", time,
+       "the run of " + iso_time(time) + " waits for the end of the one before it");
+}
+
+void Lateness::note(const char* kind, const char* reason, WallTime time,
+                    const std::string& message) {
+  if (state_.format() < registry::format_of_events) return;
+  const std::string run = going_on_.empty() ? run_id(record_.name, time) : going_on_.front();
+  // The record may have forgotten a run that was retried since.
+  if (!going_on_.empty() && std::ranges::count(record_.runs, run) == 0)
+    record_.runs.insert(record_.runs.begin(), run);
+  events_.push_back(
+      {.at = now_,
+       .kind = kind,
+       .reason = reason,
+       .message = message,
+       .role = events_.empty() ? registry::object_of(record_).role : events_.front().role,
+       .job = run,
+       .job_name = record_.name});
+}
+
+Metrics lateness_metrics(const ClusterState& state) {
+  Metrics successes, overdue;
+  if (state.format() < registry::format_of_schedule_health) return successes;
+  for (const auto& record : documents::schedules.all(state)) {
+    const ScheduleHealth health = health_of(*record, state.jobs());
+    const std::string label = "{schedule=\"" + record->name + "\"}";
+    const std::chrono::duration<double> success = health.succeeded_at.time_since_epoch();
+    successes.push_back({.name = "cluster_schedule_last_success_timestamp_seconds" + label,
+                         .help = "When a run of the schedule last succeeded; 0 if none is known.",
+                         .kind = Metric::Kind::gauge,
+                         .value = success.count()});
+    overdue.push_back({.name = "cluster_schedule_overdue_times" + label,
+                       .help = "Times in a row whose runs were skipped, or are delayed.",
+                       .kind = Metric::Kind::gauge,
+                       .value = static_cast<double>(health.overdue)});
+  }
+  successes.insert(successes.end(), overdue.begin(), overdue.end());
+  return successes;
+}
+
+}  // namespace cluster::schedules
