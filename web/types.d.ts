@@ -116,6 +116,7 @@ interface TaskRow {
   stage: number | null;
   index: number | null;
   attempt: number | null;
+  input?: string | null; // Only tasks of arrays have one.
   agent: string;
   hostname: string;
   agent_endpoint: string;
@@ -168,6 +169,8 @@ interface JobRow {
   submitted: string;
   ended: string | null;
   message: string;
+  held?: boolean | null;
+  skipped?: boolean | null; // Its state is "failed", but it never began.
   service?: string;
   version?: number;
 }
@@ -181,13 +184,14 @@ interface Stage {
   shell?: string;
   environment?: Record<string, string>;
   kill_grace?: string;
-  settings?: { run_if?: Record<string, string>; [name: string]: unknown };
+  settings?: { run_if?: Record<string, string>; running_max?: number; [name: string]: unknown };
   waiting: number;
   launched: number;
   succeeded: number;
   failed: number;
   when?: string;
   outcome?: string; // "open", "succeeded", "failed" or "skipped".
+  cause?: string | null; // Set if it was ended from outside, such as by a "stop".
   began_at?: string; // Empty: it is not known, like the end.
   ended_at?: string;
   result?: string; // Its only task wrote it.
@@ -212,6 +216,10 @@ interface ScheduleRow {
   paused: boolean;
   waiting: number;
   coming: string[];
+  skipped: number;
+  succeeded_at: string | null;
+  active_run: string;
+  problem: string;
 }
 
 interface VersionCount {

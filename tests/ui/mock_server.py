@@ -102,7 +102,7 @@ def select(rows: list[Row], query: dict[str, str]) -> Row:
     page = found[offset : offset + limit]
     if fields := query.get("fields"):
         names = fields.split(",")
-        page = [{name: row[name] for name in names} for row in page]
+        page = [{name: row.get(name) for name in names} for row in page]
     return {"total": len(rows), "matched": len(found), "position": 1, "rows": page}
 
 

@@ -27,6 +27,9 @@ export const amount = (number) => (number < 1000 ? amounts : counts).format(numb
  */
 export const countOf = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 
+/** @param {string} text */
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
 /** @param {number} bytes */
 export function size(bytes) {
   const units = ["B", "KB", "MB", "GB", "TB", "PB"];

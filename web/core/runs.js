@@ -1,4 +1,5 @@
 // Reads the traces of schedules in jobs and messages: the id of a run is "report.20260131T020000Z".
+import { to } from "./router.js";
 
 /**
  * Returns the schedule and the nominal time of a run; null for other jobs.
@@ -11,6 +12,15 @@ export function runOf({ id, name }) {
   const [, year, month, day, hour, minute, second] = time;
   return { schedule: name, at: Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`) };
 }
+
+/**
+ * Returns "report" for the id of one of its runs.
+ * @param {string} id
+ */
+export const scheduleOfRun = (id) => /^(.+)\.\d{8}T\d{6}Z$/.exec(id)?.[1];
+
+/** @param {string} name */
+export const scheduleLink = (name) => `${to`schedules`}?name=${encodeURIComponent(name)}`;
 
 /**
  * Returns the latest time at which a schedule started no run, and why.

@@ -18,7 +18,7 @@ import { notify } from "./notice.js";
  * @property {boolean} [isHarmless] Nothing needs a confirmation.
  * @property {{rights?: string[]} | null} [object] To what the right must apply.
  * @property {import("./dialog.js").Input & {name: string}} [input] A value that the user chooses.
- * @property {object} [body] What the request says, if the user chooses nothing.
+ * @property {object} [body] The fields of the request, apart from `input`.
  * @property {() => Promise<Content>} [preview] Says more about the effect.
  */
 
@@ -44,7 +44,7 @@ function begin(action, page) {
   const { input } = action;
   const run = async (/** @type {string} */ value) => {
     const body = input
-      ? { [input.name]: input.type === "number" ? Number(value) : value }
+      ? { ...action.body, [input.name]: input.type === "number" ? Number(value) : value }
       : action.body;
     await post(action.path, body && JSON.stringify(body));
     notify(action.done);

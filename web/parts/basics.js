@@ -17,6 +17,8 @@ const TONES = {
   drained: "wait",
   deactivated: "wait",
   paused: "wait",
+  held: "wait",
+  overdue: "wait",
   removing: "wait",
   failed: "bad",
   refused: "bad",

@@ -11,6 +11,7 @@ import { withQuery } from "../core/router.js";
  * @property {string} state "succeeded", "failed", "stopped", "running", "skipped" or "coming".
  * @property {string} [href] Leads to its job.
  * @property {string} [why]
+ * @property {number} [inRow] It is the last of this many skipped runs.
  */
 
 const DAYS = 21;
@@ -41,10 +42,12 @@ function dayOf(key) {
 
 /** @param {Run[]} runs "2 failed, 94 succeeded" */
 const statesText = (runs) =>
-  STATES.map((state) => ({ state, number: runs.filter((run) => run.state === state).length }))
-    .filter(({ number }) => number > 0)
-    .map(({ state, number }) => `${count(number)} ${state}`)
-    .join(", ");
+  STATES.flatMap((state) => {
+    const own = runs.filter((run) => run.state === state);
+    if (own.length === 0) return [];
+    const [{ inRow = 0 }] = own;
+    return inRow > 1 ? `${count(inRow)} ${state} in a row` : `${count(own.length)} ${state}`;
+  }).join(", ");
 
 /** @param {Run} run */
 function runLine({ at, schedule, state, href, why }) {

@@ -3,6 +3,7 @@ import { get } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { clockText, count, dateText, minuteText } from "../core/format.js";
 import { to } from "../core/router.js";
+import { scheduleLink, scheduleOfRun } from "../core/runs.js";
 import { section, whenLoaded } from "./basics.js";
 
 /**
@@ -41,7 +42,9 @@ function timeOf(at) {
 }
 
 /** @param {RecordedEvent} event @param {EventFilter} page Its own subject is left out. */
-function subjectOf({ framework, task, service, job, agent, hostname }, page) {
+function subjectOf({ kind, framework, task, service, job, agent, hostname }, page) {
+  const schedule = kind.startsWith("schedule_") && scheduleOfRun(job);
+  if (schedule) return h("a", { href: scheduleLink(schedule) }, schedule);
   const place =
     agent && !page.agent ? h("a", { href: to`agents/${agent}` }, hostname || agent) : null;
   if (task) {

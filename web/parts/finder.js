@@ -2,6 +2,7 @@
 import { get } from "../core/api.js";
 import { h, render } from "../core/dom.js";
 import { go, to } from "../core/router.js";
+import { jobState } from "./health.js";
 
 const TYPING = 200;
 
@@ -22,8 +23,9 @@ const SOURCES = [
     "jobs",
     (row) => ({
       kind: "job",
-      name: row.name || row.id,
-      state: row.state,
+      // Versions, runs and repeated jobs share their name.
+      name: row.id.includes(row.name) ? row.id : `${row.name} (${row.id})`,
+      state: jobState(row),
       href: to`jobs/${row.id}`,
     }),
   ],
@@ -31,7 +33,7 @@ const SOURCES = [
     "tasks",
     (row) => ({
       kind: "task",
-      name: row.id,
+      name: row.input ? `${row.id} (input ${row.input})` : row.id,
       state: row.state,
       href: to`tasks/${row.framework}/${row.id}`,
     }),

@@ -6,6 +6,16 @@ import { badge } from "./basics.js";
 export const isOutOfMemory = ({ reason }) => reason === "memory_limit" || reason === "machine_memory";
 
 /**
+ * "sweep (input 3)"
+ * @param {TaskRow} task
+ */
+export const taskName = ({ id, name, input }) => `${name || id}${input ? ` (input ${input})` : ""}`;
+
+/** @param {JobRow} job */
+export const jobState = ({ state, skipped, held }) =>
+  skipped ? "skipped" : held && state === "active" ? "held" : state;
+
+/**
  * Continues a sentence that begins with the name of a failed task.
  * @param {TaskRow} task
  */
@@ -62,7 +72,7 @@ export class JobHealth {
 
   /** @param {JobRow} job */
   badge(job) {
-    if (job.state !== "active") return badge(job.state);
+    if (jobState(job) !== "active") return badge(jobState(job));
     const own = versionOf(job);
     const service = this.#services?.data?.rows.find(({ name }) => name === own?.name);
     if (own && service) return versionBadge(service, own.version);

@@ -1,4 +1,4 @@
-// Searches and follows the output of all tasks of a service or a project, merged by time.
+// Searches and follows the output of all tasks of a job, a service or a project, merged by time.
 import { stream } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { countOf, dateText, timeText } from "../core/format.js";
@@ -9,6 +9,8 @@ import { RANGES, rangeSelect, skippedText } from "./usage_plots.js";
 
 const LINES_MAX = 500;
 const SHOWN_LENGTH_MAX = 4000;
+/** @type {[string, number][]} */
+const LOG_RANGES = [...RANGES, ["Any time", 0]];
 
 /** @typedef {{at: number, task: string, framework: string, text: string}} LogLine */
 
@@ -30,7 +32,7 @@ export class LogSearch {
   #page;
   #subject;
   #pattern = "";
-  #range = RANGES[2][1];
+  #range;
   #switches = { ignore_case: false, follow: false };
   /** @type {AbortController | null} */
   #abort = null;
@@ -44,7 +46,8 @@ export class LogSearch {
   #box = null;
 
   /** @param {import("../core/page.js").Page} page @param {Record<string, string>} subject Its `name` or `project`. */
-  constructor(page, subject) {
+  constructor(page, subject, range = RANGES[2][1]) {
+    this.#range = range;
     this.#page = page;
     this.#subject = subject;
     page.atEnd(() => this.close());
@@ -118,7 +121,7 @@ export class LogSearch {
       rangeSelect("Time range of logs", this.#range, (range) => {
         this.#range = range;
         void this.#search();
-      }),
+      }, LOG_RANGES),
       h("button", { type: "submit" }, "Search"),
       toggle("ignore_case", "Ignore case"),
       toggle("follow", "Follow"),
@@ -133,7 +136,7 @@ export class LogSearch {
     this.#problems.clear();
     this.#isSearching = true;
     this.#page.redraw();
-    const wanted = { ...this.#subject, ...this.#switches, pattern: this.#pattern, since: Date.now() - this.#range, tail: LINES_MAX };
+    const wanted = { ...this.#subject, ...this.#switches, pattern: this.#pattern, since: this.#range && Date.now() - this.#range, tail: LINES_MAX };
     const query = new URLSearchParams(Object.entries(wanted).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
     try {
       for await (const batch of stream(`log-search?${query}`, signal)) this.#add(batch);

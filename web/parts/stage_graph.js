@@ -22,12 +22,14 @@ const STATES = ["failed", "stopped", "running", "waiting", "succeeded", "skipped
  */
 export function stateOf({
   outcome = "open",
+  cause,
   began_at: began,
   launched,
   succeeded,
   waiting,
   failed,
 }) {
+  if (outcome === "failed" && cause) return "stopped";
   if (outcome === "failed" && failed === 0) return began || succeeded > 0 ? "stopped" : "skipped";
   if (outcome !== "open") return outcome;
   return launched > 0 || (succeeded > 0 && waiting > 0) ? "running" : "waiting";

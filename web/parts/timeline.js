@@ -5,14 +5,14 @@ import { groupBy } from "../core/group.js";
 import { to } from "../core/router.js";
 import { whenLoaded } from "./basics.js";
 
-const FIELDS = "id,framework,state,exit,stage,index,attempt,launched,updated";
+const FIELDS = "id,framework,state,exit,stage,index,attempt,input,launched,updated";
 const LATEST = 500;
 const LONGEST = 100;
 const ENDS = ["finished", "failed", "killed", "lost", "error", "dropped"];
 
-/** @typedef {Pick<TaskRow, "id" | "framework" | "state" | "exit" | "stage" | "index" | "attempt" | "launched" | "updated">} Attempt */
+/** @typedef {Pick<TaskRow, "id" | "framework" | "state" | "exit" | "stage" | "index" | "attempt" | "input" | "launched" | "updated">} Attempt */
 /** @typedef {{kind: string, begin: number, end: number, text: string, href?: string}} Bar */
-/** @typedef {{stage: number, index: number, bars: Bar[]}} Line */
+/** @typedef {{stage: number, index: number, input?: string | null, bars: Bar[]}} Line */
 
 const timeOf = (/** @type {string | null | undefined} */ at) => (at ? new Date(at).getTime() : NaN);
 
@@ -34,7 +34,7 @@ function linesOf(attempts, job, now) {
   const tasks = groupBy(attempts, ({ stage, index }) => `${stage}/${index}`);
   const lines = [...tasks.values()].map((own) => {
     own.sort((a, b) => (a.attempt ?? 0) - (b.attempt ?? 0));
-    const [{ stage, index, attempt: first }] = own;
+    const [{ stage, index, input, attempt: first }] = own;
     /** @type {Bar[]} */
     const bars = [];
     let free = first === 1 ? readyAt(job, stage ?? 0) : NaN; // It waits from then on.
@@ -50,7 +50,7 @@ function linesOf(attempts, job, now) {
       const ended = ENDS.includes(state) ? "failed" : "running";
       bars.push({ ...barOf(kind ?? ended, what, begin, free), href: to`tasks/${framework}/${id}` });
     }
-    return { stage: stage ?? 0, index: index ?? 0, bars };
+    return { stage: stage ?? 0, index: index ?? 0, input, bars };
   });
   return lines
     .filter(({ bars }) => bars.length > 0)
@@ -146,7 +146,8 @@ export class Timeline {
         lines.map((line, i) => {
           const stage = stages[line.stage];
           const ran = line.bars.filter(({ href }) => href);
-          const name = `${stage?.name ?? line.stage}${stage?.instances === 1 ? "" : `.${line.index}`}`;
+          const own = line.input ? `: ${line.input}` : stage?.instances === 1 ? "" : `.${line.index}`;
+          const name = `${stage?.name ?? line.stage}${own}`;
           const seconds = ran.reduce((sum, bar) => sum + bar.end - bar.begin, 0) / 1000;
           return h(
             "li",

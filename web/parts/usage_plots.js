@@ -26,7 +26,7 @@ export const skippedText = ({ agent, hostname, problem }) =>
   `Agent ${hostname} (${agent}) is left out: ${problem}`;
 
 /** @param {string} label @param {number} chosen @param {(range: number) => void} choose */
-export function rangeSelect(label, chosen, choose) {
+export function rangeSelect(label, chosen, choose, ranges = RANGES) {
   return h(
     "select",
     {
@@ -34,7 +34,7 @@ export function rangeSelect(label, chosen, choose) {
       value: String(chosen),
       onchange: (/** @type {any} */ event) => choose(Number(event.target.value)),
     },
-    RANGES.map(([name, range]) => h("option", { value: String(range) }, `Last ${name.toLowerCase()}`)),
+    ranges.map(([name, range]) => h("option", { value: String(range) }, range ? `Last ${name.toLowerCase()}` : name)),
   );
 }
 

@@ -1,16 +1,18 @@
-// One job: why it failed, its stages, its tasks, and when they ran.
+// One job: why it failed, its stages, and its tasks with their times, logs and results.
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, countOf, dateText, duration, resources } from "../core/format.js";
-import { runOf } from "../core/runs.js";
+import { runOf, scheduleLink } from "../core/runs.js";
 import { to, withQuery } from "../core/router.js";
-import { actionButton } from "../parts/action.js";
 import { badge, callout, facts, heading, section, since, tabs, whenLoaded } from "../parts/basics.js";
 import { Explanation } from "../parts/explanation.js";
-import { failureText, JobHealth } from "../parts/health.js";
+import { failureText, JobHealth, taskName } from "../parts/health.js";
 import { LastLines } from "../parts/last_lines.js";
+import { LogSearch } from "../parts/log_search.js";
+import { Results } from "../parts/results.js";
 import { StageGraph, conditionOf, stateOf } from "../parts/stage_graph.js";
 import { Timeline } from "../parts/timeline.js";
+import { jobButtons, stageButton } from "./job_actions.js";
 import { progressBar } from "./jobs.js";
 import { taskList } from "./tasks.js";
 import { outputLink } from "./task_parts.js";
@@ -25,18 +27,28 @@ const roleOf = ({ role }) =>
 /** @param {Job} job */
 function scheduleOf(job) {
   const run = runOf(job);
-  return (
-    run &&
-    h("a", { href: `${to`schedules`}?name=${encodeURIComponent(run.schedule)}` }, run.schedule)
-  );
+  return run && h("a", { href: scheduleLink(run.schedule) }, run.schedule);
 }
 
 /** @param {string[]} jobs */
 const listOf = (jobs) =>
   jobs.map((job, i) => [i > 0 ? ", " : "", h("a", { key: job, href: to`jobs/${job}` }, job)]);
 
-/** @param {Job} job */
-const canRetry = ({ kind, state }) => kind === "batch" && ["failed", "stopped"].includes(state);
+const TABS = { "": "Tasks", timeline: "Timeline", logs: "Logs", results: "Results" };
+
+/** @type {Record<string, string>} */
+const CAUSES = {
+  failure: "another stage failed",
+  time_limit: "the job reached its time limit",
+  stop: "the job was stopped",
+  dependency: "a job before it did not end as required",
+};
+
+/** @param {Stage} stage */
+function causeOf(stage) {
+  const cause = CAUSES[stage.cause ?? ""];
+  return cause ? h("small", null, `${stateOf(stage)} because ${cause}`) : null;
+}
 
 /** @param {Stage} stage */
 function timesOf(stage) {
@@ -58,10 +70,12 @@ const detailsOf = (stage, action) =>
     { class: "stage" },
     h("h3", null, stage.name || "The only stage", " ", badge(stateOf(stage))),
     conditionOf(stage) ? h("small", null, conditionOf(stage)) : null,
+    causeOf(stage),
     stage.command ? h("code", { class: "clipped", title: stage.command }, stage.command) : null,
     stage.resources ? h("small", null, `${resources(stage.resources)} for each task`) : null,
     timesOf(stage) ? h("small", null, timesOf(stage)) : null,
-    progressBar(stage),
+    stage.settings?.running_max ? h("small", null, `at most ${countOf(stage.settings.running_max, "task")} at once`) : null,
+    stateOf(stage) === "skipped" ? null : progressBar(stage),
     stage.result ? [h("small", null, "Result"), h("pre", { tabindex: "0" }, stage.result)] : null,
     action,
   );
@@ -84,6 +98,10 @@ export function jobView(page) {
   const graph = new StageGraph();
   /** @type {Timeline | null} */
   let timeline = null;
+  /** @type {LogSearch | null} */
+  let logs = null;
+  /** @type {Results | null} */
+  let results = null;
   const why = new Explanation(page, id);
   const lastLines = new LastLines(page);
   const health = new JobHealth(page);
@@ -94,75 +112,6 @@ export function jobView(page) {
     return health.badge(job);
   };
 
-  /** @param {Job} job */
-  const scaleButton = (job) =>
-    actionButton(
-      {
-        label: "Scale",
-        right: "run",
-        path: path`jobs/${id}/scale`,
-        done: `${job.name || id} is being scaled.`,
-        question: `Scale ${job.name || id}?`,
-        effect: "Instances are added or stopped until there are this many.",
-        input: {
-          name: "instances",
-          label: "Instances",
-          type: "number",
-          value: String(job.waiting + job.launched),
-        },
-        object: job,
-      },
-      page,
-    );
-
-  /** @param {Job} job */
-  const stopButton = (job) =>
-    actionButton(
-      {
-        label: "Stop",
-        right: "run",
-        path: path`jobs/${id}/stop`,
-        done: `${job.name || id} is being stopped.`,
-        question: `Stop ${job.name || id}?`,
-        effect: `All its tasks end after their grace period (${countOf(job.launched, "task")} now). A stopped job cannot be continued; run it again instead.`,
-        isDangerous: true,
-        object: job,
-      },
-      page,
-    );
-
-  /** @param {Job} job */
-  const retryButton = (job) =>
-    actionButton(
-      {
-        label: "Retry",
-        right: "run",
-        path: path`jobs/${id}/retry`,
-        done: `${job.name || id} continues.`,
-        question: `Retry ${job.name || id}?`,
-        effect: "What has not succeeded runs again, and so do the stages that come after it.",
-        object: job,
-      },
-      page,
-    );
-
-  /** @param {Job} job @param {Stage} stage */
-  const repeatButton = (job, stage) =>
-    actionButton(
-      {
-        label: "Run again from here",
-        right: "run",
-        path: path`jobs/${id}/retry`,
-        body: { stage: stage.name },
-        done: `${job.name || id} continues with ${stage.name}.`,
-        question: `Run ${stage.name} again?`,
-        effect:
-          "The stage and all that come after it run again, also what has succeeded. So does whatever else has not succeeded.",
-        object: job,
-      },
-      page,
-    );
-
   /**
    * Leads to the output that explains a failure. Only a task that is not repeated any more is one.
    * @param {Job} job
@@ -170,7 +119,7 @@ export function jobView(page) {
   const explanation = (job) => {
     const last = failures.data?.rows[0];
     if (!job.message && !last) return null;
-    const hasFailed = job.state === "failed" || job.failed > 0;
+    const hasFailed = !job.skipped && (job.state === "failed" || job.failed > 0);
     const attempts = countOf(Math.max(job.failures, 1), "attempt");
     const isRepeated = hasFailed && job.message?.endsWith(`failed once: exit code ${last?.exit}`);
     return callout(
@@ -181,7 +130,7 @@ export function jobView(page) {
             "p",
             null,
             hasFailed
-              ? `${last.name || last.id} ${failureText(last)}. `
+              ? `${taskName(last)} ${failureText(last)}. `
               : `${attempts} failed and ${job.failures > 1 ? "were" : "was"} repeated. `,
             h(
               "a",
@@ -194,54 +143,53 @@ export function jobView(page) {
     );
   };
 
-  /**
-   * The versions of a service change only with it.
-   * @param {Job} job
-   */
-  const actionsOf = (job) => {
-    if (job.service) return null;
-    if (job.state !== "active") return canRetry(job) ? retryButton(job) : null;
-    return [job.kind === "service" ? scaleButton(job) : null, stopButton(job)];
+  /** @param {Job} job */
+  const waitOf = (job) => {
+    if (job.state !== "active") return null;
+    if (job.held) return callout("wait", h("p", null, "No further task starts until the job is resumed. Running tasks continue."));
+    if (job.waits_for?.length) return callout("wait", h("p", null, "Begins after ", listOf(job.waits_for)));
+    return job.waiting > 0 ? why.render(`${countOf(job.waiting, "task")} not launched yet.`, { needsReasons: true }) : null;
   };
 
   /** @param {Job} job */
   const stagesOf = (job) => {
-    const { stages = [], kind, state } = job;
+    const { stages = [] } = job;
     const text = page.query.get("stage") ?? "";
     const chosen = /^\d+$/.test(text) && stages[Number(text)] ? Number(text) : null;
     const stage = chosen === null ? null : stages[chosen];
-    const canRepeat = kind === "batch" && state !== "active";
     return section(
       "Stages",
       graph.render(stages, chosen),
       stage
         ? [
-            detailsOf(stage, canRepeat ? repeatButton(job, stage) : null),
+            detailsOf(stage, stageButton(job, stage, page)),
             h("p", null, h("a", { href: withQuery({ stage: "", offset: "" }) }, "Show all tasks")),
           ]
         : h("p", { class: "quiet" }, "Choose a stage to see its tasks."),
     );
   };
 
+  /** @param {string} tab @param {Job} job */
+  const contentOf = (tab, job) => {
+    if (tab === "") return tasks.render();
+    if (tab === "results") return h("div", { key: tab, class: "row-list" }, (results ??= new Results(page, job)).render(job));
+    const isLogs = tab === "logs";
+    return h(
+      "section",
+      { key: tab, class: "card", "aria-label": isLogs ? "Logs" : "Timeline" },
+      isLogs ? (logs ??= new LogSearch(page, { name: id }, 0)).render() : (timeline ??= new Timeline(page, id)).render(job),
+    );
+  };
+
   /** @param {Job} job */
   const tasksOf = (job) => {
-    const isTimeline = page.query.get("show") === "timeline";
-    if (isTimeline) timeline ??= new Timeline(page, id);
-    return [
-      tabs(
-        "Tasks",
-        Object.entries({ "": "Tasks", timeline: "Timeline" }),
-        isTimeline ? "timeline" : "",
-        (show) => withQuery({ show }),
-      ),
-      isTimeline
-        ? h(
-            "section",
-            { key: "timeline", class: "card", "aria-label": "Timeline" },
-            timeline?.render(job),
-          )
-        : tasks.render(),
-    ];
+    const wanted = page.query.get("show") ?? "";
+    const tab = Object.hasOwn(TABS, wanted) ? wanted : "";
+    if (tab !== "logs") {
+      logs?.close();
+      logs = null;
+    }
+    return [tabs("Parts of the job", Object.entries(TABS), tab, (show) => withQuery({ show })), contentOf(tab, job)];
   };
 
   return {
@@ -251,17 +199,13 @@ export function jobView(page) {
         above: h("a", { href: to`jobs` }, "Jobs"),
         title: watch.data?.name || id,
         state: watch.data ? healthOf(watch.data) : null,
-        actions: watch.data ? actionsOf(watch.data) : null,
+        actions: watch.data ? jobButtons(watch.data, page) : null,
       }),
       whenLoaded(
         watch,
         (job) => [
           explanation(job),
-          job.waits_for?.length
-            ? callout("wait", h("p", null, "Begins after ", listOf(job.waits_for)))
-            : job.state === "active" && job.waiting > 0
-              ? why.render(`${countOf(job.waiting, "task")} not launched yet.`)
-              : null,
+          waitOf(job),
           h(
             "div",
             { class: "columns" },
@@ -294,7 +238,7 @@ export function jobView(page) {
               ]),
             ),
             job.stages?.length === 1
-              ? section("Stages", detailsOf(job.stages[0]))
+              ? section("Stages", detailsOf(job.stages[0], stageButton(job, job.stages[0], page)))
               : section("Progress", progressBar(job)),
           ),
           (job.stages?.length ?? 0) > 1 ? stagesOf(job) : null,

@@ -2,12 +2,13 @@
 import { h } from "../core/dom.js";
 import { count, countOf, percent } from "../core/format.js";
 import { to } from "../core/router.js";
+import { scheduleLink } from "../core/runs.js";
 import { AgentMap, MAP_FIELDS, usedPart } from "../parts/agent_map.js";
-import { badge, heading, section, since, taskBadge, whenLoaded } from "../parts/basics.js";
+import { badge, heading, section, whenLoaded } from "../parts/basics.js";
+import { failureCard } from "../parts/failure_groups.js";
 import { instancesBar } from "../parts/instances.js";
 import { utilizationCard } from "../parts/utilization.js";
 import { serviceBadge } from "./services.js";
-import { taskLink } from "./tasks.js";
 
 const BARS_MAX = 24; // More agents are shown as a map.
 const SHOWN = 4; // More problems are shown on request.
@@ -18,6 +19,7 @@ function problemRow(problem) {
     service: to`services/${problem.id}`,
     agent: to`agents/${problem.id}`,
     job: to`jobs/${problem.id}`,
+    schedule: scheduleLink(problem.id),
     framework: to`frameworks/${problem.id}`,
   }[problem.kind];
   const name = `${problem.kind} ${problem.name || problem.id}`.replace(/^agent agent-/, "agent-");
@@ -157,35 +159,13 @@ function agentBar(agent) {
   );
 }
 
-/** @param {List<TaskRow>} failures */
-function latestFailures({ rows }) {
-  if (rows.length === 0) return h("p", { class: "fine" }, "No task has failed recently.");
-  return h(
-    "ul",
-    { class: "failures" },
-    rows.map((task) =>
-      h(
-        "li",
-        { key: `${task.framework}/${task.id}` },
-        h("a", { href: taskLink(task) }, task.name || task.id),
-        taskBadge(task),
-        h("span", { class: "clipped" }, task.why),
-        since(task.updated),
-      ),
-    ),
-  );
-}
-
 /** @param {import("../core/page.js").Page} page @returns {View} */
 export function overviewView(page) {
   /** @type {import("../core/watch.js").Watch<Overview>} */
   const overview = page.watch("overview");
   /** @type {import("../core/watch.js").Watch<List<import("../parts/agent_map.js").MapAgent>>} */
   const agents = page.watch(`agents?fields=${MAP_FIELDS}&sort=hostname&limit=20000`);
-  /** @type {import("../core/watch.js").Watch<List<TaskRow>>} */
-  const failures = page.watch(
-    "tasks?state=failed,lost,error,dropped&sort=updated&order=desc&limit=6",
-  );
+  const failures = failureCard(page);
   const map = new AgentMap(page);
   const agentsSection = () =>
     section(
@@ -239,7 +219,7 @@ export function overviewView(page) {
             { class: "stack" },
             utilizationCard(data.resources),
             agentsSection(),
-            section("Latest failures", whenLoaded(failures, latestFailures)),
+            failures(),
           ),
         ),
       ]),

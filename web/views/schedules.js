@@ -5,7 +5,7 @@ import { dateText } from "../core/format.js";
 import { to, withQuery } from "../core/router.js";
 import { runOf, skippedOf } from "../core/runs.js";
 import { actionButton } from "../parts/action.js";
-import { badge, heading, section, whenLoaded } from "../parts/basics.js";
+import { badge, callout, heading, section, since, whenLoaded } from "../parts/basics.js";
 import { calendarOf } from "../parts/calendar.js";
 import { RowList } from "../parts/row_list.js";
 
@@ -22,10 +22,10 @@ function runsOf(schedules, jobs) {
     const state = job.state === "active" ? "running" : job.state;
     return run ? [{ ...run, state, href: to`jobs/${job.id}`, why: job.message }] : [];
   });
-  const others = schedules.flatMap(({ name, message, coming }) => {
+  const others = schedules.flatMap(({ name, message, coming, skipped: inRow }) => {
     const skipped = skippedOf(message);
     return [
-      ...(skipped ? [{ ...skipped, schedule: name, state: "skipped" }] : []),
+      ...(skipped ? [{ ...skipped, schedule: name, state: "skipped", inRow }] : []),
       ...coming.map((at) => ({ schedule: name, at: new Date(at).getTime(), state: "coming" })),
     ];
   });
@@ -34,10 +34,32 @@ function runsOf(schedules, jobs) {
   return [...past, ...others.filter(({ schedule, at }) => !known.has(`${schedule} ${at}`))];
 }
 
+/** @param {ScheduleRow[]} schedules */
+function overdueOf(schedules) {
+  const lines = schedules
+    .filter(({ problem }) => problem)
+    .map(({ name, problem, active_run: run }) =>
+      h(
+        "p",
+        { key: name },
+        h("strong", null, name),
+        `: ${problem}. `,
+        run ? h("a", { href: to`jobs/${run}` }, "Show the run") : null,
+      ),
+    );
+  return lines.length > 0 ? callout("wait", lines) : null;
+}
+
+/** @param {ScheduleRow} schedule */
+function lastRunOf({ last_run: run, last_state: state, problem }) {
+  const shown = badge(problem && state !== "failed" ? "overdue" : (state ?? "ended"));
+  return run ? h("a", { href: to`jobs/${run}` }, shown) : problem ? shown : "–";
+}
+
 /** @param {import("../core/page.js").Page} page @returns {View} */
 export function schedulesView(page) {
   /** @type {import("../core/watch.js").Watch<List<ScheduleRow>>} */
-  const all = page.watch("schedules?fields=name,message,coming&limit=10000");
+  const all = page.watch("schedules?fields=name,message,coming,skipped&limit=10000");
   /** @type {import("../core/watch.js").Watch<List<RunJob>>} */
   const jobs = page.watch(
     "jobs?kind=batch&fields=id,name,state,message&sort=submitted&order=desc&limit=3000",
@@ -121,10 +143,12 @@ export function schedulesView(page) {
           h("small", null, `${schedule} ${zone}`),
         ],
       },
+      { label: "Last run", cell: lastRunOf },
       {
-        label: "Last run",
-        cell: ({ last_run: run, last_state: state }) =>
-          run ? h("a", { href: to`jobs/${run}` }, badge(state ?? "ended")) : "–",
+        label: "Last success",
+        sort: "succeeded_at",
+        isWide: true,
+        cell: ({ succeeded_at: at }) => (at ? [since(at), " ago"] : "–"),
       },
       {
         label: "Next run",
@@ -149,6 +173,7 @@ export function schedulesView(page) {
           title: "Schedules",
           actions: h("a", { class: "button primary", href: to`run` }, "Run a job"),
         }),
+        overdueOf(schedules.rows),
         section(
           name ? `Runs of ${name}` : "Runs",
           whenLoaded(all, ({ rows }) =>

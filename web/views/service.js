@@ -1,11 +1,11 @@
 // One service: its deployment, versions, instances, and what happened to it.
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { count, countOf } from "../core/format.js";
+import { count, countOf, sentence } from "../core/format.js";
 import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
-import { badge, callout, facts, heading, section, since, tabs, whenLoaded } from "../parts/basics.js";
-import { changesButton, versionChanges } from "../parts/changes.js";
+import { callout, facts, heading, section, since, tabs, whenLoaded } from "../parts/basics.js";
+import { versionChanges } from "../parts/changes.js";
 import { eventCard } from "../parts/event_list.js";
 import { Explanation } from "../parts/explanation.js";
 import { failureText, isOutOfMemory } from "../parts/health.js";
@@ -15,15 +15,12 @@ import { LogSearch } from "../parts/log_search.js";
 import { reachOf } from "../parts/reach.js";
 import { Terminal } from "../parts/terminal.js";
 import { UsagePlots } from "../parts/usage_plots.js";
+import { activeDeployment, deploymentOf, versionsOf } from "./service_versions.js";
 import { serviceBadge } from "./services.js";
 import { outputLink } from "./task_parts.js";
 import { taskList } from "./tasks.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
-
-/** @param {Service} service */
-const activeDeployment = ({ deployment }) =>
-  deployment && !deployment.has_ended ? deployment : null;
 
 /** @param {Service} service @param {Page} page */
 function actionsOf(service, page) {
@@ -119,129 +116,6 @@ function actionsOf(service, page) {
     }),
     remove,
   ];
-}
-
-/** @param {string} text */
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-
-/** @param {Service} service */
-function deploymentOf(service) {
-  const { deployment, version } = service;
-  if (!deployment) return null;
-  const { from, to: target, state, batch, batches, message } = deployment;
-  if (deployment.has_ended) {
-    if (state === "succeeded" || state === "cancelled") return null;
-    return callout(
-      state === "failed" ? "bad" : "wait",
-      h("strong", null, `The deployment of version ${target} failed`),
-      h("p", null, message),
-      state === "rolled_back" ? h("p", null, `Version ${version} serves.`) : null,
-    );
-  }
-  const isBack = state === "rolling_back";
-  return callout(
-    isBack ? "bad" : "calm",
-    h(
-      "strong",
-      null,
-      isBack
-        ? `The service rolls back from version ${target} to version ${from}`
-        : from === 0
-          ? `Version ${target} is being deployed`
-          : `Version ${target} replaces version ${from}`,
-    ),
-    h(
-      "p",
-      null,
-      batches > 1 && !isBack ? `Batch ${batch} of ${batches}. ` : "",
-      message ? `${sentence(message)}. ` : "",
-      "It began ",
-      since(deployment.started),
-      " ago.",
-    ),
-  );
-}
-
-/** @param {Service} service @param {Page} page */
-function versionsOf(service, page) {
-  const deployment = activeDeployment(service);
-  /** @param {ServiceVersion} one */
-  const stateOf = ({ version, outcome }) => {
-    if (version === deployment?.to) return badge("starting", "", "being deployed");
-    if (version === service.version) return badge("current");
-    if (outcome === "succeeded" || outcome === "running") return "";
-    return badge(outcome === "cancelled" ? "stopped" : "failed", "", outcome.replace("_", " "));
-  };
-  /** @param {ServiceVersion} one */
-  const hasFailed = ({ version, outcome }) =>
-    ["failed", "rolled_back"].includes(outcome) ||
-    (version === service.deployment?.to &&
-      ["failed", "rolled_back"].includes(service.deployment.state));
-  /** @param {ServiceVersion} one */
-  const warning = (one) => {
-    if (!hasFailed(one)) return "";
-    const why = one.version === service.deployment?.to ? service.deployment.message : "";
-    return `Version ${one.version} failed when it was deployed${why ? ` (${why})` : ""}, and will probably fail again. `;
-  };
-  /** @param {ServiceVersion} one */
-  const row = (one) => {
-    const its = service.counts.find(({ version }) => version === one.version);
-    const canReturn = one.version !== service.version && !deployment && !service.is_stopping;
-    return h(
-      "tr",
-      { key: String(one.version) },
-      h("th", { scope: "row" }, h("a", { href: to`jobs/${one.job}` }, `Version ${one.version}`)),
-      h("td", null, stateOf(one)),
-      h("td", { class: "number" }, its ? `${count(its.ready)} of ${count(its.wanted)}` : "–"),
-      h("td", { class: "wide" }, one.by || "–"),
-      h("td", { class: "number wide" }, since(one.deployed)),
-      h(
-        "td",
-        null,
-        changesButton(service.name, one),
-        canReturn
-          ? actionButton(
-              {
-                label: hasFailed(one) ? "Try again" : "Roll back",
-                right: "run",
-                path: path`services/${service.name}/rollback`,
-                question: `Roll back to version ${one.version}?`,
-                effect: `${warning(one)}It ${service.version ? `replaces version ${service.version}` : "is deployed"} in the same way as a new version.`,
-                isDangerous: hasFailed(one),
-                done: `${service.name} rolls back to version ${one.version}.`,
-                isQuiet: true,
-                body: { version: one.version },
-                preview: () => versionChanges(service.name, service.version, one.version),
-              },
-              page,
-            )
-          : null,
-      ),
-    );
-  };
-  return h(
-    "div",
-    { class: "table" },
-    h(
-      "table",
-      { "aria-label": "Versions" },
-      h(
-        "thead",
-        null,
-        h(
-          "tr",
-          null,
-          h("th", { scope: "col" }, "Version"),
-          h("th", { scope: "col" }, "State"),
-          h("th", { scope: "col", class: "number" }, "Ready"),
-          h("th", { scope: "col", class: "wide" }, "Deployed by"),
-          h("th", { scope: "col", class: "number wide" }, "Age"),
-          h("th", { scope: "col" }, "Actions"),
-        ),
-      ),
-      h("tbody", null, [...service.versions].reverse().map(row)),
-    ),
-  );
 }
 
 const RECENT = 3600_000; // Older failures need no attention.
@@ -343,19 +217,35 @@ function openTab(tab, first, page) {
   };
 }
 
-/** @param {Service} service @param {TaskRow | null} failed @param {Explanation} explanation */
-function troubleOf(service, failed, explanation) {
+/**
+ * @param {Service} service @param {TaskRow | null} failed @param {Explanation} explanation
+ * @param {Content} evidence
+ */
+function troubleOf(service, failed, explanation, evidence) {
   const { instances, counts, problem, version } = service;
   const ready = readyOf(service);
   if (service.is_stopping) return null;
-  if (problem) return explanation.render(sentence(problem), "crash_loop", "bad");
+  if (problem) return explanation.render(sentence(problem), { cause: "crash_loop", tone: "bad", evidence });
   if (ready >= instances) return null;
   const isUnready = counts.some((one) => one.running > one.ready);
   return explanation.render(
     `${count(ready)} of ${countOf(instances, "instance")} ${instances === 1 ? "is" : "are"} ready.`,
-    isUnready ? "failing_checks" : failed && isOutOfMemory(failed) ? "out_of_memory" : "waiting",
-    ready === 0 && version > 0 ? "bad" : "wait",
+    {
+      cause: isUnready ? "failing_checks" : failed && isOutOfMemory(failed) ? "out_of_memory" : "waiting",
+      tone: ready === 0 && version > 0 ? "bad" : "wait",
+      needsReasons: true,
+    },
   );
+}
+
+/**
+ * A failure is shown once, in the first banner that it explains.
+ * @param {TaskRow} failed @param {Service} service
+ */
+function placeOf(failed, { deployment, versions, problem }) {
+  const target = versions.find(({ version }) => version === deployment?.to);
+  if (["failed", "rolled_back"].includes(deployment?.state ?? "") && failed.job === target?.job) return "deployment";
+  return problem ? "trouble" : "overview";
 }
 
 /** @param {Page} page @returns {View} */
@@ -377,28 +267,26 @@ export function serviceView(page) {
     failures ??= page.watch(latest);
     failures.setPath(latest);
     const failed = failures.data?.rows[0];
-    return failed && Date.now() - new Date(failed.updated ?? 0).getTime() < RECENT ? failed : null;
+    if (!failed) return null;
+    const isRecent = Date.now() - new Date(failed.updated ?? 0).getTime() < RECENT;
+    return isRecent || placeOf(failed, service) === "deployment" ? failed : null;
   };
 
   /**
    * Leads to the output that explains a failure. Another instance may have replaced it already.
-   * @param {Service} service @param {TaskRow} failed
+   * @param {TaskRow} failed @param {boolean} isReplaced
    */
-  const latestFailure = (service, failed) => {
-    const isReplaced = readyOf(service) >= service.instances;
-    return callout(
-      isReplaced ? "calm" : "bad",
-      h(
-        "p",
-        null,
-        `${failed.name || failed.id} ${failureText(failed)}, `,
-        since(failed.updated),
-        isReplaced ? " ago, and was replaced. " : " ago. ",
-        h("a", { href: outputLink(failed) }, "Read its output"),
-      ),
-      lastLines.render(failed),
-    );
-  };
+  const evidenceOf = (failed, isReplaced) => [
+    h(
+      "p",
+      null,
+      `${failed.name || failed.id} ${failureText(failed)}, `,
+      since(failed.updated),
+      isReplaced ? " ago, and was replaced. " : " ago. ",
+      h("a", { href: outputLink(failed) }, "Read its output"),
+    ),
+    lastLines.render(failed),
+  ];
 
   return {
     title: () => name,
@@ -420,6 +308,9 @@ export function serviceView(page) {
         watch,
         (service) => {
           const failed = recentFailure(service);
+          const place = failed && placeOf(failed, service);
+          const isReplaced = place === "overview" && readyOf(service) >= service.instances;
+          const evidence = failed && evidenceOf(failed, isReplaced);
           tab ??= openTab(chosen, service, page);
           return [
             service.is_newer
@@ -432,10 +323,10 @@ export function serviceView(page) {
                   ),
                 )
               : null,
-            deploymentOf(service),
-            troubleOf(service, failed, explanation),
+            deploymentOf(service, page, place === "deployment" && evidence),
+            troubleOf(service, failed, explanation, place === "trouble" && evidence),
             tabs("Parts of the service", Object.entries(TABS), chosen, (one) => to`services/${name}/${one}`),
-            failed && chosen === "overview" ? latestFailure(service, failed) : null,
+            place === chosen ? callout(isReplaced ? "calm" : "bad", evidence) : null,
             tab.render(service),
           ];
         },

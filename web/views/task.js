@@ -16,7 +16,7 @@ import {
   whenLoaded,
 } from "../parts/basics.js";
 import { Explanation } from "../parts/explanation.js";
-import { isOutOfMemory } from "../parts/health.js";
+import { isOutOfMemory, taskName } from "../parts/health.js";
 import { historyOf } from "../parts/task_history.js";
 import { filesPart, outputPart, settingsPart, terminalPart, usagePart } from "./task_parts.js";
 
@@ -56,7 +56,7 @@ function reasonOf(task, explanation) {
         : `It exited with code ${task.exit}. `;
   if (task.state === "waiting") return explanation.render(task.why || "It will be placed soon.");
   if (task.state === "running" && (task.healthy === false || task.ready === false)) {
-    return explanation.render(task.why, "failing_checks", task.healthy === false ? "bad" : "wait");
+    return explanation.render(task.why, { cause: "failing_checks", tone: task.healthy === false ? "bad" : "wait" });
   }
   if (!hasEnded(task)) return task.why ? callout("calm", h("p", null, task.why)) : null;
   if (task.state === "finished") return null;
@@ -75,6 +75,7 @@ function factsOf(task) {
   return facts(
     [
       ["Job", task.job ? h("a", { href: to`jobs/${task.job}` }, task.job) : null],
+      ["Input", task.input ?? null],
       ["Attempt", task.attempt && task.attempt > 1 ? String(task.attempt) : null],
       [
         "Framework",
@@ -150,7 +151,7 @@ export function taskView(page) {
           { href: watch.data?.job ? to`jobs/${watch.data.job}` : to`tasks` },
           watch.data?.job ?? "Tasks",
         ),
-        title: watch.data?.name || id,
+        title: watch.data ? taskName(watch.data) : id,
         state: watch.data ? taskBadge(watch.data) : null,
         actions:
           watch.data && !hasEnded(watch.data) && watch.data.state !== "waiting"

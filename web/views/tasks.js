@@ -3,7 +3,7 @@ import { h } from "../core/dom.js";
 import { resources } from "../core/format.js";
 import { to } from "../core/router.js";
 import { heading, since, taskBadge } from "../parts/basics.js";
-import { isOutOfMemory } from "../parts/health.js";
+import { isOutOfMemory, taskName } from "../parts/health.js";
 import { RowList } from "../parts/row_list.js";
 
 /** @param {TaskRow} task */
@@ -21,7 +21,7 @@ const STATES = [
 /** @param {TaskRow} task */
 function taskCell(task) {
   return [
-    h("a", { href: taskLink(task) }, task.name || task.id),
+    h("a", { href: taskLink(task) }, taskName(task)),
     task.name && task.name !== task.id ? h("small", null, task.id) : null,
     task.why ? h("small", { class: "narrow" }, task.why) : null,
   ];
