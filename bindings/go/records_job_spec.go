@@ -55,6 +55,9 @@ type JobSettings struct {
 	OnFailure string `json:"on_failure"`
 	// Settings that only newer versions know.
 	Newer map[string]string `json:"newer"`
+	// The job is stopped when for this long none of its tasks has run, and no client has waited for
+	// it, watched it or followed its logs. 0: never.
+	AbandonAfter time.Duration `json:"abandon_after"`
 }
 
 // Says which times get a run that have passed while no master led.

@@ -70,8 +70,11 @@ struct JobSettings {
   std::string on_failure{};
   // Settings that only newer versions know.
   std::map<std::string, std::string> newer{};
+  // The job is stopped when for this long none of its tasks has run, and no client has waited for
+  // it, watched it or followed its logs. 0: never.
+  Duration abandon_after{};
   // `newer` is missing on purpose: its entries stand beside the others.
-  CLUSTER_FIELDS(after_jobs, job_time_max, deadline, on_failure)
+  CLUSTER_FIELDS(after_jobs, job_time_max, deadline, on_failure, abandon_after)
   friend bool operator==(const JobSettings&, const JobSettings&) = default;
 };
 

@@ -203,6 +203,13 @@ shell = "false"
         self.assertIn("job_time_max", row["message"])
         self.assertEqual(self.cluster("logs", f"{job}.on-failure.0.1", check=True).stdout, "too slow\n")
 
+    def test_only_a_waiting_job_ends_with_its_client(self) -> None:
+        running = self.cluster.submit(f'abandon_after = "3s"\n{SMALL}shell = "exec sleep 1000"\n')
+        self.addCleanup(self.cluster, "kill", running)
+        waiting = self.cluster.submit('abandon_after = "4s"\ncpus = 1000\nshell = "true"\n')
+        self.assertIn("abandon_after", self.ended(waiting, "stopped")["message"])
+        self.assertEqual(self.cluster.job(running)["state"], "active")
+
     def test_jobs_begin_after_others(self) -> None:
         go = self.path("go")
         first = self.cluster.submit(f'name = "first"\n{SMALL}shell = "until test -e {go}; do sleep 0.05; done"\n')

@@ -323,6 +323,7 @@ bool is_discoverable(const JobSpec& job) {
 }
 
 std::uint32_t format_for(const JobSpec& job) {
+  if (job.settings.abandon_after != Duration::zero()) return 12;
   for (const StageSpec& stage : job.stages) {
     if (stage.settings.ends_with_rank_0) return 11;
   }
@@ -381,6 +382,7 @@ std::string problem_of(const JobSpec& job) {
   if (auto problem = problem_of_applied(job, newest_rules); !problem.empty()) return problem;
   if (auto problem = problem_of(job.settings); !problem.empty()) return problem;
   if (job.kind != JobKind::batch && job.settings != JobSettings{}) {
+    if (job.settings.abandon_after != Duration::zero()) return "abandon_after is only for batches";
     return "after_jobs, job_time_max, deadline and on_failure are only for kind = \"batch\"";
   }
   StagesByName stages;

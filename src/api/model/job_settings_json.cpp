@@ -61,6 +61,11 @@ std::string problem_of(const JobSettings& settings) {
   if (settings.job_time_max < Duration::zero() || settings.job_time_max > job_time_limit) {
     return "job_time_max is a time from 0 to 8760h";
   }
+  if (settings.abandon_after != Duration::zero() &&
+      (settings.abandon_after < std::chrono::seconds(1) ||
+       settings.abandon_after > job_time_limit)) {
+    return "abandon_after is 0, or a time from 1s to 8760h";
+  }
   if (!settings.deadline.empty() && !parse_utc_time(settings.deadline)) {
     return "deadline is \"" + settings.deadline.substr(0, 60) +
            "\"; write a time such as \"2026-01-31T06:00:00Z\"";

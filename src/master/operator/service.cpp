@@ -104,6 +104,14 @@ Reply checked_after_wait(runtime::Host& host, const ServiceParts& parts,
   };
 }
 
+void propose_job_stops(master::MasterDriver& driver, const std::vector<StopJob>& stops) {
+  for (const StopJob& stop : stops) {
+    driver.act([stop](master::Timestamp, master::Core* core, master::Effects& effects) {
+      if (core != nullptr) effects.propose(stop);
+    });
+  }
+}
+
 }  // namespace
 
 Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts parts,
@@ -125,7 +133,11 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
           options_.listener),
       thread_(host) {
   alarm_ = host_.make_alarm([this] {
-    if (requests_) requests_->on_time(host_.now());
+    if (requests_) {
+      requests_->on_time(host_.now());
+      propose_job_stops(parts_.master,
+                        requests_->take_abandoned({.now = host_.now(), .wall = host_.wall_now()}));
+    }
     answer_queries();
   });
   parts_.master.on_leading(lifeline_.guard([this](bool leading) { lead(leading); }));

@@ -61,6 +61,9 @@ class JobSettings:
     on_failure: str = ""
     #: Settings that only newer versions know.
     newer: dict[str, str] = field(default_factory=dict)
+    #: The job is stopped when for this long none of its tasks has run, and no client has waited for
+    #: it, watched it or followed its logs. 0: never.
+    abandon_after: Seconds = 0
 
 
 class MissedRuns(OpenEnum):

@@ -49,6 +49,9 @@ static void describe(Type& type, const JobSettings& plain) {
       "When the job has failed, the leading master calls this URL, or a task runs this shell "
       "command.");
   add(type, plain.newer, "newer", "Settings that only newer versions know.");
+  add(type, plain.abandon_after, "abandon_after",
+      "The job is stopped when for this long none of its tasks has run, and no client has "
+      "waited for it, watched it or followed its logs. 0: never.");
 }
 
 static void describe(Type& type, const MissedRuns&) {

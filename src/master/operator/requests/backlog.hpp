@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "master/operator/request.hpp"
+#include "master/operator/requests/abandoned_jobs.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -31,6 +32,7 @@ struct Backlog {
   std::size_t pending() const { return waiting.size() + *changes; }
 
   const RequestLimits limits;
+  AbandonedJobs abandoned;
   std::vector<Query> queries{};  // They can be answered now.
   std::vector<WaitingQuery> waiting{};
   // The number of changes that are being committed. Their results may outlive this object.

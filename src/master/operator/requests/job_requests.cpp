@@ -31,6 +31,8 @@ RequestNeeds needs_for(const Context& context, const wire::GetJob& get) {
 void get_job(const Call& call, const wire::GetJob& get) {
   const JobRecord* job = call.state.find(get.job);
   if (!job) return call.reply(no_job(get.job));
+  const Duration wait = std::min(get.wait, call.backlog.limits.job_wait_max);
+  if (wait > Duration::zero()) call.backlog.abandoned.on_wait(get.job, call.at.now + wait);
   if (job->revision > get.after) return call.query();
   call.query_when(get.wait, [&state = call.state, get](const ClusterEvent& event) {
     if (event.job != get.job) return false;

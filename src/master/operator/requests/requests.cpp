@@ -80,6 +80,7 @@ bool Requests::replay(const Request& request, const Caller& caller, const Reply&
 }
 
 void Requests::on_applied(const std::vector<ClusterEvent>& events) {
+  backlog_.abandoned.on_applied(events);
   if (backlog_.waiting.empty()) return;
   end_waits(
       [&](const WaitingQuery& one) { return std::ranges::any_of(events, std::cref(one.is_news)); });
@@ -99,7 +100,7 @@ void Requests::end_waits(const std::function<bool(const WaitingQuery&)>& is_due)
 }
 
 Time Requests::deadline() const {
-  Time next = time_never;
+  Time next = backlog_.abandoned.deadline();
   for (const WaitingQuery& one : backlog_.waiting) next = std::min(next, one.until);
   return next;
 }

@@ -30,7 +30,7 @@ class Requests {
         table_(table),
         secrets_(std::move(secrets)),
         random_(std::move(random)),
-        backlog_{limits},
+        backlog_{limits, AbandonedJobs(state)},
         receipts_(state) {}
   Requests(const Requests&) = delete;
   Requests& operator=(const Requests&) = delete;
@@ -42,6 +42,10 @@ class Requests {
   // Call it after each applied entry. Answers requests that wait for these events.
   void on_applied(const std::vector<ClusterEvent>&);
   void on_time(Time now);  // Answers requests whose time to wait has passed.
+  // Returns the commands that stop waiting jobs whose clients have gone. Call it with `on_time`.
+  std::vector<StopJob> take_abandoned(master::Timestamp at) {
+    return backlog_.abandoned.take_due(at);
+  }
   Time deadline() const;
   // Ends the term: sends everybody who waits to `leader`. Results of proposals arrive separately.
   void stop(const std::optional<Endpoint>& leader);
