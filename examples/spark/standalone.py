@@ -97,6 +97,7 @@ class Workers:
         self.paused_until = 0.0
         self.submitted: set[str] = set()
         self.too_large: set[str] = set()
+        self.unused: dict[str, set[str]] = {}  # The idle workers that each new application saw in the last round.
 
     def read(self, path: str) -> str:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.pages + path, timeout=30) as page:
@@ -117,13 +118,24 @@ class Workers:
             print("stopping", *jobs)
             cluster("kill", *jobs)
 
-    def demand_of(self, application: dict[str, Any]) -> float:
-        if application["memoryperexecutor"] <= self.memory:
-            return missing_workers(self.read(f"/app/?appId={urllib.parse.quote(application['id'])}"), self.cores)
-        if application["id"] not in self.too_large:
-            self.too_large.add(application["id"])
-            print(f"{application['id']} gets no workers: set spark.executor.memory to at most {self.memory}m, "
-                  "or raise worker_mem")
+    def demand_of(self, application: dict[str, Any], idle: set[str]) -> float:
+        name = application["id"]
+        unused = self.unused.pop(name, set()) & idle
+        if application["memoryperexecutor"] > self.memory:
+            return self.refuse(name, f"spark.executor.memory to at most {self.memory}m, or raise worker_mem")
+        missing = missing_workers(self.read(f"/app/?appId={urllib.parse.quote(name)}"), self.cores)
+        if application["state"] != "WAITING" or not missing:
+            return missing
+        # It has never had an executor. The master does not show their cores, but uses a worker at once if they fit.
+        if unused or name in self.too_large:
+            return self.refuse(name, f"spark.executor.cores to at most {self.cores}, or raise worker_cpus")
+        self.unused[name] = idle
+        return 1
+
+    def refuse(self, application: str, advice: str) -> int:
+        if application not in self.too_large:
+            self.too_large.add(application)
+            print(f"{application} gets no workers: set {advice}")
         return 0
 
     def follow_demand(self) -> None:
@@ -132,9 +144,10 @@ class Workers:
         state = json.loads(self.read("/json/"))
         if state["status"] == "ALIVE":
             pathlib.Path("ready").touch()
-        missing = sum(self.demand_of(one) for one in state["activeapps"])
-        missing += sum(one["state"] == "SUBMITTED" for one in state["activedrivers"])
         executors = executors_by_job(state)
+        idle = {job for job, is_busy in executors.items() if not is_busy}
+        missing = sum(self.demand_of(one, idle) for one in state["activeapps"])
+        missing += sum(one["state"] == "SUBMITTED" for one in state["activedrivers"])
         if executors != executors_by_job(json.loads(self.read("/json/"))):
             return  # The pages do not describe the same moment.
         more, spare = self.policy.decide(sorted(self.submitted), executors, missing, time.monotonic())

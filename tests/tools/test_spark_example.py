@@ -1,12 +1,14 @@
 """The scaling rules of examples/spark. `tools/acceptance mixed` runs it with Spark."""
 import math
+import os
 import pathlib
 import sys
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "examples/spark"))
 
-from standalone import Policy, missing_workers  # noqa: E402
+from standalone import Policy, Workers, missing_workers  # noqa: E402
 
 
 class SparkExampleTest(unittest.TestCase):
@@ -16,6 +18,19 @@ class SparkExampleTest(unittest.TestCase):
             page = (f"<li><strong>Cores:</strong>\n {cores}</li>"
                     f"<li><strong>Executor Limit - Default Resource Profile: </strong>\n {limit}\n (1 granted)</li>")
             self.assertEqual(missing_workers(page, 2), missing)
+
+    def test_an_application_that_leaves_its_first_worker_unused_gets_no_more(self) -> None:
+        given = {"WORKER_CPUS": "2", "WORKER_MEM": "4096", "WORKERS_MIN": "0", "WORKERS_MAX": "9", "IDLE_SECONDS": "10"}
+        with mock.patch.dict(os.environ, {f"CLUSTER_PARAM_{name}": given[name] for name in given}, CLUSTER_SERVICE="spark"):
+            workers = Workers("", "")
+
+        def demand(name: str, state: str, *idle: str, memory: int = 1024) -> float:
+            with mock.patch.object(workers, "read", return_value=""):
+                return workers.demand_of({"id": name, "state": state, "memoryperexecutor": memory}, set(idle))
+
+        self.assertEqual([demand("wide", "WAITING", *idle) for idle in ([], [], ["a"], ["a"], [])], [1, 1, 1, 0, 0])
+        self.assertEqual([demand("fits", "WAITING", "a"), demand("fits", "RUNNING", "a")], [1, math.inf])
+        self.assertEqual(demand("large", "WAITING", memory=8192), 0)
 
     def test_workers_that_have_not_started_count_towards_the_demand(self) -> None:
         policy = Policy(least=0, most=5, idle_seconds=60)
