@@ -30,12 +30,12 @@ def stage_package(build: pathlib.Path, python: pathlib.Path, directory: str) -> 
     return {"CLUSTER_LIBRARY": str(library), "PYTHONPATH": staged}
 
 
-def run(build: pathlib.Path, cache: installation.Cache) -> None:
+def run(build: pathlib.Path, cache: installation.Cache, *arguments: str) -> None:
     python = install(cache)
     with contextlib.suppress(installation.Missing):  # It also works without root.
         machines.go_apart()
     with local_mesos.Cluster(build, "--masters", "1", "--agents", "1", "--agent-cpus", "2", "--agent-mem", "1024",
                              "--http-port", str(local_mesos.free_ports(1)[0])) as cluster:
         environment = cluster.environment | stage_package(build, python, cluster.directory)
-        print(local_mesos.run_client([str(python), str(HERE / "dask_session.py"), cluster.program], "all is removed",
-                                     400, environment), end="")
+        print(local_mesos.run_client([str(python), str(HERE / "dask_session.py"), cluster.program, *arguments],
+                                     "all is removed", 400, environment), end="")

@@ -1,4 +1,4 @@
-"""Uses DaskCluster as a user does: `dask_session.py PROGRAM`, with the path of `cluster`."""
+"""Uses DaskCluster as a user does: `dask_session.py PROGRAM [time-limits]`, with the path of `cluster`."""
 from __future__ import annotations
 
 import json
@@ -6,8 +6,11 @@ import multiprocessing
 import os
 import subprocess
 import sys
+import time
 import unittest
 from typing import Any
+
+import distributed
 
 from pylibcluster import InvalidArgument
 from pylibcluster.dask import DaskCluster
@@ -24,6 +27,7 @@ async def main():
     cluster = await DaskCluster(n_workers=1, mem=256, tls=False, asynchronous=True, settings={"env": {"PYTHONHASHSEED": "7"}})
     client = await distributed.Client(cluster, asynchronous=True)
     print(await client.submit(sum, range(10)), await client.submit(os.getenv, "PYTHONHASHSEED"), flush=True)
+    await DaskCluster(n_workers=1, cpus=1000, tls=False, asynchronous=True, settings={"abandon_after": "1s"})
     os._exit(0)
 asyncio.run(main())
 """
@@ -85,10 +89,37 @@ def adapt(cluster: DaskCluster, client: Any) -> None:
     check.assertEqual(client.submit(sum, client.map(abs, range(-100, 0))).result(PATIENCE), 5050)
 
 
+def explain() -> None:
+    with check.assertLogs("pylibcluster.dask") as logs, DaskCluster(n_workers=1, cpus=1000, tls=False):
+        until(lambda: logs.output, PATIENCE, "the worker says why it waits")
+    check.assertRegex(logs.output[0], "waits: .*cpus")
+
+
+def hand_over(workers: int) -> None:
+    """The agent has room for two workers, so only a single one can overlap with its successor."""
+    def outlast(name: str) -> str:
+        while distributed.get_worker().name == name and distributed.get_worker().status.name == "running":
+            time.sleep(0.1)
+        time.sleep(1)
+        return str(distributed.get_worker().name)
+
+    with DaskCluster(n_workers=workers, mem=256, settings={"time_max": "40s"}) as cluster, cluster.get_client() as client:
+        client.wait_for_workers(workers, timeout=PATIENCE)
+        jobs, names = set(open_jobs()), sorted(cluster.workers)
+        values = [client.scatter(name, workers=[name]) for name in names]
+        running = [client.submit(outlast, name, workers=[name]) for name in names]
+        until(lambda: not jobs & set(open_jobs()), PATIENCE, "the first workers have ended")
+        check.assertEqual([future.result(PATIENCE) for future in values + running], names * 2)
+        check.assertEqual(len(cluster.plan), workers)
+        check.assertNotIn("failed", [job["state"] for job in json.loads(command("jobs", "--json")) if job["id"] in jobs])
+    until(lambda: not open_jobs(), PATIENCE, "the successors end with the cluster")
+
+
 def main() -> None:
     for key, text in ("cpu_count", "cpu_count"), ("instances", "n_workers"):
         with check.assertRaisesRegex(InvalidArgument, text):
             DaskCluster(settings={key: 2})
+    explain()
     settings = {"class": "best-effort", "env": {"MKL_NUM_THREADS": "3"}}
     with DaskCluster(mem=256, settings=settings) as cluster, cluster.get_client() as client:
         scale(cluster, client)
@@ -99,10 +130,14 @@ def main() -> None:
     variables = [f"--env={name}={os.environ[name]}" for name in ("PYTHONPATH", "CLUSTER_LIBRARY")]
     check.assertEqual(command("run", *variables, "--identity", "--cpus", "1", "--mem", "512", "--", sys.executable, "-c",
                               DRIVER), "45 7\n")
-    until(lambda: not open_jobs(), PATIENCE, "the worker of a dead driver ends")
+    until(lambda: not open_jobs(), PATIENCE, "the running and the waiting worker of a dead driver end")
     check.assertNotIn("dask", command("secrets"))
-    print("all is removed")
 
 
 if __name__ == "__main__":
-    main()
+    if sys.argv[2:] == ["time-limits"]:
+        hand_over(1)
+        hand_over(2)
+    else:
+        main()
+    print("all is removed")

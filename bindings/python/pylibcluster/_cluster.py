@@ -21,6 +21,7 @@ from pylibcluster._pool import Call, Function, Plan, Pool, Progress
 from pylibcluster._resources import Resources
 from pylibcluster._scheduler import setting_text
 from pylibcluster._sending import by_value, dump_arguments, dumps, main_script, read_files
+from pylibcluster._submitter import ABANDON_AFTER
 from pylibcluster._worker import FUNCTIONS_MAX
 from pylibcluster.api import AgentInfo, JobSpec
 
@@ -90,6 +91,8 @@ def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentIn
         "instances": given.get("workers") or max(1, min(_room(need, totals), WORKERS_MAX)),
         **({"image": given["image"], "image_entrypoint": False} if "image" in given else {}),
         **({"role": given["role"]} if "role" in given else {})}
+    if given.get("settings", {}).get("kind", "batch") == "batch":
+        file["abandon_after"] = ABANDON_AFTER
     job = job_with_settings(file, given.get("settings", {}))
     job.name = given.get("name") or Path(sys.argv[0]).name.removeprefix("-c") or "python"
     job.stages[0].command.argv = command

@@ -10,12 +10,13 @@ import asyncio
 import contextlib
 import copy
 import inspect
+import itertools
 import json
 import logging
 import math
 import os
-import secrets
 import sys
+import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -24,17 +25,21 @@ from distributed import Scheduler, Security, SpecCluster, Status
 from distributed.deploy import ProcessInterface
 
 from pylibcluster import _dask_worker, api
-from pylibcluster._client import Client
 from pylibcluster._cluster import job_with_settings
 from pylibcluster._discovery import find_cluster, find_token
-from pylibcluster._errors import ClusterError, InvalidArgument, NoLeader, NotFound, Overloaded, TimedOut
+from pylibcluster._errors import ClusterError, InvalidArgument
 from pylibcluster._library import listed
-from pylibcluster._runtime import Runtime
+from pylibcluster._submitter import ABANDON_AFTER, TRANSIENT_ERRORS, Submitter, submit_compatibly
 
 __all__ = ["DaskCluster"]
 
 _logger = logging.getLogger(__name__)
 _PAUSE_MIN, _PAUSE_MAX = 1.0, 60.0  # Seconds before a worker is replaced.
+# Shares of a worker's time limit. Its successor is requested after the first, plus a part of the second. If that
+# finds no room within the third, the worker gives up its own.
+_RENEW_AFTER, _RENEW_SPREAD, _ROOM_WAIT = 0.5, 0.3, 0.1
+_GOLDEN_RATIO = (1 + math.sqrt(5)) / 2  # The fractions of its multiples are spread evenly, however many there are.
+_CHECK_INTERVAL = 0.25  # Seconds
 _WORKER_KEYS = ("tls_ca_file", "tls_worker_cert", "tls_worker_key", "tls_client_cert", "tls_client_key")
 
 
@@ -59,7 +64,7 @@ class DaskCluster(SpecCluster):
         """
         if isinstance(masters, int):
             raise TypeError(f"the first argument is an address; write DaskCluster(n_workers={masters})")
-        file = {"name": name, "command": ["worker"], "cpus": cpus, "mem": mem,
+        file = {"name": name, "command": ["worker"], "cpus": cpus, "mem": mem, "abandon_after": ABANDON_AFTER,
                 **({"image": image, "image_entrypoint": False} if image else {})}
         self._job = job_with_settings(file, settings or {})
         stage = self._job.stages[0]
@@ -70,12 +75,12 @@ class DaskCluster(SpecCluster):
         # Only the Nanny gets the signal, so that its worker can still hand over its results.
         stage.settings.stop_signal = stage.settings.stop_signal or "SIGTERM"
         self._target = find_cluster(listed(masters) or "", certificates, insecure)
-        self._token = find_token(token)
-        self._project = project or self._job.project or os.environ.get("CLUSTER_PROJECT", "")
-        self._runtime: Runtime | None = None
-        self._secret = ""
+        self._submitter = Submitter(self._target, find_token(token), project or self._job.project, _logger)
+        self._leaving: set[_WorkerJob] = set()  # They have successors, and no longer count for scaling.
+        self._is_closing = False
         self._tls = tls
         self._workers_made = 0
+        self._phases = (number * _GOLDEN_RATIO % 1 for number in itertools.count())
         security = Security.temporary() if tls else Security()
         # An eviction counts as a failure of the functions that the worker runs.
         scheduler = {"host": host, "port": 0, "protocol": "tls" if tls else "tcp", "security": security,
@@ -102,30 +107,42 @@ class DaskCluster(SpecCluster):
 
     async def _start(self) -> None:
         try:
-            if self._runtime is None and self.status == Status.created:
+            if not self._submitter.is_open and self.status == Status.created:
                 await self._connect()
             await super()._start()
         except BaseException:
-            await self._disconnect()
+            await self._submitter.close()
             self.status: Status = Status.closed
             raise
 
     async def _close(self) -> None:
+        self._is_closing = True
         try:
+            await asyncio.gather(*(worker.close() for worker in self._leaving))
             await super()._close()
         finally:
-            await self._disconnect()
+            await self._submitter.close()
+
+    async def _add_successor(self, worker: _WorkerJob) -> str:
+        """Returns the successor's name, or "" if the worker is no longer wanted."""
+        async with self._lock:
+            if self._is_closing or self.worker_spec.pop(worker.name, None) is None:
+                return ""
+            [name] = spec = self.new_worker_spec()
+            self.worker_spec.update(spec)
+            self._leaving.add(self.workers.pop(worker.name))
+        self.loop.add_callback(self._correct_state)
+        return name
 
     async def _connect(self) -> None:
-        self._runtime = await self._target.open_runtime()
-        client = await Client.connect(self._runtime, self._target.masters, socket=self._target.socket, token=self._token)
-        project = self._project or (await client.who_am_i()).project
-        self._client = client.with_project(project) if project else client
+        await self._submitter.open()
         options = self.scheduler_spec["options"]
         if not options["host"] and "interface" not in options:
             options["host"] = await self._own_address()
         if self._tls:
-            await self._store_keys(project)
+            settings = self._job.stages[0].settings
+            keys = json.dumps({key: getattr(self.security, key) for key in _WORKER_KEYS})
+            settings.secrets.append(await self._submitter.store_secret("dask", settings.role, _dask_worker.KEYS_VARIABLE, keys))
 
     async def _own_address(self) -> str:
         if self._target.is_task:
@@ -134,38 +151,14 @@ class DaskCluster(SpecCluster):
             masters = Path(os.environ["CLUSTER_IDENTITY"], "masters").read_text().strip()
         else:
             masters = self._target.masters or ",".join(
-                endpoint for master in await self._client.masters()
+                endpoint for master in await self._submitter.client.masters()
                 for endpoint in (master.endpoint, *(peer.endpoint for peer in master.members)) if "/" not in endpoint)
         return _dask_worker.address_towards("//" + masters.split(",")[0]) if masters else "127.0.0.1"
-
-    async def _store_keys(self, project: str) -> None:
-        settings = self._job.stages[0].settings
-        name = f"dask-{secrets.token_hex(8)}"
-        if project in ("", "default"):  # There, a secret's name says which role may use it.
-            role = settings.role
-            if not role and self._target.is_task:
-                role = (await self._client.job(os.environ["CLUSTER_JOB"])).role
-            name = name if role in ("", "*") else f"{role}/{name}"
-        await self._client.set_secret(name, json.dumps({key: getattr(self.security, key) for key in _WORKER_KEYS}))
-        self._secret = name
-        settings.secrets.append(api.SecretUse(name=name, variable=_dask_worker.KEYS_VARIABLE))
-
-    async def _disconnect(self) -> None:
-        runtime, self._runtime = self._runtime, None
-        if runtime is None:
-            return
-        try:
-            if self._secret:
-                await self._client.remove_secret(self._secret, force=True)
-        except ClusterError as error:
-            _logger.warning("cannot remove the secret %s: %s", self._secret, error)
-        finally:
-            runtime._close_without_thread()
 
 
 class _WorkerJob(ProcessInterface):
     """Keeps one worker running. The masters restart it after an eviction, and this object after
-    other ends, so that no worker outlives the scheduler for long."""
+    other ends, so that no worker outlives the scheduler for long. Before a time limit, it hands over to a successor."""
 
     def __init__(self, scheduler: str, cluster: DaskCluster, **options: Any) -> None:
         super().__init__()
@@ -173,50 +166,91 @@ class _WorkerJob(ProcessInterface):
         self._owner = cluster
         self._spec = copy.deepcopy(cluster._job)
         self._spec.stages[0].command.argv += [scheduler, json.dumps(options)]
-        self._job: api.JobHandle | None = None
-        self._keeper: asyncio.Task[None] | None = None
+        self._submitter = cluster._submitter
+        self._job = ""
+        self._launches = 0
+        self._launched_at = math.inf  # It is infinite while the job waits.
+        self._duties: list[asyncio.Task[None]] = []
 
     async def start(self) -> None:
-        with contextlib.suppress(NoLeader, Overloaded, TimedOut):  # `_keep` tries again.
-            self._job = await self._owner._client.submit(self._spec)
-        self._keeper = asyncio.create_task(self._keep())
+        # `_keep` tries again. Nobody would see the error of a successor.
+        with contextlib.suppress(*((ClusterError,) if self._owner._leaving else TRANSIENT_ERRORS)):
+            await self._submit()
+        self._duties.append(asyncio.create_task(self._keep()))
+        settings = self._spec.stages[0].settings
+        if limits := [limit for limit in (settings.time_max, settings.stage_time_max) if limit]:
+            self._duties.append(asyncio.create_task(self._hand_over(min(limits))))
         await super().start()
-
-    async def _keep(self) -> None:
-        client = self._owner._client
-        pause = _PAUSE_MIN
-        while True:
-            began = asyncio.get_running_loop().time()
-            try:
-                with contextlib.suppress(NotFound):
-                    if self._job and (job := await client.wait_job(self._job)).state == "failed":
-                        _logger.warning("Dask's %s is replaced: %s; see `cluster logs %s`", self.name, job.message, job.id)
-                self._job = None
-                if asyncio.get_running_loop().time() - began > _PAUSE_MAX:
-                    pause = _PAUSE_MIN
-                await asyncio.sleep(pause)
-                async with self.lock:  # `close` must learn the id.
-                    self._job = await client.submit(self._spec)
-            except ClusterError as error:
-                _logger.warning("cannot follow or replace Dask's %s: %s", self.name, error)
-                await asyncio.sleep(pause)
-            pause = min(2 * pause, _PAUSE_MAX)
 
     async def close(self) -> None:
         async with self.lock:
-            keeper, self._keeper = self._keeper, None
-            if keeper is not None:
-                keeper.cancel()
-                await self._stop()
+            for duty in self._duties:
+                if duty is not asyncio.current_task():
+                    duty.cancel()
+            job, self._job = self._job, ""
+            if job:
+                if not self._owner._is_closing:
+                    await self._owner.scheduler.retire_workers(names=[self.name], close_workers=True)
+                await self._submitter.stop(job)
             await super().close()
+            self._owner._leaving.discard(self)
 
-    async def _stop(self) -> None:
-        if self._job is None:
+    async def _submit(self) -> None:
+        self._job = (await submit_compatibly(self._submitter.client, self._spec)).id
+
+    async def _keep(self) -> None:
+        pause = _PAUSE_MIN
+        while True:
+            began = time.monotonic()
+            if self._job and (end := await self._submitter.follow(self._job, self._on_change)).state == "failed":
+                _logger.warning("Dask's %s is replaced: %s", self.name, await self._submitter.describe_end(end))
+            self._job, self._launches, self._launched_at = "", 0, math.inf
+            if self in self._owner._leaving:
+                return await self.close()
+            if time.monotonic() - began > _PAUSE_MAX:
+                pause = _PAUSE_MIN
+            await asyncio.sleep(pause)
+            try:
+                async with self.lock:  # `close` must learn the id.
+                    await self._submit()
+            except ClusterError as error:
+                _logger.warning("cannot replace Dask's %s: %s", self.name, error)
+            pause = min(2 * pause, _PAUSE_MAX)
+
+    def _on_change(self, job: api.JobInfo) -> None:
+        if not job.counts.launched:
+            self._launched_at = math.inf
+        elif job.counts.launches != self._launches:
+            self._launches, self._launched_at = job.counts.launches, time.monotonic()
+
+    def _state(self) -> Any:
+        """Returns the scheduler's record of this worker, or None while it is not connected."""
+        scheduler = self._owner.scheduler
+        return scheduler.workers.get(scheduler.aliases.get(self.name))
+
+    async def _hand_over(self, limit: float) -> None:
+        owner = self._owner
+        age = limit * (_RENEW_AFTER + _RENEW_SPREAD * next(owner._phases))
+        while (left := self._launched_at + age - time.monotonic()) > 0 or not self._state():
+            await asyncio.sleep(max(_CHECK_INTERVAL, min(left, age)))
+        if not (successor := await owner._add_successor(self)):
             return
-        if self._owner.status == Status.running:
-            await self._owner.scheduler.retire_workers(names=[self.name], close_workers=True)
-        try:
-            with contextlib.suppress(NotFound):
-                await self._owner._client.stop_job(self._job.id)
-        except ClusterError as error:
-            _logger.warning("cannot stop the job %s, which will end with the scheduler: %s", self._job.id, error)
+        room_due = time.monotonic() + limit * _ROOM_WAIT
+        while self._state() and not self._may_leave(successor, time.monotonic() >= room_due):
+            await asyncio.sleep(_CHECK_INTERVAL)
+        # It copies its results and starts no more functions. Those that run may use the rest of its time.
+        await owner.scheduler.retire_workers(names=[self.name], close_workers=False, remove=False)
+        retired_at = time.time()
+        while (state := self._state()) and state.processing and (state.executing or state.last_seen <= retired_at):
+            await asyncio.sleep(_CHECK_INTERVAL)
+        await self.close()
+
+    def _may_leave(self, name: str, is_room_due: bool) -> bool:
+        if name not in self._owner.worker_spec:  # The cluster was scaled down.
+            return True
+        successor, running = self._owner.workers.get(name), self._owner.scheduler.running
+        if successor is None or not successor._job:
+            return False
+        if successor._launched_at < math.inf:
+            return successor._state() in running
+        return is_room_due and any(other.name != self.name for other in running)
