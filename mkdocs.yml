@@ -63,6 +63,7 @@ nav:
           - Uploads and outputs: applications/uploads-and-outputs.md
           - Gangs: applications/gangs.md
           - Spark and Dask: applications/spark-and-dask.md
+          - Snakemake and Parsl: applications/workflow-tools.md
           - Stateful services: applications/stateful-services.md
           - Snapshots and backups: applications/backups.md
           - CSI volumes: applications/csi-volumes.md

@@ -131,7 +131,7 @@ def python_sections(module: str, name: str, shown: set[ast.stmt]) -> Iterator[st
 
 def python_reference() -> Iterator[str]:
     shown: set[ast.stmt] = set()
-    for module in ("pylibcluster", "pylibcluster.api", "pylibcluster.dask", "pylibcluster.testing"):
+    for module in ("pylibcluster", "pylibcluster.api", "pylibcluster.dask", "pylibcluster.parsl", "pylibcluster.testing"):
         yield f"## {module}"
         yield block("text", ast.get_docstring(python_module(module)) or "")
         [(_, exported)] = python_definitions(module, "__all__")
