@@ -58,6 +58,7 @@ std::string broken_invariant(const Parts& parts) {
     for (const auto& [role, resources] : kept) add(found->second, resources);
   }
   for (auto& [id, amounts] : used) add(amounts, parts.allocator.allocated(reservation_holder(id)));
+  for (auto& [id, amounts] : used) add(amounts, parts.allocator.allocated(restart_holder(id)));
 
   for (const auto& [id, amounts] : used) {
     if (parts.offers.is_settling(id)) continue;

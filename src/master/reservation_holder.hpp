@@ -12,4 +12,9 @@ inline FrameworkId reservation_holder(const AgentId& agent) {
   return FrameworkId("stopped instances on " + agent.value());
 }
 
+// The same for instances that restart (master/jobs/kept_rooms.hpp).
+inline FrameworkId restart_holder(const AgentId& agent) {
+  return FrameworkId("restarting instances on " + agent.value());
+}
+
 }  // namespace cluster::master

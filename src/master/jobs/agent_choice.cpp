@@ -91,6 +91,7 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
     if (length > 1) round.streaks.emplace(stage, Streak(*best, length));
   }
   if (best->is_best || spec.settings.gang || !may_wait) return best->agent;
+  if (round.former_agents.contains(best->agent->id)) return best->agent;
   const Time until = instances_.hold(stage.first, stage.second, now) + tuning_.spread_wait;
   if (now >= until) return best->agent;
   round.next = std::min(round.next, until);
@@ -148,7 +149,7 @@ bool JobCore::is_open_for(const StageKey& stage, const AgentRecord* agent) const
   return agent != nullptr && agent->state == AgentRecord::State::registered &&
          agent->service == AgentRecord::Service::active &&
          !room_maker_.is_kept_for_others(agent->id, stage) &&
-         holds_.allows(agent->id, stage, wall_);
+         holds_.allows(agent->id, stage, wall_) && !is_gathered_against(agent->id, stage);
 }
 
 // Like `choose`, but returns the avoided agent only if there is no other.

@@ -37,16 +37,21 @@ struct SearchedAgent {
   std::size_t awaited = 0;        // `free` includes what so many of them leave.
 };
 
-std::vector<ComingEnd> ends_on(const ClusterState& state, const AgentId& agent, WallTime now) {
+std::vector<ComingEnd> ends_on(const ClusterState& state, const AgentId& agent,
+                               const RoomSearch& search) {
   std::vector<ComingEnd> ends;
   const TasksOfAgent* its = state.tasks_of(agent);
   if (its == nullptr) return ends;
   for (const TaskKey& key : its->keys) {
     const TaskRecord* task = state.find(key);
-    if (task == nullptr || !task->job || is_terminal(task->status.state)) continue;
-    const JobRecord* job = state.find(task->job->job);
-    if (job == nullptr) continue;
-    const auto end = task->kill_requested ? std::optional(now)
+    if (task == nullptr || is_terminal(task->status.state)) continue;
+    if (search.is_awaited ? !search.is_awaited(*task) : !task->job) continue;
+    const JobRecord* job = task->job ? state.find(task->job->job) : nullptr;
+    if (job == nullptr) {
+      ends.push_back({unknown_end, task});
+      continue;
+    }
+    const auto end = task->kill_requested ? std::optional(search.now)
                                           : latest_end(*job, task->job->stage, task->launched_at);
     if (!end && job->spec.kind == JobKind::service) continue;
     ends.push_back({end.value_or(unknown_end), task});
@@ -67,19 +72,21 @@ std::optional<WallTime> await_room(const StageSpec& stage, SearchedAgent& agent,
 }  // namespace
 
 std::optional<AwaitedRoom> find_room(const ClusterState& state, const StageKey& key,
-                                     std::uint32_t tasks, StageAgents& agents,
-                                     const std::function<Resources(const AgentId&)>& free_on,
-                                     WallTime now) {
+                                     StageAgents& agents, const RoomSearch& search) {
+  const WallTime now = search.now;
+  std::uint32_t tasks = search.tasks;
   const JobSpec& job = state.find(key.first.job)->spec;
   const StageSpec& stage = job.stages[key.second];
   // When an agent has room, how many tasks have to end for that, and its index.
   using Place = std::tuple<WallTime, std::size_t, std::size_t>;
   std::set<Place> places;
   std::vector<SearchedAgent> searched;
-  for (const auto& [id, record] : state.agents()) {
+  for (const AgentRecord* record : search.among) {
+    const AgentId& id = record->id;
     if (searched.size() == searched_max) break;
     if (!agents.suitability_of(id)) continue;
-    SearchedAgent agent{.record = &record, .free = free_on(id), .ends = ends_on(state, id, now)};
+    SearchedAgent agent{
+        .record = record, .free = search.free_on(id), .ends = ends_on(state, id, search)};
     const auto at = await_room(stage, agent, now);
     if (!at) continue;
     places.emplace(*at, agent.awaited, searched.size());
@@ -113,7 +120,9 @@ std::optional<AwaitedRoom> find_room(const ClusterState& state, const StageKey& 
     places.insert(forbidden.begin(), forbidden.end());
     forbidden.clear();
   }
-  if (tasks > 0 || is_there) return std::nullopt;
+  if (room.agents.empty() || (tasks > 0 && stage.settings.gang)) return std::nullopt;
+  if (is_there && search.accepts_present) return AwaitedRoom{.stage = key};
+  if (is_there) return std::nullopt;
   if (start != unknown_end) room.start = start;
   return room;
 }
@@ -151,13 +160,13 @@ void JobCore::update_stalled(Time now, const JobQueueKey& order) {
 
 // Returns the first few, the most important and oldest first.
 std::vector<StageKey> JobCore::stages_to_hold_room_for() const {
-  std::map<Importance, JobTurns, std::greater<>> levels;
+  std::map<Precedence, JobTurns, std::greater<>> levels;
   for (const JobClass& its_class : holding_classes_) {
-    levels.try_emplace(its_class.importance, JobQueueKey())
+    levels.try_emplace(its_class.precedence, JobQueueKey())
         .first->second.add(*instances_.waiting().classes().find(its_class));
   }
   std::vector<StageKey> first;
-  for (auto& [importance, turns] : levels) {
+  for (auto& [precedence, turns] : levels) {
     while (!turns.empty() && first.size() < held_tries_max) {
       const JobQueueKey& order = turns.job();
       for (auto at = stalled_.lower_bound({order, 0});
@@ -195,7 +204,6 @@ Time JobCore::hold_room(Time now, const Market& market) {
   std::optional<AwaitedRoom> room;
   for (std::size_t i = 0; i < std::min(first.size(), held_tries_max) && !room; ++i) {
     const StageKey& stage = first[i];
-    const JobProgress& book = instances_.jobs().at(stage.first);
     const bool is_gang = instances_.record(stage.first).spec.stages[stage.second].settings.gang;
     StageAgents agents = agents_of(stage, true);
     const auto free_on = [&](const AgentId& agent) {
@@ -204,9 +212,10 @@ Time JobCore::hold_room(Time now, const Market& market) {
                  ? Resources()
                  : its->free_for(instances_.record(stage.first).spec.stages[stage.second]);
     };
-    room = find_room(registry_, stage,
-                     is_gang ? JobInstances::launchable(book, book.stages[stage.second]) : 1,
-                     agents, free_on, wall_);
+    RoomSearch search{
+        .tasks = is_gang ? count_waiting(stage) : 1, .free_on = free_on, .now = wall_};
+    for (const auto& [id, agent] : registry_.agents()) search.among.push_back(&agent);
+    room = find_room(registry_, stage, agents, search);
     const Time patience = stalled_.at(stage) + tuning_.starving_after;
     if (room && !room->start && patience > now) room.reset();
     if (!market.has_time()) break;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "master/jobs/holds.hpp"
 #include "master/jobs/stage_agents.hpp"
@@ -12,12 +13,20 @@
 
 namespace cluster::jobs {
 
-// Returns where so many tasks have room at the earliest when running tasks have ended; none if they
-// never have, or have it now. Services and the tasks of frameworks count as tasks that run for
-// ever. `agents` are those that suit the stage, and `free_on` returns what is free there now.
-std::optional<AwaitedRoom> find_room(const ClusterState&, const StageKey&, std::uint32_t tasks,
-                                     StageAgents& agents,
-                                     const std::function<Resources(const AgentId&)>& free_on,
-                                     WallTime now);
+struct RoomSearch {
+  std::uint32_t tasks = 1;  // A gang needs room for all, and other stages take what there is.
+  std::vector<const AgentRecord*> among{};  // Earlier ones win a tie.
+  std::function<Resources(const AgentId&)> free_on{};
+  // Selects the running tasks whose ends count. Without it: all tasks of jobs.
+  std::function<bool(const TaskRecord&)> is_awaited{};
+  bool accepts_present = false;  // If the room is there already, the result has no agents.
+  WallTime now{};
+};
+
+// Returns where the tasks have room at the earliest when running tasks have ended; none if they
+// never have, or have it now. Services run for ever. `agents` are those that suit the stage, and
+// count the places as its tasks afterwards.
+std::optional<AwaitedRoom> find_room(const ClusterState&, const StageKey&, StageAgents& agents,
+                                     const RoomSearch&);
 
 }  // namespace cluster::jobs

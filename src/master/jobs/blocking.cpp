@@ -49,15 +49,19 @@ void JobCore::update_classes(Time now) {
   for (const JobClass& its_class : changes.classes) {
     if (instances_.waiting().classes().contains(its_class)) {
       blocked_.activate(its_class);
+      waits_.add(its_class, now);
       if (its_class.may_hold_room) holding_classes_.insert(its_class);
     } else {
       blocked_.remove(its_class);
+      waits_.remove(its_class);
+      if (holds_.gather(its_class, std::nullopt)) forget_starved();
       holding_classes_.erase(its_class);
     }
   }
   for (const JobQueueKey& order : changes.jobs) {
     groups_.on_changed(registry_.find(order.job));
     update_stalled(now, order);
+    kept_.on_changed(order.job);
   }
 }
 
@@ -108,7 +112,7 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
   }
   if ((!was_tried || !failure.refusal.empty()) && lacks_quota(stage, blockage, round)) return true;
   blockage.preempts |= is_within_guarantee(spec, round.market.allocator);
-  if (std::string why = room_maker_.why_limit_is_kept(stage, spec); !why.empty()) {
+  if (std::string why = why_limit_is_kept(stage, spec, round.market.allocator); !why.empty()) {
     if (blockage.preempts) return false;  // It may be kept for another job of this class.
     failure.refusal = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
     blockage.is_lasting = false;

@@ -47,7 +47,9 @@ void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& event
     groups_.on(event);
     unblock(event);
     reservations_.on(event);
-    if (reservations_.is_due()) is_round_due_ = true;
+    kept_.on(event, now);
+    note_end(event);
+    if (reservations_.is_due() || kept_.is_due()) is_round_due_ = true;
     if (holds_.on(event)) on_holds_changed();
     using Kind = ClusterEvent::Kind;
     const bool is_of_cluster =

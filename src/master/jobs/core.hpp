@@ -22,10 +22,12 @@
 #include "cluster/metrics.hpp"
 #include "master/effects.hpp"
 #include "master/jobs/blocked_classes.hpp"
+#include "master/jobs/class_waits.hpp"
 #include "master/jobs/group_demand.hpp"
 #include "master/jobs/holds.hpp"
 #include "master/jobs/homes.hpp"
 #include "master/jobs/instances.hpp"
+#include "master/jobs/kept_rooms.hpp"
 #include "master/jobs/room_maker.hpp"
 #include "master/jobs/rooms.hpp"
 #include "master/jobs/stage_agents.hpp"
@@ -55,6 +57,8 @@ struct JobTuning {
   Duration backlog_wait_max = std::chrono::seconds(5);
   // A new core reads so many jobs at a time, and places nothing before it knows all.
   std::size_t loaded_at_once = SIZE_MAX;
+  // Room is gathered for so many classes of services at a time, and for as many of batches.
+  std::size_t gathering_max = 16;
 };
 
 // The instances that wait, and their total number.
@@ -168,7 +172,8 @@ class JobCore {
   bool has_located_volumes(Time now, const StageKey&, std::uint32_t index,
                            const std::optional<AgentId>& home, Round&);
   bool awaits_group_commit(const StageSpec&, const Round&) const;
-  void update_reservations(const Market&);
+  void update_reservations(Time now, const Market&);
+  std::uint32_t count_waiting(const StageKey&) const;  // 0 if the job has ended.
   void launch(Time now, Place&&, Round&);
   void give_back(const Place&, Round&);
 
@@ -203,6 +208,25 @@ class JobCore {
   std::vector<StageKey> stages_to_hold_room_for() const;
   // Holds room for what waits first (holds.hpp). Returns when another round has to look again.
   Time hold_room(Time now, const Market&);
+
+  // restarts.cpp
+  void serve_restarts(Time now, Round&);
+  void use_kept_rooms(Time now, const StageKey&, Round&);
+  void take_kept_rooms(Time now, const StageKey&, StageAgents&, Round&);
+
+  // gathering.cpp
+  void note_end(const ClusterEvent&);
+  void begin_gathering(Time now, const Market&,
+                       const std::map<StageKey, reasons::Statement>& refusals);
+  Time review_gathering(Time now, const Market&);
+  StageKey next_stage_of(const JobClass&);
+  std::vector<const AgentRecord*> agents_to_search(const JobClass&, const GatheredRoom* before,
+                                                   std::size_t count, StageAgents&);
+  std::uint32_t count_gathered(const JobClass&, const StageKey&) const;
+  std::optional<GatheredRoom> search_room(Time now, const JobClass&, const StageKey&,
+                                          const GatheredRoom* before, const Market&);
+  bool is_gathered_against(const AgentId&, const StageKey&) const;
+  std::string why_limit_is_kept(const StageKey&, const StageSpec&, const Allocator&) const;
 
   // suitable_agents.cpp
   // `with_all`: also agents where nothing is free, which only some stages need. `only`: no others
@@ -251,7 +275,10 @@ class JobCore {
   GroupSizer groups_{registry_, instances_, homes_};
   TaskAddresses addresses_;
   VolumeReservations reservations_{registry_, homes_};
+  KeptRooms kept_{registry_, instances_, room_maker_};
   Holds holds_;
+  ClassWaits waits_;
+  Time gather_at_{};         // No search for another class begins earlier.
   master::Timestamp clock_;  // As of the last input that had both times.
   WallTime wall_;            // That of the last round.
   // Stages without placement rules for which no agent had room in the last round.

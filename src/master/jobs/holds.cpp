@@ -1,8 +1,10 @@
 #include "master/jobs/holds.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/model/importance.hpp"
+#include "base/task/spec_rules.hpp"
 #include "master/jobs/time_limits.hpp"
 
 namespace cluster::jobs {
@@ -26,14 +28,98 @@ bool Holds::await(std::optional<AwaitedRoom> room) {
   return is_due_ = true;
 }
 
-bool Holds::review_guarantee(const StageKey& key, const Resources& need,
-                             const Allocator& allocator) {
-  const JobRecord* waiting = awaited_ ? state_.find(awaited_->stage.first.job) : nullptr;
-  if (waiting == nullptr) return false;
-  const std::string& role = role_of(state_.find(key.first.job)->spec.stages[key.second]);
-  const std::string& holder = role_of(waiting->spec.stages[awaited_->stage.second]);
-  return allocator.is_guaranteed(role, need, holder) ? guaranteed_.insert(key).second
-                                                     : guaranteed_.erase(key) > 0;
+bool Holds::gather(const JobClass& its_class, std::optional<GatheredRoom> room) {
+  const bool had_one = gathered_.erase(its_class) > 0;
+  is_due_ |= had_one || room.has_value();
+  if (room) gathered_.emplace(its_class, *std::move(room));
+  return had_one;
+}
+
+// A role has one hold for its batches and a few for its services, so no team can use up all.
+bool Holds::may_gather(const JobClass& its_class, std::size_t classes_max) const {
+  const bool is_service = its_class.precedence.is_service;
+  std::size_t all = 0;
+  std::size_t of_role = 0;
+  for (const auto& [other, room] : gathered_) {
+    if (other.precedence.is_service != is_service) continue;
+    ++all;
+    if (other.role == its_class.role && other.precedence >= its_class.precedence) ++of_role;
+  }
+  return all < classes_max && of_role < (is_service ? classes_max / 2 : 1) &&
+         !gathered_.contains(its_class);
+}
+
+void Holds::on_launch(const JobClass& its_class, Time now) {
+  const auto known = gathered_.find(its_class);
+  if (known == gathered_.end()) return;
+  known->second.is_used = true;
+  known->second.review_at = std::min(known->second.review_at, now + std::chrono::milliseconds(500));
+}
+
+bool Holds::is_gathered_before(const AgentId& agent, const JobClass& its_class) const {
+  return std::ranges::any_of(gathered_, [&](const auto& other) {
+    return other.second.room.agents.contains(agent) && other.first != its_class &&
+           other.first.precedence >= its_class.precedence;
+  });
+}
+
+const JobClass* Holds::find_gathered(const AgentId& agent, const StageKey& key,
+                                     WallTime now) const {
+  for (const auto& [its_class, one] : gathered_) {
+    if (one.room.agents.contains(agent) && !one.exempt.contains(key) &&
+        is_in_the_way(one.room, key, now))
+      return &its_class;
+  }
+  return nullptr;
+}
+
+bool Holds::keeps_limit_from(const StageKey& key, const Allocator& allocator) const {
+  for (const auto& [its_class, one] : gathered_) {
+    const StageSpec& stage = state_.find(key.first.job)->spec.stages[key.second];
+    std::string common = its_class.role;
+    while (!common.empty() && !rules::is_role_within(role_of(stage), common))
+      common.resize(rules::role_around(common).size());
+    if (common.empty() || one.exempt.contains(key) || !yields_to(one.room, key)) continue;
+    Resources both;
+    for (const auto& [name, value] : one.need.values()) {
+      const Scalar own = stage.resources.scalar(name);
+      if (own > Scalar()) both.set(name, own + one.need.scalar(name));
+    }
+    // Only limits refuse an evictable task.
+    const auto refusal = allocator.refusal_of(
+        {jobs_framework(), AgentId(), both, {.role = common, .is_evictable = true}});
+    if (refusal && !refusal->is_of_agent) return true;
+  }
+  return false;
+}
+
+const AwaitedRoom* Holds::room_of(const StageKey& key) const {
+  for (const auto& [its_class, one] : gathered_) {
+    if (one.room.stage == key && !one.room.agents.empty()) return &one.room;
+  }
+  return awaited_ && awaited_->stage == key ? &*awaited_ : nullptr;
+}
+
+bool Holds::review_exemptions(const StageKey& key, const Resources& need,
+                              const Allocator& allocator) {
+  const JobSpec& job = state_.find(key.first.job)->spec;
+  const std::string& role = role_of(job.stages[key.second]);
+  bool has_changed = false;
+  const auto update = [&](std::set<StageKey>& exempt, bool is_exempt) {
+    has_changed |= is_exempt ? exempt.insert(key).second : exempt.erase(key) > 0;
+  };
+  if (const JobRecord* waiting = awaited_ ? state_.find(awaited_->stage.first.job) : nullptr) {
+    const std::string& holder = role_of(waiting->spec.stages[awaited_->stage.second]);
+    update(guaranteed_, allocator.is_guaranteed(role, need, holder));
+  }
+  for (auto& [holder, one] : gathered_) {
+    if (role == holder.role) continue;
+    const bool is_first = precedence_of(job, key.second) == holder.precedence &&
+                          (one.is_used || !one.yielding.contains(role)) &&
+                          allocator.goes_before(role, holder.role);
+    update(one.exempt, is_first || allocator.is_guaranteed(role, need, holder.role));
+  }
+  return has_changed;
 }
 
 bool Holds::allows(const AgentId& agent, const StageKey& key, WallTime now) const {
@@ -42,31 +128,43 @@ bool Holds::allows(const AgentId& agent, const StageKey& key, WallTime now) cons
   const JobRecord* job = state_.find(key.first.job);
   if (job == nullptr) return true;
   return bookings_.against(agent, *job, key.second, now) == nullptr &&
-         !(is_awaited && is_in_the_way(key, *job, now));
+         !(is_awaited && !guaranteed_.contains(key) && is_in_the_way(*awaited_, key, now));
 }
 
 // Larger tasks, and those that are as large, have their turn in the usual order. Many small ones
 // would take each gap before it is large enough.
-bool Holds::is_in_the_way(const StageKey& key, const JobRecord& job, WallTime now) const {
-  const JobRecord* waiting = state_.find(awaited_->stage.first.job);
-  if (waiting == nullptr || waiting == &job || waiting->state != JobState::active) return false;
-  if (guaranteed_.contains(key)) return false;
-  const StageSpec& first = waiting->spec.stages[awaited_->stage.second];
-  const StageSpec& stage = job.spec.stages[key.second];
-  const Importance importance = importance_of_waiting(first);
+bool Holds::yields_to(const AwaitedRoom& room, const StageKey& key) const {
+  const JobRecord* job = state_.find(key.first.job);
+  const JobRecord* waiting = state_.find(room.stage.first.job);
+  if (job == nullptr || waiting == nullptr || waiting == job ||
+      waiting->state != JobState::active || room.stage.second >= waiting->spec.stages.size())
+    return false;
+  const StageSpec& first = waiting->spec.stages[room.stage.second];
+  const StageSpec& stage = job->spec.stages[key.second];
+  const Importance running = importance_of_running(job->spec, key.second);
   // Instances of services have to come back when they have failed, also those without a class.
-  if (importance_of_running(job.spec, key.second) > importance) return false;
+  if (job->spec.kind == JobKind::service && running > importance_of_waiting(first)) return false;
+  if (precedence_of(job->spec, key.second) > precedence_of(waiting->spec, room.stage.second))
+    return false;
   if (!first.settings.gang && stage.resources.contains(first.resources)) return false;
-  const bool gives_way_to_it = may_evict(first) && gives_way(stage) &&
-                               importance_of_running(job.spec, key.second) < importance;
-  if (gives_way_to_it) return false;
-  const auto end = latest_end(job, key.second, now);
-  return !awaited_->start || !end || *end > *awaited_->start;
+  return !gives_way(stage) || !may_preempt(waiting->spec, room.stage.second, running);
+}
+
+bool Holds::is_in_the_way(const AwaitedRoom& room, const StageKey& key, WallTime now) const {
+  if (!yields_to(room, key)) return false;
+  const auto end = latest_end(*state_.find(key.first.job), key.second, now);
+  return !room.start || !end || *end > *room.start;
 }
 
 std::string Holds::against(const AgentId& agent, const StageKey& key, WallTime now) const {
   const JobRecord* job = state_.find(key.first.job);
-  if (job == nullptr || allows(agent, key, now)) return {};
+  if (job == nullptr) return {};
+  if (allows(agent, key, now)) {
+    const JobClass* holder = find_gathered(agent, key, now);
+    if (holder == nullptr) return {};
+    return holder->precedence.is_service ? "it is held for a service that waits"
+                                         : "it is held for a larger job that comes first";
+  }
   if (const BookingRecord* booking = bookings_.against(agent, *job, key.second, now)) {
     return "it is " + text_of(*booking);
   }
@@ -79,6 +177,9 @@ std::vector<AgentId> Holds::limit_offers(Allocator& allocator) {
   std::map<AgentId, std::string> limits = bookings_.offered_to();
   if (awaited_) {
     for (const AgentId& agent : awaited_->agents) limits[agent].clear();
+  }
+  for (const auto& [its_class, one] : gathered_) {
+    for (const AgentId& agent : one.room.agents) limits[agent].clear();
   }
   for (const auto& [agent, role] : limits_) {
     if (!limits.contains(agent)) allocator.set_offered_to(agent, std::nullopt);

@@ -1,8 +1,9 @@
-// Agents that are held for somebody: for a role that has reserved them (bookings.hpp), and for a
-// large job that waits (backfill). Other tasks start there only if they end in time or give way.
+// Agents that are held for somebody: for a role that has reserved them (bookings.hpp), for the
+// first gang or job with a class that waits (backfill.cpp), and for classes of jobs that smaller
+// tasks overtake (gathering.cpp). Other tasks start there only if they end in time or give way.
 // Pure.
 //
-// Only what waits first is held for. A new leader chooses again.
+// A new leader chooses again for the jobs that wait.
 #pragma once
 
 #include <map>
@@ -14,6 +15,7 @@
 #include "api/rules/job_names.hpp"
 #include "cluster/allocator.hpp"
 #include "master/jobs/bookings/bookings.hpp"
+#include "master/jobs/waiting_jobs.hpp"
 
 namespace cluster::jobs {
 
@@ -28,6 +30,18 @@ struct AwaitedRoom {
   friend bool operator==(const AwaitedRoom&, const AwaitedRoom&) = default;
 };
 
+// The room that is being gathered for a class of jobs.
+struct GatheredRoom {
+  AwaitedRoom room{};  // It has no agents if only a limit of the role is in the way.
+  Resources need{};    // Others leave this much of the role's limits.
+  WallTime since{};
+  Time review_at{};
+  bool is_used = false;              // A task of the class has started since the search.
+  std::set<std::string> yielding{};  // The roles whose tasks it waits for.
+  std::set<AgentId> spares{};        // These are among `room.agents`.
+  std::set<StageKey> exempt{};
+};
+
 class Holds {
  public:
   // `state` must outlive this object, and is read at every call.
@@ -39,13 +53,26 @@ class Holds {
   bool await(std::optional<AwaitedRoom>);
   const std::optional<AwaitedRoom>& awaited() const { return awaited_; }
 
-  // Lets the stage use awaited room while its role's guarantee covers `need`. Call it before each
-  // placement. Returns true if that changes the result of `allows`.
-  bool review_guarantee(const StageKey&, const Resources& need, const Allocator&);
+  // Sets or ends the hold of a class. Returns true if it had one.
+  bool gather(const JobClass&, std::optional<GatheredRoom>);
+  const std::map<JobClass, GatheredRoom>& gathered() const { return gathered_; }
+  bool may_gather(const JobClass&, std::size_t classes_max) const;
+  void on_launch(const JobClass&, Time now);
+  // True if the agent is held for another class that does not rank lower.
+  bool is_gathered_before(const AgentId&, const JobClass&) const;
+  // Returns the class whose hold keeps the stage from the agent, or null. `allows` ignores these.
+  const JobClass* find_gathered(const AgentId&, const StageKey&, WallTime now) const;
+  // True if another task of the stage would leave too little of a limit for such a class.
+  bool keeps_limit_from(const StageKey&, const Allocator&) const;
+  const AwaitedRoom* room_of(const StageKey&) const;  // Null: no agent is held for it.
+
+  // Lets the stage use held room while its role's guarantee covers `need`, or its share comes
+  // first. Call it before each placement. Returns true if that changes where the stage may start.
+  bool review_exemptions(const StageKey&, const Resources& need, const Allocator&);
 
   bool has_bookings() const { return !bookings_.empty(); }
   // True if no agent is held for anybody.
-  bool empty() const { return bookings_.empty() && !awaited_; }
+  bool empty() const { return bookings_.empty() && !awaited_ && gathered_.empty(); }
   // True if nothing keeps tasks of the stage from starting on the agent now.
   bool allows(const AgentId&, const StageKey&, WallTime now) const;
   // Says for people what does; empty if nothing does: "it is reserved for training".
@@ -61,11 +88,13 @@ class Holds {
   std::vector<AgentId> limit_offers(Allocator&);
 
  private:
-  bool is_in_the_way(const StageKey&, const JobRecord&, WallTime now) const;
+  bool yields_to(const AwaitedRoom&, const StageKey&) const;
+  bool is_in_the_way(const AwaitedRoom&, const StageKey&, WallTime now) const;
 
   const ClusterState& state_;
   Bookings bookings_;
   std::optional<AwaitedRoom> awaited_;
+  std::map<JobClass, GatheredRoom> gathered_;
   std::map<AgentId, std::string> limits_;  // As the allocator knows them.
   std::set<StageKey> guaranteed_;
   bool is_due_ = false;

@@ -70,11 +70,11 @@ void JobInstances::classify(const JobQueueKey& order) {
   waiting_.remove(order);
   if (!has_launchable(book)) return;
   const JobSpec& job = record(order).spec;
-  std::optional<Importance> highest;
+  std::optional<Precedence> highest;
   std::vector<WaitingStage> stages;
   for (std::size_t i = 0; i < book.stages.size(); ++i) {
     if (book.stages[i].ready.empty()) continue;
-    highest = std::max(highest, std::optional(importance_of_waiting(job.stages[i])));
+    highest = std::max(highest, std::optional(precedence_of(job, i)));
     if (launchable(book, book.stages[i]) == 0) continue;
     stages.push_back({.number = i, .ready = book.stages[i].ready.size()});
     const TaskSettings& settings = job.stages[i].settings;
@@ -82,7 +82,7 @@ void JobInstances::classify(const JobQueueKey& order) {
     book.is_refined = book.is_refined || find_group_home(registry_, settings).has_value();
   }
   JobClass its = class_of_job(job, stages, book.is_refined);
-  its.importance = highest.value();
+  its.precedence = highest.value();
   waiting_.add({order, stages.front().number}, its);
 }
 

@@ -316,8 +316,8 @@ Statement JobCore::why_not_home(const StageKey& key, std::uint32_t index, const 
 
 // Says when the stage has room at the latest; empty if none is held for it.
 std::string JobCore::why_awaited(const StageKey& key) const {
-  const std::optional<AwaitedRoom>& room = holds_.awaited();
-  if (!room || room->stage != key) return {};
+  const AwaitedRoom* room = holds_.room_of(key);
+  if (room == nullptr) return {};
   if (room->start) {
     return "starts at the latest at " + utc_text(*room->start).substr(0, 16) + "Z, when " +
            room->last_task + " ends on " + room->last_agent.value();
@@ -338,7 +338,7 @@ std::string JobCore::why_held(const StageKey& key) const {
     const AgentRoom* room = rooms_.find(id);
     if (room == nullptr || !has_room_for(spec, room->free_for(spec))) continue;
     if (!why.empty()) {
-      others += holds_.allows(id, key, wall_) ? 0 : 1;
+      others += holds_.allows(id, key, wall_) && !is_gathered_against(id, key) ? 0 : 1;
     } else if (std::string held = holds_.against(id, key, wall_); !held.empty()) {
       why = "agent " + id.value() + " has room, but " + held;
     }
@@ -449,7 +449,7 @@ Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listin
   }
   std::string away = survey.away.empty() ? "" : "; " + survey.away;
   if (uses_only_reserved(spec)) away += "; it uses only what is reserved for role " + role_of(spec);
-  away += reservations_.explain(job, spec.resources);
+  away += reservations_.explain(job, spec.resources) + kept_.explain(job, stage, rooms_);
   if (!connected_) return reasons::scheduler_starting();
   if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty())
     return reasons::preempting.of(ending);

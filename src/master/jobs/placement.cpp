@@ -23,29 +23,28 @@ bool JobCore::wants_places() const {
   // Also room that was kept, and is not needed any more, becomes free in a round.
   return connected_ && !instances_.is_loading() && is_round_due_ &&
          (instances_.has_demand() || room_maker_.keeps_room() || holds_.is_due() ||
-          reservations_.is_due() || holds_.awaited());
+          reservations_.is_due() || holds_.awaited() || !holds_.gathered().empty() ||
+          !kept_.empty());
 }
 
 void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   placed_at_ = now;
   wall_ = clock_.wall + std::chrono::duration_cast<WallTime::duration>(now - clock_.now);
   if (holds_.awaited() && !instances_.has_demand()) holds_.await(std::nullopt);
+  if (connected_ && !instances_.is_loading()) {
+    kept_.load({.now = now, .wall = wall_});
+    update_classes(now);
+  }
   effects.withdrawn = holds_.limit_offers(market.allocator);
-  update_reservations(market);
+  update_reservations(now, market);
   if (!connected_ || instances_.is_loading()) return;
   is_round_due_ = is_limited_ = false;
-  next_round_ = time_never;
+  next_round_ = kept_.deadline();
   forbidden_.clear();
-  refused_.clear();
+  const auto refusals = std::exchange(refused_, {});
   awaited_jobs_.clear();
-  const auto waiting_of = [this](const StageKey& stage) {
-    const auto book = instances_.jobs().find(stage.first);
-    return book == instances_.jobs().end() || book->second.stages.size() <= stage.second
-               ? 0u
-               : JobInstances::launchable(book->second, book->second.stages[stage.second]);
-  };
+  const auto waiting_of = [this](const StageKey& stage) { return count_waiting(stage); };
   room_maker_.review(now, waiting_of, market, effects.evictions);
-  update_classes(now);
   if (!instances_.has_demand()) return;
   // Room that was held for a job that no longer waits is open to others at once.
   if (holds_.awaited() && !stalled_.contains(holds_.awaited()->stage)) forget_starved();
@@ -57,19 +56,29 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
       .effects = effects,
       .were_starved = std::exchange(starved_, {}),
       .group_rooms = GroupRooms(registry_, rooms_, room_maker_, market.allocator, groups_, wall_)};
+  serve_restarts(now, round);
+  begin_gathering(now, market, refusals);
   serve_all(now, round);
+  round.next = std::min(round.next, review_gathering(now, market));
   if (!is_limited_) {
     make_room(now, round);
     round.next = std::min(round.next, hold_room(now, market));
-    std::ranges::copy(holds_.limit_offers(market.allocator), std::back_inserter(effects.withdrawn));
   }
+  std::ranges::copy(holds_.limit_offers(market.allocator), std::back_inserter(effects.withdrawn));
   for (auto& [name, groups] : round.groups)
     effects.first_launches.push_back({std::move(groups), {}});
   for (auto& [service, its] : round.newcomers) {
     effects.first_launches.push_back(
         {homes_.add(service, std::move(its.homes)), std::move(its.launches)});
   }
-  next_round_ = std::min({round.next, rooms_.next_trial(), room_maker_.deadline(now)});
+  next_round_ =
+      std::min({round.next, rooms_.next_trial(), room_maker_.deadline(now), kept_.deadline()});
+}
+
+std::uint32_t JobCore::count_waiting(const StageKey& stage) const {
+  const auto book = instances_.jobs().find(stage.first);
+  if (book == instances_.jobs().end() || book->second.stages.size() <= stage.second) return 0;
+  return JobInstances::launchable(book->second, book->second.stages[stage.second]);
 }
 
 // Places one instance of a job, or the instances of a gang. Returns false if no more of the job can
@@ -89,8 +98,8 @@ bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
     bool is_placed = false;
     const StageSpec& spec = instances_.record(order).spec.stages[number];
     const std::size_t together = spec.settings.gang ? entry.ready.size() : 1;
-    if (holds_.awaited() &&
-        holds_.review_guarantee(stage, gang_resources(spec, together), round.market.allocator)) {
+    if (!holds_.empty() &&
+        holds_.review_exemptions(stage, gang_resources(spec, together), round.market.allocator)) {
       round.agents.forget(stage);
       round.were_starved.erase(stage);
       starved_.erase(stage);
@@ -177,8 +186,8 @@ bool JobCore::awaits_group_commit(const StageSpec& stage, const Round& round) co
          lacks_group_home(registry_, stage.settings);
 }
 
-void JobCore::update_reservations(const Market& market) {
-  if (reservations_.is_idle()) return;
+void JobCore::update_reservations(Time now, const Market& market) {
+  if (reservations_.is_idle() && kept_.empty() && !kept_.is_due()) return;
   const auto is_launching = [this](const std::string& service, std::uint32_t index) {
     return std::ranges::any_of(instances_.names().called(service), [&](const JobQueueKey& order) {
       const JobProgress& book = instances_.jobs().at(order);
@@ -190,9 +199,10 @@ void JobCore::update_reservations(const Market& market) {
   const auto is_preempting = [this](const AgentId& agent) {
     return room_maker_.keeps_room_on(agent);
   };
+  std::set<AgentId> changed = rooms_.collect(market.allocator);
   reservations_.update(market.allocator,
-                       {.is_launching = is_launching, .is_preempting = is_preempting},
-                       rooms_.collect(market.allocator));
+                       {.is_launching = is_launching, .is_preempting = is_preempting}, changed);
+  kept_.update(now, market.allocator, std::move(changed));
   rooms_.collect(market.allocator);  // The update's own changes are no reason for another one.
 }
 
@@ -221,7 +231,7 @@ std::optional<std::vector<AgentRoom*>> JobCore::rooms_beyond_quota(const StageKe
   const Allocator& allocator = round.market.allocator;
   const auto refusal = allocator.refusal_of({jobs_framework(), AgentId(), spec.resources, account});
   const bool is_refused = refusal && !refusal->is_of_agent;
-  std::string why = is_refused ? refusal->why : room_maker_.why_limit_is_kept(stage, spec);
+  std::string why = is_refused ? refusal->why : why_limit_is_kept(stage, spec, allocator);
   if (why.empty()) return std::vector<AgentRoom*>();
   refused_[stage] = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
   if (!is_refused) return std::nullopt;
@@ -346,6 +356,9 @@ void JobCore::launch(Time now, Place&& place, Round& round) {
   if (room_maker_.use(agent, place.stage, round.market.allocator)) round.next = now;
   ++counts_.placed;
   ++round.placed;
+  const JobClass& its_class = instances_.waiting().jobs().at(place.stage.first);
+  waits_.find(its_class)->served_at = now;
+  holds_.on_launch(its_class, now);
   if (stalled_.erase(place.stage) > 0) {
     const JobProgress& book = instances_.jobs().at(place.stage.first);
     if (JobInstances::launchable(book, book.stages[place.stage.second]) > 0)

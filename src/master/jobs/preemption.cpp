@@ -14,14 +14,14 @@ bool JobCore::is_within_guarantee(const StageSpec& stage, const Allocator& alloc
 
 // Ends less important tasks for the instances that have found no place.
 void JobCore::make_room(Time now, Round& round) {
-  std::map<Importance, JobTurns, std::greater<>> levels;
+  std::map<Precedence, JobTurns, std::greater<>> levels;
   const auto add = [&](const JobClass& its_class) {
-    levels.try_emplace(its_class.importance, served_)
+    levels.try_emplace(its_class.precedence, served_)
         .first->second.add(*instances_.waiting().classes().find(its_class));
   };
   for (const auto& [its_class, was_blocked] : blocked_.active()) add(its_class);
   for (const auto& [its_class, blockage] : round.preempting) add(its_class);
-  for (auto& [importance, turns] : levels) {
+  for (auto& [precedence, turns] : levels) {
     while (!turns.empty()) {
       const JobQueueKey& order = turns.job();
       ++counts_.visited;
@@ -78,6 +78,7 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
       (is_refused || !is_within_guarantee(spec, round.market.allocator)))
     return false;
   if (!room_maker_.is_due(now, stage, waiting)) return false;
+  if (holds_.keeps_limit_from(stage, round.market.allocator)) return false;
   if (is_refused && !room_maker_.may_replace_own(now, stage, job, round.market.allocator))
     return true;
   if (!registry::launch_obstacle(registry_, instances_.record(order), spec).empty()) return false;
@@ -102,6 +103,7 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
     rooms_.refresh(*home, round.market);
   }
   StageAgents agents = agents_of(stage, true, homes);
+  take_kept_rooms(now, stage, agents, round);
   room_maker_.make(now, stage, job, waiting, agents, rooms_, round.market, round.effects.evictions);
   for (const auto& [place, own] : released) {
     reservations_.restore(round.market.allocator, job.service, place.first, place.second, own);

@@ -186,6 +186,7 @@ void Rooms::refresh(const AgentId& agent, const Market& market) {
   update_reserves(agent, room->second, market);
   update_best_effort(agent, room->second, market.allocator);
   if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
+  on_grown(room->second);
 }
 
 void Rooms::close(const AgentId& agent) {

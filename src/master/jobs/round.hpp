@@ -32,6 +32,7 @@ struct JobCore::Round {
   Resources published{};  // The published ports within `port_span`, which grows as needed.
   std::optional<Interval> port_span{};
   std::map<StageKey, Streak> streaks{};
+  std::set<AgentId> former_agents{};  // The instances that are being restarted have run there.
   std::map<StageKey, std::vector<std::string>> needs{};
   std::size_t settled =
       0;  // Classes that were blocked, and jobs that were refined, after an attempt.

@@ -1,5 +1,5 @@
-// Decides which job is placed next. The most important jobs come first. Among others, the role with
-// the smallest share does, and its jobs take turns, oldest first.
+// Decides which job is placed next. Among jobs of equal precedence, the role with the smallest
+// share comes first, and its jobs take turns, oldest first.
 #include <algorithm>
 #include <deque>
 
@@ -17,7 +17,7 @@ constexpr std::size_t unswept_roles_max = 16;
 
 }  // namespace
 
-// The jobs of one role and importance.
+// The jobs of one role and precedence.
 struct JobCore::RoleQueue {
   std::string role;
   JobTurns first_turns;
@@ -28,10 +28,10 @@ struct JobCore::RoleQueue {
 void JobCore::serve_all(Time now, Round& round) {
   const std::map<JobClass, bool> active = blocked_.active();
   const JobTurns no_turns(served_);
-  std::map<Importance, std::vector<RoleQueue>, std::greater<>> levels;
+  std::map<Precedence, std::vector<RoleQueue>, std::greater<>> levels;
   for (const auto& [its_class, was_blocked] : active) {
     const JobTurns::Class& jobs = *instances_.waiting().classes().find(its_class);
-    std::vector<RoleQueue>& queues = levels[jobs.first.importance];
+    std::vector<RoleQueue>& queues = levels[jobs.first.precedence];
     const JobTurns::Rank first = no_turns.first_rank_in(jobs);
     if (queues.empty() || queues.back().role != jobs.first.role)
       queues.push_back({.role = jobs.first.role, .first_turns = no_turns, .first = first});
@@ -39,7 +39,7 @@ void JobCore::serve_all(Time now, Round& round) {
     if (!was_blocked || !park(jobs, first.second, false, round))
       queues.back().first_turns.add(jobs);
   }
-  for (auto& [importance, queues] : levels) {
+  for (auto& [precedence, queues] : levels) {
     std::erase_if(queues, [](const RoleQueue& queue) { return queue.first_turns.empty(); });
     std::ranges::sort(queues, {}, &RoleQueue::first);
     serve(now, queues, round);

@@ -14,7 +14,8 @@ StageAgents JobCore::agents_of(const StageKey& key, bool with_all, const std::se
     if (!only.empty() && !only.contains(agent.id)) return;
     if (!holds_.allows(agent.id, key, wall_)) return;
     AgentRoom* room = rooms_.find(agent.id);
-    if (room_maker_.is_kept_for_others(agent.id, key)) room = nullptr;
+    if (room_maker_.is_kept_for_others(agent.id, key) || is_gathered_against(agent.id, key))
+      room = nullptr;
     agents.add(agent, rooms_.features_of(agent.id), room);
     if (holds_.is_own(agent.id, record.spec.stages[stage])) agents.prefer(agent.id);
   };

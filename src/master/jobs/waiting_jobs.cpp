@@ -70,7 +70,7 @@ std::string demand_text(const JobSpec& job, const WaitingStage& stage) {
 
 JobClass class_of_job(const JobSpec& job, const std::vector<WaitingStage>& stages,
                       bool is_refined) {
-  JobClass its{.importance = {},
+  JobClass its{.precedence = {},
                .role = role_of(job.stages.front()),
                .shape = coarse_shape(job, stages.front().number),
                .is_refined = is_refined,
@@ -105,7 +105,8 @@ void WaitingJobs::add(const StageKey& stage, const JobClass& its_class) {
   jobs_.emplace(stage.first, its_class);
   classes_[its_class].insert(stage);
   changes_.classes.insert(its_class);
-  if (its_class.may_hold_room || !its_class.is_simple) changes_.jobs.insert(stage.first);
+  if (its_class.may_hold_room || !its_class.is_simple || its_class.precedence.is_service)
+    changes_.jobs.insert(stage.first);
 }
 
 void WaitingJobs::remove(const JobQueueKey& job) {

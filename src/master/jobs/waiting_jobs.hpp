@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/importance.hpp"
 #include "api/rules/job_names.hpp"
+#include "master/jobs/precedence.hpp"
 
 namespace cluster::jobs {
 
 struct JobClass {
-  Importance importance;
+  Precedence precedence;
   std::string role;
   std::string shape{};  // Describes the waiting tasks.
   // The following are the same for equal shapes.
@@ -26,11 +26,11 @@ struct JobClass {
   friend bool operator==(const JobClass&, const JobClass&) = default;
   // The most important class comes first.
   friend bool operator<(const JobClass& a, const JobClass& b) {
-    return std::tie(b.importance, a.role, a.shape) < std::tie(a.importance, b.role, b.shape);
+    return std::tie(b.precedence, a.role, a.shape) < std::tie(a.precedence, b.role, b.shape);
   }
 };
 
-// Returns the class of a job of which these stages wait, apart from its importance. Most jobs wait
+// Returns the class of a job of which these stages wait, apart from its precedence. Most jobs wait
 // only for room or quota, so a class is refined only when that has not explained a failure.
 struct WaitingStage {
   std::size_t number = 0;
@@ -49,7 +49,7 @@ class WaitingJobs {
   void remove(const JobQueueKey&);
 
   // The classes that have gained or lost jobs since the last call, and those of the jobs that may
-  // hold room or have a group.
+  // hold room, have a group or are services.
   struct Changes {
     std::set<JobClass> classes{};
     std::set<JobQueueKey> jobs{};

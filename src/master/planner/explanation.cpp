@@ -516,22 +516,6 @@ class Explainer {
       add_once(answer.reasons, std::move(reason));
     for (std::string& change : remedies_for(check, findings))
       add_once(answer.changes, std::move(change));
-    if (is_overtaken(job, spec, findings)) {
-      add_once(answer.changes,
-               "submit it with class = \"batch\": room is then held for it, so that smaller tasks "
-               "do not overtake it for ever");
-    }
-  }
-
-  // True if no room is held for the stage, and smaller tasks wait that take whatever becomes free.
-  bool is_overtaken(const JobRecord& job, const StageSpec& spec,
-                    const std::vector<Finding>& findings) const {
-    if (job.spec.kind != JobKind::batch || spec.settings.gang || may_evict(spec)) return false;
-    return std::ranges::count(findings, Obstacle::room, &Finding::obstacle) > 0 &&
-           std::ranges::any_of(facts_.waiting, [&](const wire::TaskRow& row) {
-             return row.job && row.job->job != job.spec.id &&
-                    !row.resources.contains(spec.resources);
-           });
   }
 
   Explanation of_job(const JobRecord& job) {

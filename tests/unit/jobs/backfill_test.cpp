@@ -131,7 +131,7 @@ TEST_CASE("services start where room is held for a batch without a class", "[job
   CHECK(world.runs("web"));
 }
 
-TEST_CASE("no room is held for jobs that name no importance", "[jobs][backfill]") {
+TEST_CASE("no room is held for a job without a class while no task ends", "[jobs][backfill]") {
   BackfillWorld world;
   world.submit_batch("first", "cpus:3");
   world.submit_batch("large", "cpus:4");
