@@ -23,7 +23,7 @@ add_library(bench_masters STATIC ${masters} state/masters.cpp)
 cluster_bench_target(bench_masters LINK bench_log cluster_dns cluster::node)
 
 cluster_bench(allocator_bench LINK cluster::allocator)
-cluster_bench(trace_bench LINK cluster::allocator)
+cluster_bench(trace_bench SOURCES trace/held_room.cpp LINK cluster::allocator cluster::jobs)
 cluster_bench(registry_apply_bench LINK cluster::master_replica)
 cluster_bench(access_bench LINK cluster::master_replica)
 cluster_bench(state_bench LINK cluster::master_replica)

@@ -13,105 +13,21 @@
 // claims alone, without the search for an agent.
 #include <cstdio>
 #include <cstdlib>
-#include <ctime>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "api/model/format.hpp"
-#include "master/jobs/core.hpp"
+#include "bench/job_leader.hpp"
 
-using namespace cluster;
+using namespace bench;
 
 namespace {
 
-constexpr std::uint32_t racks = 100;
 constexpr std::uint32_t gang_size = 64;
-
-double cpu_seconds() {
-  timespec now{};
-  clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) * 1e-9;
-}
-
-AgentId agent_at(std::uint32_t number) { return AgentId("agent-" + std::to_string(number)); }
-
-// A leader's state, its allocator and its job scheduler. Each agent has room for eight tasks.
-class Leader {
- public:
-  explicit Leader(std::uint32_t agents) {
-    apply(RaiseFormat{.format = registry::format_newest()});
-    apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
-    allocator.add_framework(jobs_framework(), "*");
-    allocator.suppress(jobs_framework());
-    for (std::uint32_t i = 0; i < agents; ++i) {
-      AgentRecord record{.id = agent_at(i), .hostname = "host-" + std::to_string(i), .total = room};
-      record.attributes = {{"rack", std::to_string(i % racks)},
-                           {"disk", i % 2 == 0 ? "ssd" : "hdd"}};
-      apply(RegisterAgent{std::move(record)});
-      allocator.add_agent(agent_at(i), room);
-    }
-    core.emplace(state, now, wall, Logger(), jobs::JobTuning{.launching_max = 10'000'000});
-    core->on(now, wall, scheduler::TellSubscribed{jobs_framework(), true}, effects);
-  }
-
-  void apply(const ClusterCommand& command) {
-    const auto events = state.apply(state.applied().next(), command);
-    if (!events.empty() && events.front().kind == ClusterEvent::Kind::refused) {
-      std::fprintf(stderr, "placement_bench: refused: %s\n", events.front().message.c_str());
-      std::exit(1);
-    }
-    for (const ClusterEvent& event : events) {
-      if (event.kind != ClusterEvent::Kind::task_ended) continue;
-      allocator.recover(event.task.framework, event.agent, event.resources, Time::min(),
-                        event.account);
-    }
-    if (core) core->on(now, wall, events, effects);
-  }
-
-  void submit(const std::string& id, std::uint32_t tasks, TaskSettings settings,
-              std::string_view need = "cpus:1") {
-    StageSpec stage{.name = "main", .instances = tasks};
-    stage.command.argv = {"true"};
-    stage.resources = *Resources::parse(need);
-    stage.settings = std::move(settings);
-    if (!stage.settings.gang) stage.settings.array = "1-" + std::to_string(tasks);
-    apply(SubmitJob{.job = {.id = JobId(id), .name = id, .stages = {stage}}, .at = wall});
-  }
-
-  // Places what waits, and returns how much processor time that took.
-  double place() {
-    const auto facts_of = [](const AgentId&) { return jobs::AgentFacts{.can_evict = true}; };
-    const double begun = cpu_seconds();
-    core->place(now, {.allocator = allocator, .facts_of = facts_of}, effects);
-    return cpu_seconds() - begun;
-  }
-
-  // Commits what was placed.
-  void launch() {
-    for (const jobs::JobLaunch& one : std::exchange(effects.launches, {})) {
-      apply(LaunchTask{{.key = {jobs_framework(), one.task.id},
-                        .agent = one.agent,
-                        .name = one.task.name,
-                        .resources = one.task.resources,
-                        .job = one.task.job,
-                        .launched_at = wall}});
-    }
-  }
-
-  const Resources room = *Resources::parse("cpus:8;mem:65536");
-  ClusterState state;
-  Allocator allocator;
-  std::optional<jobs::JobCore> core;
-  jobs::JobEffects effects;
-  Time now = Time{} + std::chrono::hours(1);
-  WallTime wall{std::chrono::hours(24 * 365 * 56)};
-};
 
 void measure_rate(const char* bench, std::uint32_t agents, std::uint32_t tasks,
                   const TaskSettings& settings, double target) {
-  Leader leader(agents);
+  JobLeader leader(agents);
   leader.submit("job", tasks, settings);
   double seconds = 0;
   std::size_t placed = 0;
@@ -122,7 +38,7 @@ void measure_rate(const char* bench, std::uint32_t agents, std::uint32_t tasks,
     leader.launch();
   }
   const Resources need = *Resources::parse("cpus:1");
-  Leader other(agents);
+  JobLeader other(agents);
   const double begun = cpu_seconds();
   for (std::uint32_t i = 0; i < tasks; ++i) {
     other.allocator.claim({jobs_framework(), agent_at(i % agents), need, {}});
@@ -135,7 +51,7 @@ void measure_rate(const char* bench, std::uint32_t agents, std::uint32_t tasks,
 }
 
 void measure_gang(std::uint32_t agents) {
-  Leader leader(agents);
+  JobLeader leader(agents);
   leader.submit("night", agents * 8, {.task_class = TaskClass::best_effort});
   while (leader.place(), !leader.effects.launches.empty()) leader.launch();
   leader.submit("gang", gang_size, {.task_class = TaskClass::production, .gang = true}, "cpus:8");

@@ -6,11 +6,13 @@
 //
 // swim_fb2010.tsv has the jobs of a day in a Hadoop cluster of Facebook
 // (github.com/SWIMProjectUCB/SWIM, FB-2010). Roles with unequal demand run them, to show how evenly
-// they are served.
+// they are served. `trace_bench DIRECTORY HOURS` instead runs so many hours of them with the job
+// scheduler, to show what held room costs.
 #include <algorithm>
 #include <bit>
 #include <cmath>
 #include <cstdio>
+#include <cstdlib>
 #include <deque>
 #include <fstream>
 #include <functional>
@@ -21,10 +23,12 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "bench/trace/held_room.hpp"
 #include "cluster/allocator.hpp"
 
 namespace {
 
+using bench::HadoopJob;
 using cluster::AgentId;
 using cluster::Allocator;
 using cluster::FrameworkId;
@@ -239,12 +243,6 @@ constexpr std::size_t slots = 20;  // Tasks at a time on each machine.
 constexpr int step = 10;           // Seconds.
 constexpr int task_steps = 6;
 
-struct HadoopJob {
-  int submitted = 0;
-  std::size_t role = 0;
-  std::size_t tasks = 0;
-};
-
 // The first role has half of the jobs, the second one a quarter, and so on. A job has one task for
 // each GiB that it reads, sends or writes, at most 500.
 std::vector<HadoopJob> hadoop_jobs(const std::string& directory) {
@@ -333,8 +331,14 @@ void run_roles(const std::vector<HadoopJob>& jobs, bool is_fair) {
 }  // namespace
 
 int main(int count, char** arguments) {
+  if (const int hours = count == 3 ? std::atoi(arguments[2]) : 0; hours > 0 && hours <= 24) {
+    const std::vector<HadoopJob> trace = hadoop_jobs(arguments[1]);
+    if (trace.empty()) return 1;
+    bench::compare_held_room(trace, hours);
+    return 0;
+  }
   if (count != 2) {
-    std::fprintf(stderr, "usage: trace_bench DIRECTORY\n");
+    std::fprintf(stderr, "usage: trace_bench DIRECTORY [HOURS, 1 to 24]\n");
     return 2;
   }
   compare_gpu_rules(arguments[1]);
