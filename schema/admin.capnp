@@ -836,6 +836,7 @@ struct AdminMessage {
     fetchedJobFiles @189 :Text;
     getJobFiles @190 :Text;
     jobFileHolders @191 :Text;
+    abortJob @192 :Text;
   }
 }
 

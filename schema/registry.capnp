@@ -195,6 +195,15 @@ struct StageRecord {
   abort @3 :Abort;  # This and the following since format 10.
   abortRank @4 :UInt32;
   abortReason @5 :Text;
+  cause @6 :Cause;  # Since format 12.
+
+  enum Cause {
+    none @0;
+    failure @1;
+    timeLimit @2;
+    stop @3;
+    dependency @4;
+  }
 
   enum Abort {
     none @0;
@@ -227,6 +236,8 @@ struct JobRecord {
   failures @11 :List(Failure);    # This and the next since format 12.
   endedRevision @12 :UInt64;
   isHeld @13 :Bool;               # Since format 12.
+  isStopped @14 :Bool;            # Since format 12.
+  isSkipped @15 :Bool;            # Since format 12.
 
   struct Failure {
     task @0 :Text;
@@ -410,6 +421,7 @@ struct StopJob {
   job @0 :Text;
   reason @1 :Text;
   at @2 :Int64;
+  skipsCleanup @3 :Bool;  # Since format 12.
 }
 
 struct RetryJob {

@@ -102,7 +102,18 @@ func (c *Client) WatchJob(ctx context.Context, name string) (*Stream[JobInfo], e
 	return openStream[JobInfo](ctx, c, "watch_job", given)
 }
 
+// AbortJob is like `stop_job`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+func (c *Client) AbortJob(
+	ctx context.Context,
+	id string,
+	options ...ChangeOptions,
+) (JobHandle, error) {
+	given := withOptions(arguments{"id": id}, options)
+	return invoke[JobHandle](ctx, c, "abort_job", given)
+}
+
 // StopJob kills the tasks of a job, unless it has ended. A name must not match several active jobs.
+// A batch that has begun then runs its clean-up: the stages with `when = "ended"`.
 func (c *Client) StopJob(
 	ctx context.Context,
 	name string,
@@ -164,6 +175,20 @@ func (c *Client) ThrottleJob(
 ) (JobHandle, error) {
 	given := withOptions(arguments{"name": name, "running_max": runningMax}, options)
 	return invoke[JobHandle](ctx, c, "throttle_job", given)
+}
+
+// SkippedFollowers yields the skipped jobs that come after this one, also indirectly, and could
+// still run because it was retried. They are in the order of their submission.
+func (c *Client) SkippedFollowers(ctx context.Context, name string) ([]JobHandle, error) {
+	given := arguments{"name": name}
+	return invoke[[]JobHandle](ctx, c, "skipped_followers", given)
+}
+
+// RetryFollowers retries each of `skipped_followers`, so that it waits for its turn. It may be
+// repeated.
+func (c *Client) RetryFollowers(ctx context.Context, name string) ([]FollowerRetry, error) {
+	given := arguments{"name": name}
+	return invoke[[]FollowerRetry](ctx, c, "retry_followers", given)
 }
 
 // Results yields the results of a batch's tasks: of one stage, or of all but those that handle

@@ -54,7 +54,8 @@ func (g JobAPI) Watch(ctx context.Context, name string) (*Stream[JobInfo], error
 	return g.client.WatchJob(ctx, name)
 }
 
-// Stop kills the tasks of a job, unless it has ended. A name must not match several active jobs.
+// Stop kills the tasks of a job, unless it has ended. A name must not match several active jobs. A
+// batch that has begun then runs its clean-up: the stages with `when = "ended"`.
 func (g JobAPI) Stop(
 	ctx context.Context,
 	name string,
@@ -175,4 +176,21 @@ func (g JobAPI) Throttle(
 	options ...ThrottleJobOption,
 ) (JobHandle, error) {
 	return g.client.ThrottleJob(ctx, name, runningMax, options...)
+}
+
+// Abort is like `Stop`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+func (g JobAPI) Abort(ctx context.Context, id string, options ...ChangeOptions) (JobHandle, error) {
+	return g.client.AbortJob(ctx, id, options...)
+}
+
+// SkippedFollowers yields the skipped jobs that come after this one, also indirectly, and could
+// still run because it was retried. They are in the order of their submission.
+func (g JobAPI) SkippedFollowers(ctx context.Context, name string) ([]JobHandle, error) {
+	return g.client.SkippedFollowers(ctx, name)
+}
+
+// RetryFollowers retries each of `SkippedFollowers`, so that it waits for its turn. It may be
+// repeated.
+func (g JobAPI) RetryFollowers(ctx context.Context, name string) ([]FollowerRetry, error) {
+	return g.client.RetryFollowers(ctx, name)
 }

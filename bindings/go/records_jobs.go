@@ -26,9 +26,9 @@ const (
 	// Its tasks run, or may still begin.
 	StageOutcomeOpen      StageOutcome = "open"
 	StageOutcomeSucceeded StageOutcome = "succeeded"
-	// Also if it could not begin, because another stage had failed.
+	// Also if it was interrupted; see `cause`.
 	StageOutcomeFailed StageOutcome = "failed"
-	// Its condition was not met.
+	// It never began.
 	StageOutcomeSkipped StageOutcome = "skipped"
 )
 
@@ -61,6 +61,22 @@ type JobTaskInfo struct {
 	Input string `json:"input"`
 }
 
+// Why a stage was interrupted or skipped.
+type StageCause string
+
+const (
+	// Its own tasks or its condition have decided.
+	StageCauseNone StageCause = "none"
+	// Another stage has failed.
+	StageCauseFailure StageCause = "failure"
+	// The job's time was over.
+	StageCauseTimeLimit StageCause = "time_limit"
+	// The job was told to stop.
+	StageCauseStop StageCause = "stop"
+	// A job of `after_jobs` has ended in another way.
+	StageCauseDependency StageCause = "dependency"
+)
+
 type StageInfo struct {
 	Name    string       `json:"name"`
 	Outcome StageOutcome `json:"outcome"`
@@ -69,6 +85,7 @@ type StageInfo struct {
 	EndedAt time.Time    `json:"ended_at"`
 	// By index. Empty in lists, and for a stage of several tasks without `JobOptions::tasks`.
 	Tasks []JobTaskInfo `json:"tasks"`
+	Cause StageCause    `json:"cause"`
 }
 
 // A task that has failed and has no attempt left.
@@ -123,6 +140,8 @@ type JobInfo struct {
 	WhyWaiting string `json:"why_waiting"`
 	// No task starts until `resume_job`. Lists have this member too.
 	IsHeld bool `json:"is_held"`
+	// Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.
+	Skipped bool `json:"skipped"`
 }
 
 type JobSearch struct {
@@ -159,6 +178,14 @@ type RerunOptions struct {
 	// Replaces these amounts in the named stages. Default: in those with a failed task, or else in all
 	// that have not succeeded.
 	Resources Resources `json:"resources"`
+}
+
+// A skipped job that `Client::retry_followers` has dealt with.
+type FollowerRetry struct {
+	// The id.
+	Job string `json:"job"`
+	// Why it stays skipped. Empty: it waits or runs again.
+	Problem string `json:"problem"`
 }
 
 // A successful task wrote this to the file CLUSTER_RESULT.

@@ -166,7 +166,11 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<JobInfo> wait(JobHandle job) const;
   // Yields the job now and after changes, up to the state that `wait` yields.
   Stream<JobInfo> watch_job(std::string name) const;
+  // Like `stop_job`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+  Op<JobHandle> abort_job(std::string id,
+                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Kills the tasks of a job, unless it has ended. A name must not match several active jobs.
+  // A batch that has begun then runs its clean-up: the stages with `when = "ended"`.
   Op<JobHandle> stop_job(std::string name,
                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Runs again what has not succeeded of an ended batch, and also `stage` with all stages after it.
@@ -187,6 +191,11 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<JobHandle> throttle_job(std::string name, std::uint32_t running_max,
                              StageOptions of = defaults_of<StageOptions>(),
                              ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Yields the skipped jobs that come after this one, also indirectly, and could still run because
+  // it was retried. They are in the order of their submission.
+  Op<std::vector<JobHandle>> skipped_followers(std::string name) const;
+  // Retries each of `skipped_followers`, so that it waits for its turn. It may be repeated.
+  Op<std::vector<FollowerRetry>> retry_followers(std::string name) const;
   // Yields the results of a batch's tasks: of one stage, or of all but those that handle failures.
   Op<JobResults> results(std::string job, StageOptions options = defaults_of<StageOptions>()) const;
   // Downloads the outputs of a batch to `directory`/STAGE, which must not exist and appears only

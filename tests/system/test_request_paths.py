@@ -50,6 +50,7 @@ STEPS = [
     ("stop_job", "<jobs batch-@>", {}, "kill <jobs batch-@>"),
     "kill --wait <jobs batch-@>",
     ("retry_job", "<jobs batch-@>", {}, "retry <jobs batch-@>"),
+    ("abort_job", "<jobs batch-@>", {}, "kill --no-cleanup <jobs batch-@>"),
     "submit plain.json",
     ("scale_job", "<jobs plain-@>", {"instances": 2}, "scale <jobs plain-@> 2"),
     "submit cron.json",

@@ -10,11 +10,12 @@ READS = """
     service service_spec instances watch_instances demand tasks task processes file_changes wait_task files
     read_file wait_move watch_volume_move agents agent drain_status wait_until_drained frameworks
     wait_for_framework_tasks roles reservations wait_for_pool jobs_using_secret grants tokens who_am_i
-    check_permission audit wait_until_rotated status wait_backup events diagnose search_jobs failures""".split()
+    check_permission audit wait_until_rotated status wait_backup events diagnose search_jobs failures
+    skipped_followers""".split()
 CHANGES = """
     create_team submit release_image stop_job retry_job set_schedule pause_schedule resume_schedule
     run_schedule remove_schedule deploy scale rollback restart promote pause_deployment resume_deployment
-    take_over_migration rerun_job
+    take_over_migration rerun_job retry_followers
     cancel_deployment remove_service kill_task signal_task pause_task resume_task exec copy_volume
     drain_agent deactivate_agent activate_agent remove_agent set_weight set_quota remove_role drain_agents
     activate_agents grant set_grant revoke remove_grant create_token remove_token create_login_link""".split()

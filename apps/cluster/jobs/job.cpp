@@ -23,11 +23,9 @@ struct ShowJobOptions {
 
 Cell moment_cell(WallTime at) { return at == WallTime() ? Cell::none() : Cell(seconds_text(at)); }
 
-std::string outcome_text(const StageInfo& progress, const JobCount& count) {
-  using Outcome = StageOutcome;
-  if (progress.outcome == Outcome::failed && count.launches == 0) return "not begun";
-  if (progress.outcome != Outcome::open) return std::string(word_of(progress.outcome));
-  return count.launched > 0 ? "running" : "waiting";
+std::string stage_outcome_cell(const StageInfo& stage) {
+  const bool is_refused = stage.outcome == StageOutcome::failed && stage.counts.launches == 0;
+  return std::string(is_refused ? "not begun" : outcome_text(stage));
 }
 
 Listing stages_of(const JobInfo& job) {
@@ -43,7 +41,7 @@ Listing stages_of(const JobInfo& job) {
     const JobCount& count = progress.counts;
     std::string after;
     for (const std::string& name : stage.after) after += (after.empty() ? "" : ", ") + name;
-    list.add({stage.name, outcome_text(progress, count),
+    list.add({stage.name, stage_outcome_cell(progress),
               std::to_string(count.succeeded + count.failed) + "/" + std::to_string(count.total),
               moment_cell(progress.began_at), moment_cell(progress.ended_at), after});
   }
@@ -65,7 +63,7 @@ void print_progress(const JobInfo& job) {
   if (failed > shown_max) {
     std::printf("and %s more, which --json shows\n", count_of(failed - shown_max, "task").c_str());
   }
-  if (job.state != JobState::failed) return;
+  if (job.state != JobState::failed || job.skipped) return;
   std::printf(
       "\n%s\n",
       with_called_name("`cluster retry " + job.id + "` runs again what has not succeeded").c_str());
@@ -74,7 +72,7 @@ void print_progress(const JobInfo& job) {
 void print_job(const JobInfo& job) {
   std::printf("%s (%s) is %s: %s\n", job.id.c_str(),
               job.kind == JobKind::service ? "service" : "batch",
-              std::string(to_string(job.state)).c_str(), progress_text(job).c_str());
+              std::string(state_text(job)).c_str(), progress_text(job).c_str());
   if (!job.message.empty()) std::printf("%s\n", for_terminal(job.message).c_str());
   if (job.kind == JobKind::batch) print_progress(job);
   const Json json = parse_json(to_json(job));

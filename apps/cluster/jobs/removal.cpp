@@ -26,8 +26,25 @@ int remove_service(const Client& client, const std::string& name, bool waits, bo
   return 0;
 }
 
-int stop_job(const Client& client, const std::string& name, bool waits, bool as_json,
-             const ChangeOptions& change) {
+namespace {
+
+void announce_cleanup(const Client& client, const std::string& id) {
+  const auto job = client.job(id).get();
+  if (!job || job->kind != JobKind::batch || !job->spec || is_terminal(job->state)) return;
+  std::string names;
+  for (std::size_t i = 0; i < job->stages.size(); ++i) {
+    if (job->stages[i].outcome != StageOutcome::open) continue;
+    // Older masters leave all stages open, and run no clean-up.
+    if (job->spec->stages[i].settings.when != StageCondition::ended) return;
+    names += (names.empty() ? "" : ", ") + job->stages[i].name;
+  }
+  if (names.empty()) return;
+  complain("its clean-up still runs (" + names + "); `cluster kill --no-cleanup " + shell_word(id) +
+           "` ends that too");
+}
+
+int stop_job_with(decltype(&Client::stop_job) stop, const Client& client, const std::string& name,
+                  bool waits, bool as_json, const ChangeOptions& change) {
   // With a key, the name may have meant another job than it does now.
   Result<std::vector<JobInfo>> jobs = std::vector<JobInfo>();
   if (change.idempotency_key.empty()) jobs = client.find_jobs(name).get();
@@ -36,20 +53,39 @@ int stop_job(const Client& client, const std::string& name, bool waits, bool as_
     return is_terminal(job.state);
   });
   const auto job = has_ended && !change.expected_revision ? JobHandle{jobs->back().id}
-                                                          : client.stop_job(name, change).get();
+                                                          : (client.*stop)(name, change).get();
   if (!job) return fail(job.error());
+  const auto has_stages = [](const JobInfo& one) { return one.stages.size() > 1; };
+  if (!has_ended && std::ranges::any_of(*jobs, has_stages)) announce_cleanup(client, job->id);
   if (waits && !has_ended) {
-    if (const auto ended = client.wait(*job).get(); !ended) return fail(ended.error());
+    const auto ended = client.wait(*job).get();
+    if (!ended) return fail(ended.error());
+    for (const StageInfo& stage : ended->stages) {
+      if (ended->state == JobState::failed && stage.counts.failed > 0)
+        complain("warning: stage " + stage.name + " has failed");
+    }
   }
   if (as_json) {
     std::printf("%s\n", record_to_json(*job, 2).c_str());
   } else if (has_ended) {
     std::printf("job %s has ended already: %s\n", job->id.c_str(),
-                std::string(to_string(jobs->back().state)).c_str());
+                std::string(state_text(jobs->back())).c_str());
   } else {
     std::printf("%s job %s\n", waits ? "stopped" : "stopping", job->id.c_str());
   }
   return 0;
+}
+
+}  // namespace
+
+int stop_job(const Client& client, const std::string& name, bool waits, bool as_json,
+             const ChangeOptions& change) {
+  return stop_job_with(&Client::stop_job, client, name, waits, as_json, change);
+}
+
+int abort_job(const Client& client, const std::string& name, bool waits, bool as_json,
+              const ChangeOptions& change) {
+  return stop_job_with(&Client::abort_job, client, name, waits, as_json, change);
 }
 
 void add_removal(CliCommand kind, const std::string& help, const std::string& examples,

@@ -13,6 +13,8 @@ int remove_service(const Client&, const std::string& name, bool waits, bool as_j
                    const ChangeOptions& = {});
 int stop_job(const Client&, const std::string& name, bool waits, bool as_json,
              const ChangeOptions& = {});
+int abort_job(const Client&, const std::string& name, bool waits, bool as_json,
+              const ChangeOptions& = {});
 
 // Adds `remove` to `jobs` or `services`.
 void add_removal(CliCommand kind, const std::string& help, const std::string& examples,

@@ -1,4 +1,5 @@
 // `cluster retry`: runs again what has not succeeded of a batch, with corrections.
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -25,6 +26,7 @@ struct RetryOptions {
   ChangeOptions change;
   WaitOption wait;
   bool json = false;
+  bool followers = false;
 };
 
 Result<RerunOptions> rerun_options_of(const RetryOptions& options) {
@@ -81,14 +83,51 @@ void add_rerun_options(CliCommand command, RetryOptions& options) {
       .one_at_a_time();
 }
 
+// With --followers alone, a job that runs or has succeeded stays as it is.
+Result<JobHandle> retry_if_needed(const Client& client, const RetryOptions& options,
+                                  const RerunOptions& rerun) {
+  const bool is_plain = rerun.stage.empty() && rerun.only.empty() && rerun.inputs.empty() &&
+                        rerun.indexes.empty() && !rerun.spec && rerun.uploads.empty() &&
+                        rerun.resources.empty() && !options.change.expected_revision;
+  if (options.followers && is_plain) {
+    const auto jobs = client.find_jobs(options.job).get();
+    if (!jobs) return jobs.error();
+    const JobInfo& job = jobs->back();
+    if (job.state == JobState::active || job.state == JobState::succeeded) return JobHandle{job.id};
+  }
+  return client.rerun_job(options.job, rerun, options.change).get();
+}
+
+void offer_followers(const Client& client, const JobHandle& job) {
+  const auto skipped = client.skipped_followers(job.id).get();
+  if (!skipped || skipped->empty()) return;
+  complain("`cluster retry " + shell_word(job.id) + " --followers` also revives " +
+           count_of(skipped->size(), "skipped job") + " after it");
+}
+
+int revive_followers(const Client& client, const JobHandle& job) {
+  const auto followers = client.retry_followers(job.id).get();
+  if (!followers) return fail(followers.error());
+  if (followers->empty()) complain("no skipped job can run after " + job.id);
+  int code = 0;
+  for (const FollowerRetry& one : *followers) {
+    if (!one.problem.empty()) code = 1;
+    complain(one.problem.empty() ? "revived job " + one.job
+                                 : "job " + one.job + " stays skipped: " + one.problem);
+  }
+  return code;
+}
+
 int cmd_retry(const RetryOptions& options) {
   const auto rerun = rerun_options_of(options);
   if (!rerun) return fail(rerun.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto job = (*client)->rerun_job(options.job, *rerun, options.change).get();
+  const auto job = retry_if_needed(**client, options, *rerun);
   if (!job) return fail(job.error());
-  return report_job(**client, *job, options.wait, options.json);
+  if (!options.followers) offer_followers(**client, *job);
+  const int code = options.followers ? revive_followers(**client, *job) : 0;
+  return std::max(code, report_job(**client, *job, options.wait, options.json));
 }
 
 }  // namespace
@@ -105,6 +144,8 @@ void add_retry(CliCommand program) {
               "Also run this stage again, and all that come after it, although they succeeded")
       .not_empty();
   add_rerun_options(command, *options);
+  command.flag("--followers", options->followers,
+               "Also revive the jobs that were skipped because of it, even after its success");
   command.wait(options->wait, "Show progress until the batch ends");
   command.json(options->json);
   add_change_options(command, options->change);

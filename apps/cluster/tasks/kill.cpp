@@ -25,6 +25,7 @@ struct KillOptions {
   ChangeOptions change;
   bool json = false;
   bool only_tasks = false;
+  bool skips_cleanup = false;
 };
 
 Error unknown_kill_target(const Client& client, const std::string& name) {
@@ -97,6 +98,7 @@ int kill(const Client& client, const std::string& name, const KillOptions& optio
   if (!jobs && jobs.error().code != Errc::not_found) return fail(jobs.error());
   const auto is_active = [](const JobInfo& job) { return !is_terminal(job.state); };
   const bool is_job = jobs && (jobs->size() == 1 || std::ranges::any_of(*jobs, is_active));
+  if (is_job && options.skips_cleanup) return abort_job(client, name, waits, options.json);
   return is_job ? stop_job(client, name, waits, options.json) : kill_task(client, name, options);
 }
 
@@ -138,6 +140,8 @@ void add_kill(CliCommand program) {
       .not_empty()
       .required()
       .completes({Names::services, Names::jobs, Names::tasks});
+  command.flag("--no-cleanup", options->skips_cleanup,
+               "Skip a batch's stages with when = \"ended\", or kill them if they run");
   command.wait(options->wait, "Return once their tasks have ended");
   command.json(options->json);
   add_client(command, options->client);

@@ -54,8 +54,17 @@ struct JobTaskInfo {
 enum class StageOutcome : std::uint8_t {
   open = 0,  // Its tasks run, or may still begin.
   succeeded = 1,
-  failed = 2,   // Also if it could not begin, because another stage had failed.
-  skipped = 3,  // Its condition was not met.
+  failed = 2,   // Also if it was interrupted; see `cause`.
+  skipped = 3,  // It never began.
+};
+
+// Why a stage was interrupted or skipped.
+enum class StageCause : std::uint8_t {
+  none = 0,        // Its own tasks or its condition have decided.
+  failure = 1,     // Another stage has failed.
+  time_limit = 2,  // The job's time was over.
+  stop = 3,        // The job was told to stop.
+  dependency = 4,  // A job of `after_jobs` has ended in another way.
 };
 
 struct StageInfo {
@@ -66,7 +75,8 @@ struct StageInfo {
   WallTime ended_at{};
   // By index. Empty in lists, and for a stage of several tasks without `JobOptions::tasks`.
   std::vector<JobTaskInfo> tasks{};
-  CLUSTER_FIELDS(name, outcome, counts, began_at, ended_at, tasks)
+  StageCause cause = StageCause::none;
+  CLUSTER_FIELDS(name, outcome, counts, began_at, ended_at, tasks, cause)
 };
 
 // A task that has failed and has no attempt left.
@@ -110,9 +120,11 @@ struct JobInfo {
   std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
   std::string why_waiting{};  // Only a watch sets it, when tasks wait without progress.
   bool is_held = false;  // No task starts until `resume_job`. Lists have this member too.
+  // Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.
+  bool skipped = false;
   CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
                  priority, submitted_at, ended_at, waits_for, counts, stages, spec, retried_at,
-                 exit_code, cause, failed_tasks, why_waiting, is_held)
+                 exit_code, cause, failed_tasks, why_waiting, is_held, skipped)
 };
 
 struct JobSearch {
@@ -147,6 +159,13 @@ struct RerunOptions {
   CLUSTER_FIELDS(stage, only, inputs, indexes, spec, uploads, resources)
 };
 
+// A skipped job that `Client::retry_followers` has dealt with.
+struct FollowerRetry {
+  std::string job{};      // The id.
+  std::string problem{};  // Why it stays skipped. Empty: it waits or runs again.
+  CLUSTER_FIELDS(job, problem)
+};
+
 // A successful task wrote this to the file CLUSTER_RESULT.
 struct TaskResult {
   std::string stage{};
@@ -179,6 +198,11 @@ struct OutputsOptions {
   CLUSTER_FIELDS(stage, allow_missing, by_input)
 };
 
+// Returns the state as a word, or "skipped".
+std::string_view state_text(const JobInfo&);
+// Returns "waiting", "running", "succeeded", "failed", "interrupted", "stopped" or "skipped".
+std::string_view outcome_text(const StageInfo&);
+
 // Returns "12 of 60 tasks succeeded, 8 launched, 40 waiting; 2 failures; 1 loss".
 std::string progress_text(const JobInfo&);
 
@@ -186,6 +210,11 @@ template <>
 struct Words<JobTaskState> {
   static constexpr std::array<std::string_view, 4> all{"waiting", "launched", "succeeded",
                                                        "failed"};
+};
+template <>
+struct Words<StageCause> {
+  static constexpr std::array<std::string_view, 5> all{"none", "failure", "time_limit", "stop",
+                                                       "dependency"};
 };
 template <>
 struct Words<StageOutcome> {

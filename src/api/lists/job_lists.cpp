@@ -15,7 +15,7 @@ JobInfo job_summary(const JobRecord& job, const JobCount& counts) {
   JobInfo info{.id = spec.id.value(),
                .name = spec.name,
                .kind = spec.kind,
-               .state = job.state,
+               .state = shown_state(job),
                .message = job.message,
                .revision = job.revision,
                .service = spec.service,
@@ -28,6 +28,7 @@ JobInfo job_summary(const JobRecord& job, const JobCount& counts) {
                .counts = counts};
   for (const JobId& other : job.waits_for) info.waits_for.push_back(other.value());
   info.is_held = job.is_held;
+  info.skipped = job.is_skipped;
   return info;
 }
 
@@ -53,7 +54,8 @@ JobInfo info_of(const JobRecord& job) {
                            .outcome = static_cast<StageOutcome>(progress.outcome),
                            .counts = count_tasks(job, i),
                            .began_at = progress.began_at,
-                           .ended_at = progress.ended_at});
+                           .ended_at = progress.ended_at,
+                           .cause = static_cast<StageCause>(progress.cause)});
   }
   return info;
 }

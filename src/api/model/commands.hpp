@@ -70,7 +70,8 @@ struct StopJob {
   JobId job;
   std::string reason;
   WallTime at;
-  CLUSTER_FIELDS(job, reason, at)
+  bool skips_cleanup = false;  // Also ends a clean-up that runs. Before format 12, every stop does.
+  CLUSTER_FIELDS(job, reason, at, skips_cleanup | added_later)
 };
 // The first command of a leader: once it is applied, so are all entries of earlier terms. The first
 // one ever also fixes the id by which agents know the cluster. A log that is recreated from one

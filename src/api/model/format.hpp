@@ -40,6 +40,7 @@
 //      schedules store their last success, and count skipped times
 //      agents have `fence_after`
 //      ended jobs expire by age, share their room fairly, and keep the records of their failures
+//      stages and jobs that never began are skipped; a stopped batch runs its clean-up
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/concepts/key-value-store.md, "Formats".
@@ -102,6 +103,7 @@ inline constexpr std::uint32_t format_of_batch_changes = 12;
 inline constexpr std::uint32_t format_of_schedule_health = 12;
 inline constexpr std::uint32_t format_of_audit_gaps = 12;
 inline constexpr std::uint32_t format_of_job_file_moves = 12;
+inline constexpr std::uint32_t format_of_skipped_work = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;
 inline constexpr std::uint32_t format_of_job_lifetimes = 12;
 inline constexpr std::uint32_t format_of_drain_times = 12;

@@ -178,8 +178,17 @@ struct StageRecord {
   enum class Outcome : std::uint8_t {
     open = 0,  // Its tasks run, or may still begin.
     succeeded = 1,
-    failed = 2,   // Also if it could not begin, because another stage had failed.
-    skipped = 3,  // Its condition was not met.
+    failed = 2,   // Also if it was interrupted; see `cause`.
+    skipped = 3,  // It never began.
+  };
+
+  // Why a stage was interrupted or skipped. If there are several causes, the highest counts.
+  enum class Cause : std::uint8_t {
+    none = 0,        // Its own tasks or its condition have decided.
+    failure = 1,     // Another stage has failed.
+    time_limit = 2,  // The job's time was over.
+    stop = 3,        // The job was told to stop.
+    dependency = 4,  // A job of `after_jobs` has ended in another way.
   };
 
   // Why the latest run of a gang was aborted.
@@ -198,8 +207,11 @@ struct StageRecord {
   Abort abort = Abort::none;
   std::uint32_t abort_rank = 0;  // The end of this member is the cause.
   std::string abort_reason{};
+  // It exists since format 12. Before that, a failure also failed the stages that had not begun.
+  Cause cause = Cause::none;
 
-  CLUSTER_FIELDS(outcome, began_at, ended_at, abort | added_later, abort_rank, abort_reason)
+  CLUSTER_FIELDS(outcome, began_at, ended_at, abort | added_later, abort_rank, abort_reason,
+                 cause | added_later)
   friend bool operator==(const StageRecord&, const StageRecord&) = default;
 };
 constexpr StageRecord::Outcome last_value(StageRecord::Outcome) {
@@ -207,6 +219,14 @@ constexpr StageRecord::Outcome last_value(StageRecord::Outcome) {
 }
 constexpr StageRecord::Abort last_value(StageRecord::Abort) {
   return StageRecord::Abort::interrupted;
+}
+constexpr StageRecord::Cause last_value(StageRecord::Cause) {
+  return StageRecord::Cause::dependency;
+}
+
+// True if the job is complete without this stage, because its condition was not met.
+inline bool is_unneeded(const StageRecord& stage) {
+  return stage.outcome == StageRecord::Outcome::skipped && stage.cause == StageRecord::Cause::none;
 }
 
 // A failed attempt of a batch. Its record and its log are kept as long as its job lists it.
@@ -239,9 +259,26 @@ struct JobRecord {
   std::vector<FailedAttempt> failures{};  // Oldest first; see master/state/apply_lifetimes.cpp.
   std::uint64_t ended_revision = 0;       // The log position of its end.
   bool is_held = false;  // No task is launched until it is resumed. Since format 12.
+  // The batch was told to stop. It stays active until its clean-up has ended. Since format 12.
+  bool is_stopped = false;
+  // Its `after_jobs` were not met. Its state is `failed`, which all clients know. Since format 12.
+  bool is_skipped = false;
 
   friend bool operator==(const JobRecord&, const JobRecord&) = default;
 };
+
+inline bool has_failed(const JobRecord& job) {
+  return job.state == JobState::failed && !job.is_skipped;
+}
+
+// For its users, a batch is stopping while its clean-up runs.
+inline JobState shown_state(const JobRecord& job) {
+  return job.is_stopped && job.state == JobState::active ? JobState::stopping : job.state;
+}
+
+inline std::string_view state_text(const JobRecord& job) {
+  return job.is_skipped ? "skipped" : to_string(shown_state(job));
+}
 
 inline std::uint32_t next_attempt(const JobRecord& job, const JobTask& task) {
   return std::max(job.attempt_base, task.attempt) + 1;

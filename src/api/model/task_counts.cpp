@@ -29,7 +29,7 @@ JobCount count_tasks(const JobRecord& job, std::size_t stage) {
     all.losses += count * task.losses;
     const bool is_idle = job.spec.kind == JobKind::service && !is_wanted(task) &&
                          task.state != JobTask::State::launched;
-    if (is_idle || outcome == Outcome::skipped) return;
+    if (is_idle || (outcome == Outcome::skipped && is_unneeded(job.stages[stage]))) return;
     all.total += count;
     switch (effective_state(job.spec, task)) {
       case JobTask::State::waiting:

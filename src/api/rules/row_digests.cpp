@@ -208,6 +208,7 @@ Digest row_of(const JobRecord& job) {
   RowHash hash(RowKind::job);
   hash.add(job.spec.id).add(number(job.state)).add(job.message);
   hash.add(job.submitted_at).add(job.ended_at).add(job.revision);
+  if (job.is_stopped || job.is_skipped) hash.add(job.is_stopped).add(job.is_skipped);
   for (const JobId& other : job.waits_for) hash.add(other);
   if (job.is_held) hash.add(std::string_view("held"));
   if (job.retried_at != WallTime{}) hash.add(job.retried_at);

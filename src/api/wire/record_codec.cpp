@@ -190,6 +190,8 @@ void write(registry::JobRecord::Builder out, const JobRecord& value) {
   }
   out.setSubmittedAt(to_wire(value.submitted_at));
   out.setEndedAt(to_wire(value.ended_at));
+  out.setIsStopped(value.is_stopped);
+  out.setIsSkipped(value.is_skipped);
   out.setRevision(value.revision);
   if (!value.stages.empty()) {
     auto records = out.initStages(list_size(value.stages));
@@ -228,6 +230,8 @@ JobRecord read(Decoding& decoding, registry::JobRecord::Reader in) {
   for (auto failure : in.getFailures())
     record.failures.push_back(read_fields<FailedAttempt>(decoding, failure));
   record.ended_revision = in.getEndedRevision();
+  record.is_stopped = in.getIsStopped();
+  record.is_skipped = in.getIsSkipped();
   for (auto job : in.getWaitsFor()) {
     record.waits_for.push_back(read_id<JobId>(decoding, job, "job"));
   }

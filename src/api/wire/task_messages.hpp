@@ -59,6 +59,12 @@ struct StopJobRequest {
   CLUSTER_FIELDS(job)
   friend bool operator==(const StopJobRequest&, const StopJobRequest&) = default;
 };
+// Stops a job without its clean-up, or ends the clean-up of one that was stopped.
+struct AbortJobRequest {
+  JobId job;
+  CLUSTER_FIELDS(job)
+  friend bool operator==(const AbortJobRequest&, const AbortJobRequest&) = default;
+};
 // Runs what has not succeeded of an ended batch again, and `stage` with all that come after it.
 struct RetryJobRequest {
   JobId job;
@@ -238,6 +244,16 @@ inline RequestDescriptor descriptor_of(const StopJobRequest& request) {
           .fallback_row = {RowTable::documents, document_of_service(request.job.value())}};
 }
 
+inline RequestDescriptor descriptor_of(const AbortJobRequest& request) {
+  static constexpr MethodRoute routes[] = {{.http = "POST jobs/{id}/abort",
+                                            .call = "abort_job",
+                                            .summary = "Stop a job without its clean-up"}};
+  RequestDescriptor descriptor = descriptor_of(StopJobRequest{request.job});
+  descriptor.format = 12;
+  descriptor.routes = {"Jobs", routes};
+  return descriptor;
+}
+
 inline RequestDescriptor descriptor_of(const KillTaskRequest&) {
   return {.effect = changes_despite_migration(), .permission = for_object(Right::kill)};
 }
@@ -308,7 +324,8 @@ using TaskRequests =
                Named<"killTask", KillTaskRequest>, Named<"getTask", GetTask>,
                Named<"getChanges", GetChanges>, Named<"retryJob", RetryJobRequest>,
                Named<"setJobNetwork", SetJobNetwork>, Named<"searchJobs", SearchJobs>,
-               Named<"rerunJob", RerunJobRequest>, Named<"paceJob", PaceJobRequest>>;
+               Named<"rerunJob", RerunJobRequest>, Named<"paceJob", PaceJobRequest>,
+               Named<"abortJob", AbortJobRequest>>;
 using TaskAnswers = NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>,
                                Named<"jobs", JobRows>, Named<"task", TaskAnswer>,
                                Named<"changes", ChangesAnswer>, Named<"foundJobs", FoundJobs>>;

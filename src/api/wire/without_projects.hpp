@@ -15,7 +15,10 @@ inline AdminBody without_projects(AdminBody body) {
   const auto is_hidden = [](const auto& id) { return !project_of_name(id.value()).empty(); };
   if (auto* jobs = body.get_if<JobRows>()) {
     std::erase_if(jobs->jobs, [&](const JobRecord& job) { return is_hidden(job.spec.id); });
-    for (JobRecord& job : jobs->jobs) std::erase_if(job.waits_for, is_hidden);
+    for (JobRecord& job : jobs->jobs) {
+      std::erase_if(job.waits_for, is_hidden);
+      job.spec.settings.after_jobs.clear();
+    }
   } else if (auto* one = body.get_if<JobAnswer>()) {
     std::erase_if(one->job.waits_for, is_hidden);
   } else if (auto* tasks = body.get_if<TaskRows>()) {

@@ -154,8 +154,10 @@ Result<JobHandle> job_to_stop(const std::vector<JobRecord>& jobs, const std::str
                            fmt::join(active, ", "))};
 }
 
-Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options) {
-  const CallKey key = call_key(options.idempotency_key, "stop_job", name);
+Op<JobHandle> stop_named_job(Call call, std::string name, bool skips_cleanup,
+                             ChangeOptions options) {
+  const CallKey key =
+      call_key(options.idempotency_key, skips_cleanup ? "abort_job" : "stop_job", name);
   const auto first = co_await recall(call, key);
   if (auto earlier = earlier_result<JobHandle>(first)) co_return *std::move(earlier);
   Result<JobHandle> handle = JobHandle{name};
@@ -164,6 +166,13 @@ Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options)
     handle = jobs ? job_to_stop(*jobs, name) : jobs.error();
   }
   if (!handle) co_return handle;
+  if (skips_cleanup) {
+    const wire::AbortJobRequest request{.job = JobId(handle->id)};
+    // Until all masters know this request, no stop runs a clean-up.
+    const auto is_known = co_await masters_know(call, request);
+    if (!is_known) co_return is_known.error();
+    if (*is_known) co_return co_await commit_with_result(call, request, options, key, *handle);
+  }
   const wire::StopJobRequest stop{.job = JobId(handle->id)};
   co_return co_await commit_with_result(call, stop, options, key, *handle);
 }
@@ -250,7 +259,12 @@ Stream<JobInfo> Client::watch_job(std::string name) const {
 
 Op<JobHandle> Client::stop_job(std::string name, ChangeOptions options) const {
   name = qualified_name(project_, name);
-  return calls::start(*this, calls::stop_named_job, std::move(name), std::move(options));
+  return calls::start(*this, calls::stop_named_job, std::move(name), false, std::move(options));
+}
+
+Op<JobHandle> Client::abort_job(std::string id, ChangeOptions options) const {
+  id = qualified_name(project_, id);
+  return calls::start(*this, calls::stop_named_job, std::move(id), true, std::move(options));
 }
 
 Op<void> Client::change_job_network(std::string id, JobNetwork network) const {

@@ -84,9 +84,8 @@ Result<void> download_stages(const transfers::OutputAgents& agents, const JobRec
                              std::vector<StageDownload>& done) {
   for (std::size_t i = 0; i < job.stages.size() && !agents.cancel.stop_requested(); ++i) {
     const StageSpec& stage = job.spec.stages[i];
-    const bool is_wanted = options.stage.empty()
-                               ? job.stages[i].outcome != StageRecord::Outcome::skipped
-                               : stage.name == options.stage;
+    const bool is_wanted =
+        options.stage.empty() ? !is_unneeded(job.stages[i]) : stage.name == options.stage;
     if (!is_wanted || stage.settings.outputs.empty()) continue;
     const JobTasks& tasks = job.tasks[i];
     const auto kept = std::ranges::count_if(

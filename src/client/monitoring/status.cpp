@@ -64,7 +64,7 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
     ++summary->tasks[waits ? "waiting" : std::string(to_string(row.status.state))];
   }
   for (const auto& job : jobs->jobs) {
-    if (call.shows(job.spec.id.value())) ++summary->jobs[std::string(to_string(job.state))];
+    if (call.shows(job.spec.id.value())) ++summary->jobs[std::string(state_text(job))];
   }
   co_return summary;
 }

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "api/model/format.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/service.hpp"
 #include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
@@ -45,8 +46,7 @@ StopCause cause_in_batch(const JobRecord& job, std::uint32_t stage) {
             .message = "rank " + std::to_string(record.abort_rank) +
                        " of its gang ended: " + record.abort_reason};
   }
-  const bool has_failed = record.outcome == StageRecord::Outcome::failed;
-  return {.reason = has_failed ? "stage_failed" : "job_stopped", .message = job.message};
+  return {.reason = fails_its_job(record) ? "stage_failed" : "job_stopped", .message = job.message};
 }
 
 // A move launches the replacement before the instance retires; scaling down launches nothing.

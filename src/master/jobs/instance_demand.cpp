@@ -1,6 +1,8 @@
 // Tracks which jobs have instances that could be launched, at a cost that depends only on the jobs
 // that have changed.
 #include <algorithm>
+#include <set>
+#include <vector>
 
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/instances.hpp"
@@ -14,6 +16,26 @@ bool has_launchable(const JobProgress& book) {
   });
 }
 
+// A skipped stage has ended at once, although the stages before it may still run.
+std::optional<std::size_t> blocker_behind_skipped(const JobProgress& book,
+                                                  const StageProgress& stage) {
+  std::vector<std::size_t> skipped;
+  for (const std::size_t before : stage.after) {
+    if (book.stages[before].is_skipped) skipped.push_back(before);
+  }
+  std::set<std::size_t> seen;
+  while (!skipped.empty()) {
+    const StageProgress& next = book.stages[skipped.back()];
+    skipped.pop_back();
+    for (const std::size_t before : next.after) {
+      const StageProgress& other = book.stages[before];
+      if (!other.has_outcome || other.running > 0) return before;
+      if (other.is_skipped && seen.insert(before).second) skipped.push_back(before);
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::size_t> JobInstances::blocked_by(const JobProgress& book,
@@ -25,7 +47,7 @@ std::optional<std::size_t> JobInstances::blocked_by(const JobProgress& book,
         book.has_outcomes ? other.has_outcome && other.running == 0 : other.left == 0;
     if (!is_over) return before;
   }
-  return std::nullopt;
+  return blocker_behind_skipped(book, stage);
 }
 
 std::uint32_t JobInstances::launchable(const JobProgress& book, const StageProgress& stage) {

@@ -165,6 +165,7 @@ void JobInstances::sync_stages(const JobId& id, JobProgress& book, const JobReco
     StageProgress& stage = book.stages[i];
     const bool has_outcome = job.stages[i].outcome != StageRecord::Outcome::open;
     if (!has_outcome || std::exchange(stage.has_outcome, true)) continue;
+    stage.is_skipped = job.stages[i].outcome == StageRecord::Outcome::skipped;
     stage.instances.for_each_used([&](std::uint32_t index) {
       place({id, i, index}, book, job, false, now, wall);
     });
@@ -243,6 +244,8 @@ void JobInstances::add_instances(JobProgress& book, const JobRecord& record, boo
     const bool is_long = is_array(record.spec.stages[stage]) && !is_batch_gang(record, stage);
     entry.has_outcome =
         book.has_outcomes && record.stages[stage].outcome != StageRecord::Outcome::open;
+    entry.is_skipped =
+        entry.has_outcome && record.stages[stage].outcome == StageRecord::Outcome::skipped;
     entry.left = tasks.size();
     entry.instances.resize(tasks.size());
     tasks.for_each_run([&](std::size_t first, std::size_t count, const JobTask& task) {

@@ -39,6 +39,7 @@ struct StageProgress {
   bool is_gang = false;      // It starts only when all members are ready.
   bool is_complete = false;  // It is a gang for which rank 0 has succeeded.
   bool has_outcome = false;  // The registry says that it has ended.
+  bool is_skipped = false;
   // When an instance first waited for a better agent; reset once all are placed.
   std::optional<Time> held_since;
   std::size_t left = 0;  // Instances that have not succeeded.

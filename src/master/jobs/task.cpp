@@ -6,6 +6,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/importance.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/model/stage_results.hpp"
 #include "api/model/task_class.hpp"
@@ -59,8 +60,7 @@ void add_stage_files(TaskSpec& task, const JobRecord& record, std::uint32_t numb
   for (std::uint32_t i = 0; i < tasks.size(); ++i) {
     if (!tasks[i].output->agent) continue;
     const bool is_lost = recomputes && !registry::has_reachable_outputs(state, tasks[i]);
-    // The report of a failure must not depend on a machine that has failed.
-    if (is_lost && job.stages[task.job->stage].settings.when == StageCondition::failed) continue;
+    if (is_lost && starts_without_lost_inputs(record, task.job->stage)) continue;
     // Without an address the copy fails at once, and the outputs are computed again.
     const AgentRecord* agent = is_lost ? nullptr : state.find(tasks[i].output->agent);
     StageFiles files{.task = task_id_of(job, {job.id, number, i, tasks[i].attempt}).value(),

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/model/failure_hook.hpp"
+#include "api/model/job_graph.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::jobs {
@@ -16,10 +16,6 @@ WallTime after(WallTime begun, Duration time) {
 
 // The hook has the job's placement, secrets and resources, which may be why the job was late.
 constexpr Duration hook_wait_max = std::chrono::hours(1);
-
-bool is_failure_hook(const StageSpec& stage) {
-  return stage.name == failure_hook_stage && stage.settings.when == StageCondition::failed;
-}
 
 // Returns when a job has failed in which nothing is left but the hook, which has not begun.
 std::optional<WallTime> failed_unstarted_at(const JobRecord& job) {
@@ -59,6 +55,8 @@ std::optional<WallTime> latest_end(const JobRecord& job, std::size_t number, Wal
   // Stages that are for failures may go on after the job's time.
   if (stage.settings.when != StageCondition::succeeded) return end;
   const JobSettings& settings = job.spec.settings;
+  if (settings.job_time_max <= Duration::zero() && settings.deadline.empty()) return end;
+  if (!stage.after.empty() && stage_kinds(job)[number] != StageKind::work) return end;
   consider(std::max(job.submitted_at, job.retried_at), settings.job_time_max);
   const auto deadline = parse_utc_time(settings.deadline);
   if (deadline && *deadline > job.retried_at) {
@@ -93,13 +91,13 @@ std::optional<TimeLimits::Limit> TimeLimits::next_limit(const JobRecord& job) co
     first = Limit{at, {.job = job.spec.id, .stage = stage, .reason = std::move(reason), .at = {}}};
   };
   const auto past = [&](WallTime stored) { return keys_.past(job.spec.id.value(), stored); };
+  const std::vector<StageKind> kinds = stage_kinds(job);
   bool is_open = false;
   for (std::size_t i = 0; i < job.stages.size(); ++i) {
     const StageSpec& spec = job.spec.stages[i];
     const StageRecord& stage = job.stages[i];
     if (stage.outcome != Outcome::open) continue;
-    is_open |= spec.settings.when == StageCondition::succeeded ||
-               spec.settings.when == StageCondition::none_failed;
+    is_open |= kinds[i] == StageKind::work;
     if (const auto failed_at = is_failure_hook(spec) ? failed_unstarted_at(job) : std::nullopt) {
       consider(after(past(*failed_at), hook_wait_max), spec.name, "on_failure could not start");
     }

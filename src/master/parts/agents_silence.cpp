@@ -114,7 +114,9 @@ void Agents::check_suspended(Timestamp at, Effects& effects) {
     read += count_tasks_on(parts_.state, id);
     const auto is_lost = [&](const TaskRecord& task) {
       if (task.job) {
-        return task.kill_requested && parts_.state.find(task.job->job)->state != JobState::active;
+        if (!task.kill_requested) return false;
+        const JobRecord& job = *parts_.state.find(task.job->job);
+        return job.state != JobState::active || job.is_stopped;
       }
       return task.kill_requested ||
              overdue >= std::max(losses_.partition_timeout(), task.details->unreachable_max);

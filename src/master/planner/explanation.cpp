@@ -532,7 +532,7 @@ class Explainer {
     }
     const std::string& id = job.spec.id.value();
     if (is_terminal(job.state)) {
-      answer.summary = "job " + id + " has ended: " + std::string(to_string(job.state));
+      answer.summary = "job " + id + " has ended: " + std::string(state_text(job));
     } else if (job.spec.kind == JobKind::service) {
       answer.summary =
           std::to_string(running) + " of " + count_text(wanted, "instance") + " of " + id + " run";

@@ -117,7 +117,7 @@ void add_trouble(const Facts& facts, const JobRecord& job, wire::Explanation& an
     }
     answer.reasons.push_back(std::move(loop));
   }
-  if (job.state == JobState::failed) {
+  if (has_failed(job)) {
     const bool is_memory = crash != nullptr && crash->first.reason == "memory_limit";
     note_cause(is_memory ? Cause::out_of_memory : Cause::failed, answer);
   }

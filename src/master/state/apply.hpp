@@ -4,12 +4,14 @@
 // own.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "api/model/job_graph.hpp"
 #include "base/check.hpp"
 #include "master/state/cluster_state.hpp"
 #include "master/state/digest.hpp"
@@ -110,7 +112,14 @@ struct RegistryApply {
 
   // Stages of batches, and jobs that follow others (apply_batches.cpp).
   using Outcome = StageRecord::Outcome;
-  using EndedStages = std::vector<std::pair<std::uint32_t, Outcome>>;
+  using EndCause = StageRecord::Cause;
+  struct StageEnd {
+    std::uint32_t stage = 0;
+    Outcome outcome = Outcome::open;
+    EndCause cause = EndCause::none;
+  };
+  using EndedStages = std::vector<StageEnd>;
+  bool skips_work() const;  // True since format 12.
   std::string problem_of_stage(const JobRecord&, std::size_t stage) const;
   void change_stage(const JobId& id, std::size_t stage, auto body) {
     StageRecord& record = tables_.jobs.change(id)->stages[stage];
@@ -121,7 +130,13 @@ struct RegistryApply {
   void stage_progressed(const JobRef&, bool has_failed, bool is_cancelled, WallTime);
   void fail_stage(const JobId&, std::uint32_t stage, WallTime);
   void end_stages(const JobId&, EndedStages, WallTime);
-  Outcome outcome_of_waiting(const JobRecord&, std::uint32_t stage) const;
+  void stop_stages(const StopJob&);
+  // Returns the ends of the open stages of the kinds up to `last`.
+  EndedStages interrupted_stages(const JobRecord&, StageKind last, EndCause) const;
+  StageEnd interrupted_stage(const JobRecord&, std::uint32_t stage, EndCause) const;
+  bool has_stage_begun(const JobRecord&, std::uint32_t stage) const;
+  // Returns nothing for a stage that may begin, now or later.
+  std::optional<StageEnd> end_of_waiting(const JobRecord&, std::uint32_t stage) const;
   // Says which job makes this one impossible. Adds those that have not ended to `waits`. Jobs that
   // ended long ago may be forgotten.
   std::string problem_of_dependencies(const JobSpec&, std::vector<JobId>& waits,

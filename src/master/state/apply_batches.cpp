@@ -1,15 +1,16 @@
 // The stages of batches, and batches that follow others, since format 9 of the state.
 //
 //   stage:  open -> succeeded   all its tasks have succeeded
-//           open -> failed      a task has failed for good, or another stage that it comes after
-//           open -> skipped     its condition is not met
+//           open -> failed      a task has failed for good, or it was interrupted after it began
+//           open -> skipped     it never began
 //
-// A stage may begin when all that it comes after have ended and it is still open. A task that fails
-// for good also fails all other stages, except those that are for this case, unless its stage keeps
-// going.
+// A stage may begin when all that it comes after have ended and it is still open. A failure, a time
+// limit or a stop interrupts the open stages by their kind (api/model/job_graph.hpp), and the cause
+// passes on to those that can then not begin.
 #include <algorithm>
 
 #include "api/model/format.hpp"
+#include "api/model/job_graph.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {
@@ -21,22 +22,23 @@ std::string_view without_line_end(std::string_view text) {
   return text.substr(0, last == text.npos ? 0 : last + 1);
 }
 
-bool is_for_failures(const StageSpec& stage) {
-  return stage.settings.when == StageCondition::failed ||
-         stage.settings.when == StageCondition::ended;
-}
+bool is_for_failures(const StageSpec& stage) { return kind_by_condition(stage) != StageKind::work; }
 
 // Says why a job that comes after this one can't begin; empty: it can.
-std::string problem_of_end(const JobDependency& dependency, JobState state) {
-  const bool has_succeeded = state == JobState::succeeded;
-  const bool is_met = dependency.when == StageCondition::ended ||
-                      (dependency.when == StageCondition::succeeded) == has_succeeded;
-  if (is_met) return {};
-  return "it comes after job " + dependency.job.value() + ", which " +
-         (state == JobState::stopped ? "was " : "has ") + std::string(to_string(state));
+std::string problem_of_end(StageCondition when, const JobRecord& ended, bool skips_work) {
+  const bool was_stopped = ended.state == JobState::stopped;
+  if (meets_condition(ended, when)) return {};
+  if (!skips_work && was_stopped && when == StageCondition::failed) return {};
+  const std::string text = "it comes after job " + ended.spec.id.value() + ", which ";
+  if (ended.is_skipped) return text + "was skipped";
+  return text + (was_stopped ? "was " : "has ") + std::string(to_string(ended.state));
 }
 
 }  // namespace
+
+bool RegistryApply::skips_work() const {
+  return state_.format_ >= registry::format_of_skipped_work;
+}
 
 std::string RegistryApply::problem_of_stage(const JobRecord& job, std::size_t stage) const {
   if (!job.waits_for.empty()) return "the job waits for job " + job.waits_for.front().value();
@@ -73,25 +75,62 @@ void RegistryApply::stage_progressed(const JobRef& ref, bool has_failed, bool is
   end_stages(ref.job, {{ref.stage, counts.failed > 0 ? Outcome::failed : Outcome::succeeded}}, at);
 }
 
-// Fails this stage and all others that are not for this case.
+// Fails this stage, and interrupts the other work.
 void RegistryApply::fail_stage(const JobId& id, std::uint32_t stage, WallTime at) {
-  const JobRecord& job = *state_.find(id);
   EndedStages ended{{stage, Outcome::failed}};
-  for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
-    const bool is_open = i != stage && job.stages[i].outcome == Outcome::open;
-    if (is_open && !is_for_failures(job.spec.stages[i])) ended.emplace_back(i, Outcome::failed);
+  for (const StageEnd& other :
+       interrupted_stages(*state_.find(id), StageKind::work, EndCause::failure)) {
+    if (other.stage != stage) ended.push_back(other);
   }
   end_stages(id, std::move(ended), at);
+}
+
+void RegistryApply::stop_stages(const StopJob& command) {
+  stop_waiting(command.job);
+  const JobRecord& job = *state_.find(command.job);
+  // A job that never began has nothing to clean up.
+  bool has_begun = false;
+  for (std::uint32_t i = 0; i < job.stages.size(); ++i) has_begun |= has_stage_begun(job, i);
+  const bool cleans_up = has_begun && !command.skips_cleanup;
+  const StageKind last = cleans_up ? StageKind::handler : StageKind::cleanup;
+  end_stages(command.job, interrupted_stages(job, last, EndCause::stop), command.at);
+}
+
+RegistryApply::EndedStages RegistryApply::interrupted_stages(const JobRecord& job, StageKind last,
+                                                             EndCause cause) const {
+  const std::vector<StageKind> kinds = stage_kinds(job);
+  EndedStages ended;
+  for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
+    const StageKind kind = skips_work() ? kinds[i] : kind_by_condition(job.spec.stages[i]);
+    if (kind <= last && job.stages[i].outcome == Outcome::open)
+      ended.push_back(interrupted_stage(job, i, cause));
+  }
+  return ended;
+}
+
+RegistryApply::StageEnd RegistryApply::interrupted_stage(const JobRecord& job, std::uint32_t stage,
+                                                         EndCause cause) const {
+  if (!skips_work()) return {stage, Outcome::failed};
+  return {stage, has_stage_begun(job, stage) ? Outcome::failed : Outcome::skipped, cause};
+}
+
+// A retry clears the time, but may keep tasks that have ended.
+bool RegistryApply::has_stage_begun(const JobRecord& job, std::uint32_t stage) const {
+  const ClusterState::StageCounts& counts = state_.job_counts_.at(job.spec.id).stages[stage];
+  return job.stages[stage].began_at != WallTime{} || counts.launched > 0 ||
+         counts.open < job.tasks[stage].size();
 }
 
 void RegistryApply::end_stages(const JobId& id, EndedStages ended, WallTime at) {
   ClusterState::JobCounts& counts = state_.job_counts_[id];
   while (!ended.empty()) {
-    const auto [number, outcome] = ended.back();
+    const StageEnd next = ended.back();
+    const std::uint32_t number = next.stage;
     ended.pop_back();
     if (state_.find(id)->stages[number].outcome != Outcome::open) continue;
-    change_stage(id, number, [&, outcome = outcome](StageRecord& stage) {
-      stage.outcome = outcome;
+    change_stage(id, number, [&](StageRecord& stage) {
+      stage.outcome = next.outcome;
+      stage.cause = next.cause;
       stage.ended_at = at;
     });
     --counts.open_stages;
@@ -101,42 +140,44 @@ void RegistryApply::end_stages(const JobId& id, EndedStages ended, WallTime at) 
       if (job.stages[follower].outcome != Outcome::open) continue;
       // Only a failed or skipped stage can decide about one that waits for others, too.
       const bool is_decisive =
-          outcome != Outcome::succeeded && !is_for_failures(job.spec.stages[follower]);
+          next.outcome != Outcome::succeeded && !is_for_failures(job.spec.stages[follower]);
       if (!is_last && !is_decisive) continue;
-      const Outcome next = outcome_of_waiting(job, follower);
-      if (next != Outcome::open) ended.emplace_back(follower, next);
+      if (const auto its = end_of_waiting(job, follower)) ended.push_back(*its);
     }
   }
   tell(Kind::instances_changed, id);
 }
 
-// Returns `open` for a stage that may begin, now or later.
-StageRecord::Outcome RegistryApply::outcome_of_waiting(const JobRecord& job,
-                                                       std::uint32_t number) const {
+std::optional<RegistryApply::StageEnd> RegistryApply::end_of_waiting(const JobRecord& job,
+                                                                     std::uint32_t number) const {
   const StageSpec& spec = job.spec.stages[number];
   const ClusterState::StageCounts& counts = state_.job_counts_.at(job.spec.id).stages[number];
-  bool has_failed = false, has_skipped = false;
+  bool follows_failure = false, follows_skip = false;
+  EndCause cause = EndCause::none;
   for (const std::uint32_t before : counts.before) {
-    const Outcome outcome = job.stages[before].outcome;
-    has_failed |= outcome == Outcome::failed;
-    has_skipped |= outcome == Outcome::skipped;
+    const StageRecord& other = job.stages[before];
+    const bool is_failed = other.outcome == Outcome::failed;
+    follows_failure |= fails_its_job(other) && (is_failed || is_failure_hook(spec));
+    follows_skip |= other.outcome == Outcome::skipped;
+    cause = std::max({cause, other.cause, is_failed ? EndCause::failure : EndCause::none});
   }
+  const StageEnd skip{number, Outcome::skipped, skips_work() ? cause : EndCause::none};
   if (!is_for_failures(spec)) {
-    if (has_failed) return Outcome::failed;
+    if (cause != EndCause::none) return interrupted_stage(job, number, cause);
     const bool accepts_skipped =
         has_format_10() && spec.settings.when == StageCondition::none_failed;
-    if (has_skipped && !accepts_skipped) return Outcome::skipped;
+    if (follows_skip && !accepts_skipped) return skip;
   }
-  if (counts.awaited > 0) return Outcome::open;
-  if (spec.settings.when == StageCondition::failed && !has_failed) return Outcome::skipped;
+  if (counts.awaited > 0) return std::nullopt;
+  if (spec.settings.when == StageCondition::failed && !follows_failure) return skip;
   const auto& wanted = spec.settings.run_if;
   for (const std::uint32_t before : counts.before) {
     const auto result = wanted.find(job.spec.stages[before].name);
     if (result == wanted.end()) continue;
     const std::string_view written = job.tasks[before].front().output->result.view();
-    if (without_line_end(written) != without_line_end(result->second)) return Outcome::skipped;
+    if (without_line_end(written) != without_line_end(result->second)) return skip;
   }
-  return Outcome::open;
+  return std::nullopt;
 }
 
 void RegistryApply::on(const FailJob& command) {
@@ -147,22 +188,20 @@ void RegistryApply::on(const FailJob& command) {
     return refuse_it("the job is no active batch");
   }
   EndedStages ended;
+  if (command.stage.empty())
+    ended = interrupted_stages(*known, StageKind::work, EndCause::time_limit);
   for (std::uint32_t i = 0; i < known->stages.size(); ++i) {
-    const StageSpec& stage = known->spec.stages[i];
-    const bool is_meant =
-        command.stage.empty() ? !is_for_failures(stage) : stage.name == command.stage;
-    if (is_meant && known->stages[i].outcome == Outcome::open) {
-      ended.emplace_back(i, Outcome::failed);
-    }
+    if (known->spec.stages[i].name == command.stage && known->stages[i].outcome == Outcome::open)
+      ended.push_back({i, Outcome::failed});
   }
   if (ended.empty()) return refuse_it("it has ended already");
   // Stages that are for failures begin now.
   if (command.stage.empty()) stop_waiting(command.job);
   change_job(command.job, [&](JobRecord& row) {
-    if (row.message.empty()) row.message = command.reason;
+    if (row.message.empty() || row.is_stopped) row.message = command.reason;
   });
   const bool is_one_stage = !command.stage.empty();
-  const std::uint32_t first = ended.front().first;
+  const std::uint32_t first = ended.front().stage;
   if (is_one_stage && !state_.find(command.job)->spec.stages[first].settings.keep_going) {
     fail_stage(command.job, first, command.at);
   } else {
@@ -182,8 +221,7 @@ void RegistryApply::review_stages(const JobId& id, const std::string& named, Wal
     const bool has_begun = state_.job_counts_.at(id).stages[i].open < job.tasks[i].size();
     if (job.stages[i].outcome != Outcome::open || has_begun) continue;
     if (job.spec.stages[i].name == named) continue;
-    const Outcome next = outcome_of_waiting(job, i);
-    if (next != Outcome::open) ended.emplace_back(i, next);
+    if (const auto its = end_of_waiting(job, i)) ended.push_back(*its);
   }
   if (!ended.empty()) end_stages(id, std::move(ended), at);
 }
@@ -200,7 +238,8 @@ std::string RegistryApply::problem_of_dependencies(const JobSpec& spec, std::vec
     }
     if (!is_terminal(job->state)) {
       waits.push_back(job->spec.id);
-    } else if (std::string problem = problem_of_end(*dependency, job->state); !problem.empty()) {
+    } else if (std::string problem = problem_of_end(dependency->when, *job, skips_work());
+               !problem.empty()) {
       return problem;
     }
   }
@@ -227,19 +266,21 @@ void RegistryApply::release_waiting(const JobId& id) {
     ended.pop_back();
     const auto waiting = state_.awaited_jobs_.extract(other);
     if (!waiting) continue;
-    const JobState state = state_.find(other)->state;
     const WallTime at = state_.find(other)->ended_at;
     for (const JobId& job : waiting.mapped()) {
       std::string problem;
       for (const std::string& text : state_.find(job)->spec.settings.after_jobs) {
         const auto dependency = parse_job_dependency(text);
         const bool is_meant = problem.empty() && dependency && dependency->job == other;
-        if (is_meant) problem = problem_of_end(*dependency, state);
+        if (is_meant) problem = problem_of_end(dependency->when, *state_.find(other), skips_work());
       }
       change_job(job, [&](JobRecord& row) {
         std::erase(row.waits_for, other);
         row.message = problem;
+        row.is_skipped = skips_work() && !problem.empty();
       });
+      if (const JobRecord& row = *state_.find(job); row.is_skipped)
+        end_stages(job, interrupted_stages(row, StageKind::cleanup, EndCause::dependency), at);
       if (!problem.empty()) {
         end_job(job, JobState::failed, at);
         ended.push_back(job);

@@ -169,7 +169,7 @@ void RegistryApply::end_gang_run(JobRecord& job, std::uint32_t number, WallTime 
   --members.open;
   const std::uint32_t times = is_lost ? lost_runs : failures;
   change_job(job, [&](JobRecord& row) {
-    if (!row.message.empty()) return;
+    if (!row.message.empty() && !row.is_stopped) return;
     row.message = "the gang of stage " + spec.name + (is_lost ? " was lost " : " failed ") +
                   (times == 1 ? "once" : std::to_string(times) + " times, at last") + " at rank " +
                   std::to_string(run.abort_rank) + ": " + run.abort_reason;

@@ -220,7 +220,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
   change_job(*job, [&](JobRecord& row) {
     if (!has_failed) return;
     if (!has_stages) row.state = JobState::stopping;
-    if (!has_stages || row.message.empty()) {
+    if (!has_stages || row.message.empty() || row.is_stopped) {
       row.message = why_failed(row.spec.stages[ref.stage], ref.index,
                                row.tasks[ref.stage][ref.index], status, state_.format_);
     }
@@ -235,10 +235,7 @@ void RegistryApply::settle(const JobId& id, WallTime now) {
   const JobRecord& job = *state_.find(id);
   const ClusterState::JobCounts& counts = state_.job_counts_[id];
   const auto has_failed = [&] {
-    if (!job.stages.empty()) {
-      return std::ranges::any_of(
-          job.stages, [](const StageRecord& stage) { return stage.outcome == Outcome::failed; });
-    }
+    if (!job.stages.empty()) return std::ranges::any_of(job.stages, fails_its_job);
     return std::ranges::any_of(job.tasks, [](const JobTasks& stage) {
       return std::ranges::any_of(
           stage, [](const JobTask& instance) { return instance.state == JobTask::State::failed; });
@@ -250,7 +247,11 @@ void RegistryApply::settle(const JobId& id, WallTime now) {
   if (is_active && !is_complete) return;
   if (counts.launched == 0) {
     // Tasks that succeed while the job is being stopped change nothing: it was told to stop.
-    const JobState end = is_active ? JobState::succeeded : JobState::stopped;
+    const bool is_cut_short =
+        job.is_stopped || std::ranges::any_of(job.stages, [](const StageRecord& stage) {
+          return stage.cause != EndCause::none;
+        });
+    const JobState end = is_active && !is_cut_short ? JobState::succeeded : JobState::stopped;
     end_job(id, has_failed() ? JobState::failed : end, now);
     return release_waiting(id);
   }
@@ -269,7 +270,8 @@ void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {
   });
   state_.ended_jobs_.insert(*state_.find(id));
   state_.job_counts_.erase(id);
-  if (state == JobState::failed) record_job(id, "job_failed", now);
+  if (state == JobState::failed)
+    record_job(id, state_.find(id)->is_skipped ? "job_skipped" : "job_failed", now);
 }
 
 void RegistryApply::on(const SubmitJob& command) {
@@ -400,9 +402,12 @@ void RegistryApply::on(const StopJob& command) {
                       std::string(job.state == JobState::stopped ? "was " : "has ") +
                       std::string(to_string(job.state)));
   }
-  if (job.state == JobState::active) {
+  if (job.state == JobState::active && (!job.is_stopped || command.skips_cleanup)) {
+    const bool ends_stages = skips_work() && !job.stages.empty();
+    if (ends_stages) stop_stages(command);
     change_job(command.job, [&](JobRecord& row) {
-      row.state = JobState::stopping;
+      if (!ends_stages) row.state = JobState::stopping;
+      row.is_stopped = ends_stages;
       row.message = command.reason;
     });
     record_job(command.job, "job_stopped", command.at);

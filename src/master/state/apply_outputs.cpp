@@ -34,14 +34,14 @@ bool RegistryApply::recompute_inputs(JobRecord& job, const JobRef& reader,
   // Another task has reported the loss before.
   if (named.state != JobTask::State::succeeded || named.attempt != source->attempt) return true;
   if (!registry::has_reachable_outputs(state_, named)) {
-    // A failure hook starts without these inputs (master/jobs/task.cpp).
-    if (job.spec.stages[reader.stage].settings.when == StageCondition::failed) return true;
+    if (starts_without_lost_inputs(job, reader.stage)) return true;
   } else if (!status.message.ends_with(outputs_not_kept)) {
     // The agent may have returned since the task was told of the loss, or got no address.
     return status.message.ends_with(outputs_unavailable) ||
            status.message.find(std::string(copy_failed_infix) + ": ") != std::string::npos;
   }
 
+  if (job.is_stopped) return false;  // Its work must not begin again.
   ClusterState::JobCounts& counts = state_.job_counts_.at(reader.job);
   const auto may_run_again = [&](std::uint32_t stage, const JobTask& task) {
     // A stage that was stopped would also start its other tasks.

@@ -98,7 +98,7 @@ void for_each_choice(const JobRecord& job, std::uint32_t stage, const RerunJob& 
 
 bool has_task_to_retry(const JobRecord& job, std::uint32_t stage, const RerunJob& command) {
   const bool is_named = job.spec.stages[stage].name == command.stage;
-  if (!is_named && job.stages[stage].outcome == StageRecord::Outcome::skipped) return false;
+  if (!is_named && is_unneeded(job.stages[stage])) return false;
   bool is_found = false;
   for_each_choice(job, stage, command, [&](std::size_t, const JobTask& task, bool is_chosen) {
     is_found |= is_chosen && (is_named || task.state != JobTask::State::succeeded);
@@ -173,6 +173,7 @@ void RegistryApply::retry(const RerunJob& command) {
   job.ended_at = {};
   job.ended_revision = 0;
   job.message.clear();
+  job.is_stopped = job.is_skipped = false;
   job.retried_at = command.at;
   job.revision = at_.value();
   registry::add(state_.digest_, registry::rows_of(job));
@@ -211,8 +212,7 @@ std::string RegistryApply::reset_stages(JobRecord& job, const RerunJob& command)
   std::vector<bool> is_again(graph.size()), is_unfinished(graph.size());
   std::vector<std::uint32_t> open;
   for (std::uint32_t i = 0; i < graph.size(); ++i) {
-    is_unfinished[i] =
-        graph[i].open + graph[i].failed > 0 && job.stages[i].outcome != Outcome::skipped;
+    is_unfinished[i] = graph[i].open + graph[i].failed > 0 && !is_unneeded(job.stages[i]);
     if (has_task_to_retry(job, i, command)) open.push_back(i);
   }
   if (open.empty() && !command.chosen.empty())
@@ -250,6 +250,7 @@ std::string RegistryApply::reset_stages(JobRecord& job, const RerunJob& command)
     } else if (job.stages[i].outcome != Outcome::skipped) {
       // It may have failed with others, and its tasks succeeded before they could be stopped.
       job.stages[i].outcome = Outcome::succeeded;
+      job.stages[i].cause = EndCause::none;
     }
   }
   return {};

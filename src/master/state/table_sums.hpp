@@ -12,7 +12,7 @@
 
 namespace cluster {
 
-using RowAmounts = std::array<std::int64_t, 10>;
+using RowAmounts = std::array<std::int64_t, 11>;
 
 struct RowSummand {
   std::string group{};

@@ -19,13 +19,15 @@ enum JobAmount : std::uint8_t {
   sum_waiting_outside_arrays,
   sum_unversioned_jobs,
   sum_unversioned_instances,
+  sum_skipped_jobs,
 };
 
 RowSummand summand_of_job(const JobRecord& job) {
   RowSummand one;
   RowAmounts& amounts = one.amounts;
   for (std::size_t i = 0; i < summed_states.size(); ++i)
-    amounts[i] = job.state == summed_states[i] ? 1 : 0;
+    amounts[i] = shown_state(job) == summed_states[i] && !job.is_skipped ? 1 : 0;
+  amounts[sum_skipped_jobs] = job.is_skipped ? 1 : 0;
   if (is_terminal(job.state)) return one;
   one.group =
       std::string(project_of_name(job.spec.id.value())) + project_separator + role_of(job.spec);
@@ -78,6 +80,10 @@ std::map<JobState, std::int64_t> count_jobs_by_state(const ClusterState& state) 
   std::map<JobState, std::int64_t> counts;
   for (std::size_t i = 0; i < summed_states.size(); ++i) counts[summed_states[i]] = total[i];
   return counts;
+}
+
+std::int64_t count_skipped_jobs(const ClusterState& state) {
+  return state.jobs().sums(job_sum).total[sum_skipped_jobs];
 }
 
 std::vector<OpenJobTotals> open_job_totals(const ClusterState& state) {

@@ -25,6 +25,9 @@ std::int64_t count_registered_agents(const ClusterState&);
 // Has an entry for every state.
 std::map<JobState, std::int64_t> count_jobs_by_state(const ClusterState&);
 
+// `count_jobs_by_state` leaves these out.
+std::int64_t count_skipped_jobs(const ClusterState&);
+
 // The jobs of one project and role that have not ended. The texts are valid until the state
 // changes.
 struct OpenJobTotals {

@@ -27,7 +27,7 @@ constexpr std::string_view command_options =
     "direct "
     "disconnect discover dns domain download download-cache drain drain-timeout dry-run "
     "election-timeout empty env env-file expect expect-revision fail-on-gap features fence-after "
-    "file follow "
+    "file follow followers no-cleanup "
     "follow-links for force force-new-cluster foreground format from grace grep group guarantee "
     "help history host host-path hostname http http-advertise http-login http-optional http-plain "
     "http-port http-tls https id idempotency-key identity identity-right if-absent if-version "

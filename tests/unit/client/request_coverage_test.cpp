@@ -73,6 +73,7 @@ void call_for_jobs(const Client& client, const std::string& folder) {
       << "name = 'sums'\ncommand = ['sleep', '600']\nuploads = ['input']\n";
   const JobHandle job = value_of(client.submit(value_of(JobSpec::read(folder + "/job.toml"))));
   value_of(client.stop_job("sums"));
+  value_of(client.abort_job("sums"));
   value_of(client.wait(job));
   value_of(client.retry_job("sums"));
   value_of(client.throttle_job("sums", 1));

@@ -214,6 +214,7 @@ inline MemberRows member_requests_to_masters(const MatrixTeam& team) {
       {own, wire::RerunJobRequest{.job = job, .spec = team.batch("batch")}, Errc::invalid_argument},
       {own, wire::RetryJobRequest{.job = job}, Errc::invalid_argument},  // It has not failed.
       {own, wire::StopJobRequest{job}},
+      {own, wire::AbortJobRequest{job}},
       {own, wire::KillTaskRequest{jobs_framework(), team.task()}},
       {own, wire::ChangeServiceRequest{.action = wire::ServiceAction::forget_volume,
                                        .volume = {.volume = team("spare")}}},

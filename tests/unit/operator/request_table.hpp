@@ -91,6 +91,7 @@ inline std::vector<TableRow> request_table() {
       {"submit as a user", wire::SubmitJobRequest{table_job("front-2", "root")}, operators},
       {"submit with a secret", wire::SubmitJobRequest{table_job("front-3", "", "web/key")},
        developers},
+      {"abort", wire::AbortJobRequest{JobId("back-1")}, developers},
       {"stop", wire::StopJobRequest{JobId("back-1")}, developers},
       {"stop own", wire::StopJobRequest{JobId("front-1")}, of_front},
       {"retry", wire::RetryJobRequest{.job = JobId("back-1")}, developers},

@@ -29,7 +29,8 @@ class JobApi(Group):
     wait = Alias(JobsCalls.wait_job)
     #: Yields the job now and after changes, up to the state that `wait` yields.
     watch = Alias(JobsCalls.watch_job)
-    #: Kills the tasks of a job, unless it has ended. A name must not match several active jobs.
+    #: Kills the tasks of a job, unless it has ended. A name must not match several active jobs. A
+    #: batch that has begun then runs its clean-up: the stages with `when = "ended"`.
     stop = Alias(JobsCalls.stop_job)
     #: Runs again what has not succeeded of an ended batch, and also `stage` with all stages after
     #: it.
@@ -68,3 +69,10 @@ class JobApi(Group):
     #: Sets `running_max` for one stage of an active batch, or for each that is no gang. 0 removes
     #: the limit. Running tasks continue.
     throttle = Alias(JobsCalls.throttle_job)
+    #: Like `stop`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+    abort = Alias(JobsCalls.abort_job)
+    #: Yields the skipped jobs that come after this one, also indirectly, and could still run
+    #: because it was retried. They are in the order of their submission.
+    skipped_followers = Alias(JobsCalls.skipped_followers)
+    #: Retries each of `skipped_followers`, so that it waits for its turn. It may be repeated.
+    retry_followers = Alias(JobsCalls.retry_followers)

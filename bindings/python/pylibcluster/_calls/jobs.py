@@ -154,6 +154,31 @@ class JobsCalls(Caller):
         """Yields the job now and after changes, up to the state that `wait` yields."""
         return self._stream(api.JobInfo, "watch_job", timeout, {"name": name})
 
+    async def abort_job(
+        self,
+        id: str,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.JobHandle:
+        """Like `stop_job`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.JobHandle, "abort_job", timeout, {
+            "id": id,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
     async def stop_job(
         self,
         name: str,
@@ -164,6 +189,7 @@ class JobsCalls(Caller):
         timeout: Seconds | None = None,
     ) -> api.JobHandle:
         """Kills the tasks of a job, unless it has ended. A name must not match several active jobs.
+        A batch that has begun then runs its clean-up: the stages with `when = "ended"`.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
@@ -339,6 +365,26 @@ class JobsCalls(Caller):
             "idempotency_key": idempotency_key,
             "force": force,
         })
+
+    async def skipped_followers(
+        self,
+        name: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> list[api.JobHandle]:
+        """Yields the skipped jobs that come after this one, also indirectly, and could still run
+        because it was retried. They are in the order of their submission.
+        """
+        return await self._call(list[api.JobHandle], "skipped_followers", timeout, {"name": name})
+
+    async def retry_followers(
+        self,
+        name: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> list[api.FollowerRetry]:
+        """Retries each of `skipped_followers`, so that it waits for its turn. It may be repeated."""
+        return await self._call(list[api.FollowerRetry], "retry_followers", timeout, {"name": name})
 
     async def results(
         self,

@@ -31,9 +31,9 @@ class StageOutcome(OpenEnum):
     #: Its tasks run, or may still begin.
     OPEN = "open"
     SUCCEEDED = "succeeded"
-    #: Also if it could not begin, because another stage had failed.
+    #: Also if it was interrupted; see `cause`.
     FAILED = "failed"
-    #: Its condition was not met.
+    #: It never began.
     SKIPPED = "skipped"
 
 
@@ -65,6 +65,20 @@ class JobTaskInfo:
     input: str = ""
 
 
+class StageCause(OpenEnum):
+    """Why a stage was interrupted or skipped."""
+    #: Its own tasks or its condition have decided.
+    NONE = "none"
+    #: Another stage has failed.
+    FAILURE = "failure"
+    #: The job's time was over.
+    TIME_LIMIT = "time_limit"
+    #: The job was told to stop.
+    STOP = "stop"
+    #: A job of `after_jobs` has ended in another way.
+    DEPENDENCY = "dependency"
+
+
 @dataclass(slots=True, kw_only=True)
 class StageInfo:
     name: str = ""
@@ -74,6 +88,7 @@ class StageInfo:
     ended_at: datetime | None = None
     #: By index. Empty in lists, and for a stage of several tasks without `JobOptions::tasks`.
     tasks: list[JobTaskInfo] = field(default_factory=list)
+    cause: StageCause = StageCause.NONE
 
 
 @dataclass(slots=True, kw_only=True)
@@ -130,6 +145,8 @@ class JobInfo:
     why_waiting: str = ""
     #: No task starts until `resume_job`. Lists have this member too.
     is_held: bool = False
+    #: Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.
+    skipped: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
@@ -138,6 +155,15 @@ class JobSearch:
     jobs: list[JobInfo] = field(default_factory=list)
     #: This many others match, but exceed a limit.
     omitted: int = 0
+
+
+@dataclass(slots=True, kw_only=True)
+class FollowerRetry:
+    """A skipped job that `Client::retry_followers` has dealt with."""
+    #: The id.
+    job: str = ""
+    #: Why it stays skipped. Empty: it waits or runs again.
+    problem: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -64,7 +64,8 @@ class JobApi {
   Stream<JobInfo> watch(std::string name) const {
     return client_.watch_job(std::move(name));
   }
-  // Kills the tasks of a job, unless it has ended. A name must not match several active jobs.
+  // Kills the tasks of a job, unless it has ended. A name must not match several active jobs. A
+  // batch that has begun then runs its clean-up: the stages with `when = "ended"`.
   Op<JobHandle> stop(std::string name, ChangeOptions options = defaults_of<ChangeOptions>()) const {
     return client_.stop_job(std::move(name), std::move(options));
   }
@@ -145,6 +146,19 @@ class JobApi {
       StageOptions of = defaults_of<StageOptions>(),
       ChangeOptions options = defaults_of<ChangeOptions>()) const {
     return client_.throttle_job(std::move(name), running_max, std::move(of), std::move(options));
+  }
+  // Like `stop`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+  Op<JobHandle> abort(std::string id, ChangeOptions options = defaults_of<ChangeOptions>()) const {
+    return client_.abort_job(std::move(id), std::move(options));
+  }
+  // Yields the skipped jobs that come after this one, also indirectly, and could still run because
+  // it was retried. They are in the order of their submission.
+  Op<std::vector<JobHandle>> skipped_followers(std::string name) const {
+    return client_.skipped_followers(std::move(name));
+  }
+  // Retries each of `skipped_followers`, so that it waits for its turn. It may be repeated.
+  Op<std::vector<FollowerRetry>> retry_followers(std::string name) const {
+    return client_.retry_followers(std::move(name));
   }
 
  private:

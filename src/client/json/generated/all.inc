@@ -196,6 +196,7 @@ template const Shape& public_shape<JobSearch>();
 template const Shape& public_shape<JobOptions>();
 template const Shape& public_shape<StageOptions>();
 template const Shape& public_shape<RerunOptions>();
+template const Shape& public_shape<FollowerRetry>();
 template const Shape& public_shape<TaskResult>();
 template const Shape& public_shape<JobResults>();
 template const Shape& public_shape<StageDownload>();

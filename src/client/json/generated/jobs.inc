@@ -12,8 +12,8 @@ static void describe(Type& type, const JobNetwork& plain) {
 static void describe(Type& type, const StageOutcome&) {
   static constexpr std::string_view words[] = {"open", "succeeded", "failed", "skipped"};
   set_enum(type, words, "StageOutcome",
-      "`open`: Its tasks run, or may still begin. `failed`: Also if it could not begin, "
-      "because another stage had failed. `skipped`: Its condition was not met.");
+      "`open`: Its tasks run, or may still begin. `failed`: Also if it was interrupted; see "
+      "`cause`. `skipped`: It never began.");
 }
 
 static void describe(Type& type, const JobTaskState&) {
@@ -35,6 +35,21 @@ static void describe(Type& type, const JobTaskInfo& plain) {
   add(type, plain.input, "input", "Its CLUSTER_INPUT, if the stage is an array.");
 }
 
+static void describe(Type& type, const StageCause&) {
+  static constexpr std::string_view words[] = {
+      "none",
+      "failure",
+      "time_limit",
+      "stop",
+      "dependency",
+  };
+  set_enum(type, words, "StageCause",
+      "Why a stage was interrupted or skipped. `none`: Its own tasks or its condition have "
+      "decided. `failure`: Another stage has failed. `time_limit`: The job's time was over. "
+      "`stop`: The job was told to stop. `dependency`: A job of `after_jobs` has ended in "
+      "another way.");
+}
+
 static void describe(Type& type, const StageInfo& plain) {
   set_record(type, "StageInfo", "");
   add(type, plain.name, "name", "");
@@ -45,6 +60,7 @@ static void describe(Type& type, const StageInfo& plain) {
   add(type, plain.tasks, "tasks",
       "By index. Empty in lists, and for a stage of several tasks without "
       "`JobOptions::tasks`.");
+  add(type, plain.cause, "cause", "");
 }
 
 static void describe(Type& type, const JobFailure& plain) {
@@ -89,6 +105,8 @@ static void describe(Type& type, const JobInfo& plain) {
       "Only a watch sets it, when tasks wait without progress.");
   add(type, plain.is_held, "is_held",
       "No task starts until `resume_job`. Lists have this member too.");
+  add(type, plain.skipped, "skipped",
+      "Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.");
 }
 
 static void describe(Type& type, const JobSearch& plain) {
@@ -123,6 +141,12 @@ static void describe(Type& type, const RerunOptions& plain) {
   add(type, plain.resources, "resources",
       "Replaces these amounts in the named stages. Default: in those with a failed task, or "
       "else in all that have not succeeded.");
+}
+
+static void describe(Type& type, const FollowerRetry& plain) {
+  set_record(type, "FollowerRetry", "A skipped job that `Client::retry_followers` has dealt with.");
+  add(type, plain.job, "job", "The id.");
+  add(type, plain.problem, "problem", "Why it stays skipped. Empty: it waits or runs again.");
 }
 
 static void describe(Type& type, const TaskResult& plain) {

@@ -116,9 +116,18 @@ static void add_jobs_calls(std::vector<Method>& table) {
     return encode_values(client.watch_job(take<std::string>(given, 0)));
   };
 
+  method = &add_method(table, "abort_job", subject,
+      "Like `stop_job`, but skips the clean-up, or kills it if it runs. `id` may be a name.");
+  add_parameter<std::string>(*method, "id");
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<JobHandle>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.abort_job(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "stop_job", subject,
       "Kills the tasks of a job, unless it has ended. A name must not match several active "
-      "jobs.");
+      "jobs. A batch that has begun then runs its clean-up: the stages with `when = \"ended\"`.");
   add_parameter<std::string>(*method, "name");
   add_parameter<ChangeOptions>(*method);
   method->result = &type_of<JobHandle>();
@@ -176,6 +185,24 @@ static void add_jobs_calls(std::vector<Method>& table) {
   method->result = &type_of<JobHandle>();
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.throttle_job(take<std::string>(given, 0), take<std::uint32_t>(given, 1), take<StageOptions>(given, 2), take<ChangeOptions>(given, 3)), done);
+  };
+
+  method = &add_method(table, "skipped_followers", subject,
+      "Yields the skipped jobs that come after this one, also indirectly, and could still run"
+      " because it was retried. They are in the order of their submission.");
+  add_parameter<std::string>(*method, "name");
+  method->result = &type_of<std::vector<JobHandle>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.skipped_followers(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "retry_followers", subject,
+      "Retries each of `skipped_followers`, so that it waits for its turn. It may be "
+      "repeated.");
+  add_parameter<std::string>(*method, "name");
+  method->result = &type_of<std::vector<FollowerRetry>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.retry_followers(take<std::string>(given, 0)), done);
   };
 
   method = &add_method(table, "results", subject,

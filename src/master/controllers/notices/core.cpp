@@ -78,7 +78,7 @@ void NoticeCore::on(Time now, const std::vector<ClusterEvent>& events) {
 }
 
 void NoticeCore::note(Time now, const JobRecord& job) {
-  if (!is_able_ || job.state != JobState::failed || job.spec.settings.on_failure.empty()) return;
+  if (!is_able_ || !has_failed(job) || job.spec.settings.on_failure.empty()) return;
   position_ = std::max(position_, job.revision);
   if (notices_.size() >= tuning_.notices_max) {
     ++given_up_;

@@ -162,7 +162,8 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
                        at.wall - record.waiting.front() > tuning_.missed_after;
   if (live.is_blocked && overlap == RunOverlap::replace && !follows) {
     for (const std::string& id : going_on) {
-      if (state_.find(JobId(id))->state != JobState::active) continue;
+      const JobRecord& replaced = *state_.find(JobId(id));
+      if (replaced.state != JobState::active || replaced.is_stopped) continue;
       return propose(name,
                      StopJob{.job = JobId(id), .reason = "replaced by the next run", .at = at.wall},
                      effects);

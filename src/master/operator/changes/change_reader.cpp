@@ -31,6 +31,8 @@ JobSummary summary_of(const JobRecord& job) {
   for (const StageSpec& stage : job.spec.stages) {
     summary.job.spec.stages.push_back({.settings = only_standing(stage.settings)});
   }
+  summary.job.is_stopped = job.is_stopped;
+  summary.job.is_skipped = job.is_skipped;
   return summary;
 }
 

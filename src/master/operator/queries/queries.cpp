@@ -74,6 +74,9 @@ wire::JobRows abridged_jobs(const std::vector<const JobRecord*>& jobs) {
                 .service = record.spec.service,
                 .version = record.spec.version};
     row.state = record.state;
+    row.is_stopped = record.is_stopped;
+    row.is_skipped = record.is_skipped;
+    row.spec.settings.after_jobs = record.spec.settings.after_jobs;
     row.message = record.message;
     row.submitted_at = record.submitted_at;
     row.ended_at = record.ended_at;

@@ -78,10 +78,13 @@ Metrics state_metrics(const ClusterState& state, const Metrics& of_core) {
   }
   std::int64_t waiting = 0;
   for (const auto& group : registry::open_job_totals(state)) waiting += group.waiting_tasks;
-  for (const auto& [its_state, count] : registry::count_jobs_by_state(state)) {
-    metrics.push_back(gauge(labelled("cluster_master_jobs", "state", to_string(its_state)),
+  const auto add_jobs = [&](std::string_view its_state, std::int64_t count) {
+    metrics.push_back(gauge(labelled("cluster_master_jobs", "state", its_state),
                             "Jobs in this state, as far as they are kept.", count));
-  }
+  };
+  for (const auto& [its_state, count] : registry::count_jobs_by_state(state))
+    add_jobs(to_string(its_state), count);
+  add_jobs("skipped", registry::count_skipped_jobs(state));
   metrics.push_back(gauge("cluster_master_tasks_waiting",
                           "Tasks of active jobs that are not launched.", waiting));
   metrics.push_back(gauge("cluster_master_cpus", "Processors of registered agents.", sums.cpus));

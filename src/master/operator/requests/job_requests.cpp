@@ -103,7 +103,11 @@ RequestNeeds needs_for(const Context& context, const wire::StopJobRequest& stop)
                registry::object_of(context.state, stop.job));
 }
 
-void stop_job(const Call& call, const wire::StopJobRequest& stop) {
+RequestNeeds needs_for(const Context& context, const wire::AbortJobRequest& request) {
+  return needs_for(context, wire::StopJobRequest{request.job});
+}
+
+void propose_job_stop(const Call& call, const wire::StopJobRequest& stop, bool skips_cleanup) {
   const JobRecord* job = call.state.find(stop.job);
   if (!job && call.state.documents().contains(document_of_service(stop.job.value()))) {
     if (!call.has_feature(FeatureId::services)) return;
@@ -119,11 +123,24 @@ void stop_job(const Call& call, const wire::StopJobRequest& stop) {
                                                  " is a version of service " + job->spec.service +
                                                  "; stop or roll back the service");
   }
-  if (job->state != JobState::active) return call.reply(wire::Done{});
-  call.propose("stop job " + stop.job.value(),
-               StopJob{.job = stop.job, .reason = "stopped by an operator", .at = call.at.wall},
+  if (job->state != JobState::active || (job->is_stopped && !skips_cleanup))
+    return call.reply(wire::Done{});
+  const std::string how = skips_cleanup ? " without clean-up" : "";
+  call.propose("stop job " + stop.job.value() + how,
+               StopJob{.job = stop.job,
+                       .reason = "stopped by an operator" + how,
+                       .at = call.at.wall,
+                       .skips_cleanup = skips_cleanup},
                // The job has ended in the meantime.
                refusal_is_done);
+}
+
+void stop_job(const Call& call, const wire::StopJobRequest& stop) {
+  propose_job_stop(call, stop, false);
+}
+
+void abort_job(const Call& call, const wire::AbortJobRequest& request) {
+  propose_job_stop(call, {request.job}, true);
 }
 
 RequestNeeds needs_for(const Context& context, const wire::SetJobNetwork& set) {
@@ -219,6 +236,9 @@ RequestKind handle_with(Handler<wire::SubmitJobRequest> handler) {
       .starts<started_jobs>()
       .needs<needs_for>()
       .performs<submit_job>();
+}
+RequestKind handle_with(Handler<wire::AbortJobRequest> handler) {
+  return handler.needs<needs_for>().performs<abort_job>();
 }
 RequestKind handle_with(Handler<wire::StopJobRequest> handler) {
   return handler.needs<needs_for>().performs<stop_job>();

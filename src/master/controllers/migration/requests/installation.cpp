@@ -68,8 +68,8 @@ StateEdits edits_to_clear(const ClusterState& state, const std::string& project,
   for (const auto& [id, job] : state.jobs()) {
     if (job.state != JobState::active || !is_in_project(project, id.value())) continue;
     if (stays[document_of_service(job.spec.service)]) continue;
-    edits.push_back(
-        command_edit(StopJob{.job = id, .reason = "replaced by a migration", .at = at}));
+    edits.push_back(command_edit(
+        StopJob{.job = id, .reason = "replaced by a migration", .at = at, .skips_cleanup = true}));
   }
   for (const std::string& prefix : {document_of_service(""), document_of_schedule("")}) {
     for (const DocumentRecord* document : project_documents(state, prefix, project)) {
