@@ -236,8 +236,8 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
   std::vector<const JobRecord*> failed;
   for (const auto& [id, job] : view.state.jobs) {
     if (!rights.allows(Right::view, registry::object_of(job.spec))) continue;
-    ++jobs[to_string(job.state)];
-    if (job.state == JobState::failed) failed.push_back(&job);
+    ++jobs[job.is_skipped ? "skipped" : to_string(job.state)];
+    if (has_failed(job)) failed.push_back(&job);
   }
   std::ranges::sort(failed, std::ranges::greater(), &JobRecord::ended_at);
   for (const JobRecord* job : failed) {
