@@ -59,6 +59,7 @@ nav:
           - Service discovery: applications/discovery.md
           - Ingress: applications/ingress.md
           - Batch jobs: applications/batch.md
+          - Handlers and clean-up: applications/conditions.md
           - Following jobs: applications/following-jobs.md
           - Uploads and outputs: applications/uploads-and-outputs.md
           - Gangs: applications/gangs.md

@@ -21,6 +21,7 @@ from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from fence_mutants import MUTANTS as FENCE_MUTANTS
 from flow_mutants import MUTANTS as FLOW_MUTANTS
+from graph_mutants import MUTANTS as GRAPH_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
@@ -469,6 +470,7 @@ MUTANTS = [
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
 ] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
 MUTANTS += FLOW_MUTANTS
+MUTANTS += GRAPH_MUTANTS
 MUTANTS += CLOCK_MUTANTS
 MUTANTS += FENCE_MUTANTS
 MUTANTS += JOB_FILE_MUTANTS

@@ -74,6 +74,35 @@ bool has_fatal_failure(const JobRecord& job) {
   return false;
 }
 
+bool comes_after_handler(const JobSpec& job, const StageSpec& stage) {
+  return std::ranges::any_of(stage.after, [&](const std::string& name) {
+    const StageSpec& before = job.stages[stage_named(job, name)];
+    if (before.settings.when == StageCondition::ended) return false;
+    return before.settings.when == StageCondition::failed || comes_after_handler(job, before);
+  });
+}
+
+// Checks a stage of an ended batch that was interrupted or skipped. No simulated user skips a
+// clean-up.
+std::string problem_of_interruption(const JobRecord& job, std::size_t number) {
+  const StageRecord& stage = job.stages[number];
+  const StageSpec& spec = job.spec.stages[number];
+  if (stage.outcome == Outcome::open && job.is_stopped) return " has not";
+  if (stage.cause == StageRecord::Cause::none) return {};
+  const auto has_begun = [](const StageRecord& one) { return one.began_at != WallTime{}; };
+  const bool has_run = has_begun(stage) || count_of(job, number, TaskIs::waiting) < spec.instances;
+  if (stage.outcome != (has_run ? Outcome::failed : Outcome::skipped))
+    return has_run ? " was skipped although it began" : " has failed although it never began";
+  if (!spec.settings.run_if.empty()) return {};
+  if (spec.settings.when == StageCondition::ended && std::ranges::any_of(job.stages, has_begun))
+    return " has not cleaned up";
+  const bool is_for_failure =
+      spec.settings.when == StageCondition::failed || comes_after_handler(job.spec, spec);
+  if (is_for_failure && stage.cause == StageRecord::Cause::failure && is_condition_met(job, spec))
+    return " has not handled the failure";
+  return {};
+}
+
 std::string name_of_instance(const JobRecord& job, const JobRef& ref) {
   return "task " + std::to_string(ref.index) + " of stage " + job.spec.stages[ref.stage].name +
          " of batch " + job.spec.id.value();
@@ -108,6 +137,13 @@ JobSpec any_batch(Random& random, JobId id) {
   }
   const std::vector<std::string> main = all;
   if (random.chance(1, 2)) add(any_stage(random, "undo", main, StageCondition::failed));
+  if (all.back() == "undo") {
+    StageSpec follower = job.stages.back();
+    follower.name = "tell";
+    follower.after = {"undo"};
+    follower.settings.when = StageCondition::succeeded;
+    add(std::move(follower));
+  }
   if (random.chance(1, 2)) add(any_stage(random, "report", all, StageCondition::ended));
   return job;
 }
@@ -130,7 +166,7 @@ RerunJob any_rerun(Random& random, const JobRecord& job, const std::string& stag
 std::string BatchRules::problem_of(const std::vector<ClusterEvent>& events,
                                    const ClusterState& state) {
   using Kind = ClusterEvent::Kind;
-  // A stop changes neither the tasks of a batch nor its stages.
+  // Before format 12, a stop changes neither the tasks of a batch nor its stages.
   const bool is_by_hand = std::ranges::none_of(events, [](const ClusterEvent& event) {
     return event.kind == Kind::task_ended || event.kind == Kind::instances_changed;
   });
@@ -161,7 +197,11 @@ std::string BatchRules::problem_of_launch(const JobRecord& job, const JobRef& re
   if (!is_named && !is_condition_met(job, stage)) {
     return begins + "but its stage's condition does not hold";
   }
-  if (stage.settings.when == StageCondition::succeeded && has_fatal_failure(job)) {
+  if (job.is_stopped && stage.settings.when != StageCondition::ended) {
+    return begins + "although the batch was stopped";
+  }
+  if (stage.settings.when == StageCondition::succeeded && has_fatal_failure(job) &&
+      !comes_after_handler(job.spec, stage)) {
     return begins + "although another task has failed for good";
   }
   if (job.is_held) return begins + "although the batch is held";
@@ -209,9 +249,13 @@ std::string BatchRules::problem_of_ended(const JobRecord& job) const {
     if (job.stages[i].outcome == Outcome::open && !is_stopped) {
       return name + " has ended" + stage + " has not";
     }
-    has_failed = has_failed || job.stages[i].outcome == Outcome::failed;
+    if (const std::string problem = problem_of_interruption(job, i); !problem.empty())
+      return name + " has ended" + stage + problem;
+    const StageRecord::Cause cause = job.stages[i].cause;
+    has_failed = has_failed || cause == StageRecord::Cause::time_limit ||
+                 (job.stages[i].outcome == Outcome::failed && cause != StageRecord::Cause::stop);
   }
-  if (has_failed == (job.state == JobState::failed)) return {};
+  if ((has_failed || job.is_skipped) == (job.state == JobState::failed)) return {};
   return name + " has " + std::string(to_string(job.state)) + ", and " +
          (has_failed ? "a stage has failed" : "no stage has failed");
 }
@@ -222,7 +266,7 @@ void BatchRules::on_retry(const JobRecord& job, const std::string& stage) {
   std::set<std::size_t> again;  // At least some of their tasks.
   for (std::size_t i = 0; i < job.stages.size(); ++i) {
     const Outcome outcome = job.stages[i].outcome;
-    if (outcome != Outcome::succeeded && outcome != Outcome::skipped) again.insert(i);
+    if (outcome != Outcome::succeeded && !is_unneeded(job.stages[i])) again.insert(i);
     if (job.spec.stages[i].name == stage) {
       again.insert(i);
       batch.repeated.insert(i);

@@ -5,6 +5,8 @@
 //   2. What has succeeded does not run again, unless an operator asked for that.
 //   3. No task runs again after a failure that its stage does not retry.
 //   4. When a batch has ended, so have all its stages, and it has failed if one of them has.
+//   5. A stage that never began is skipped. Handlers and their followers run after a failure. After
+//      a stop, the clean-up runs, and nothing else.
 //   5. No task starts while its batch is held, or after a retry has left it out.
 #pragma once
 

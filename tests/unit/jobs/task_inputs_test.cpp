@@ -110,6 +110,26 @@ TEST_CASE("outputs of a lost agent are computed again, and so are their inputs",
   CHECK(world.state_of("j") == JobState::succeeded);
 }
 
+TEST_CASE("the clean-up of a stopped job never repeats its work", "[jobs][inputs]") {
+  InputWorld world(12);
+  StageSpec clean = stage_of("clean", 1);
+  clean.settings.when = StageCondition::ended;
+  world.submit_chain({stage_of("work", 1), clean});
+  world.run();
+  world.apply(StopJob{JobId("j"), "enough", world.wall});
+
+  SECTION("the agent of its inputs is lost") {
+    world.replace_agent();
+    world.place();
+    CHECK(world.placed().at(0).settings.files_from.empty());
+  }
+  SECTION("its inputs were removed") {
+    REQUIRE(world.launch() == Ids{"j.clean.0.1"});
+    world.miss("j.clean.0.1", "j.work.0.1");
+    CHECK(world.state_of("j") == JobState::failed);
+  }
+}
+
 TEST_CASE("a removed sandbox repeats its task, or its whole gang", "[jobs][inputs]") {
   InputWorld world;
   StageSpec make = stage_of("a.b", 2);

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/random.hpp"
+#include "master/state/totals.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/job_ends.hpp"
 
@@ -122,6 +123,23 @@ TEST_CASE("the URL of a failed job hears what has failed", "[notices]") {
   world.lead();
   world.run(hours(1), minutes(1));
   CHECK(world.calls.size() == 1);
+}
+
+TEST_CASE("a skipped job is neither reported nor counted as failed", "[notices]") {
+  NoticeWorld world;
+  world.apply(RaiseFormat{.format = 12});
+  world.submit("load");
+  JobSpec undo = world.state.find(JobId("load"))->spec;
+  undo.id = JobId("undo");
+  undo.settings.after_jobs = {"load:failed"};
+  world.apply(SubmitJob{.job = undo, .at = world.wall});
+
+  world.end("load", TaskState::finished);
+  world.run(minutes(1));
+
+  CHECK(world.calls.empty());
+  CHECK(registry::count_skipped_jobs(world.state) == 1);
+  CHECK(registry::count_jobs_by_state(world.state).at(JobState::failed) == 0);
 }
 
 TEST_CASE("only failed jobs with a URL are reported", "[notices]") {
