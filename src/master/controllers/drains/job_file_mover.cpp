@@ -9,7 +9,6 @@
 
 #include "api/model/job_file_move.hpp"
 #include "api/model/job_task_ids.hpp"
-#include "cluster/text.hpp"
 #include "master/agent_token.hpp"
 #include "master/state/file_holders.hpp"
 
@@ -174,7 +173,10 @@ void JobFileMover::on_fetched(const std::string& key, const wire::FetchedJobFile
 
   const std::string task = move.queue.front().task;
   move.problem = "agent " + move.target.value() + " could not copy the files of task " + task +
-                 ": " + valid_utf8(fetched.problem.substr(0, fetch_problem_size_max));
+                 ": " + fetched.problem.substr(0, fetch_problem_size_max);
+  // The document must read back equal, which a text with a cut character does not.
+  std::ranges::replace_if(
+      move.problem, [](char c) { return c < ' ' || c > '~'; }, '?');
   context_.logger.warning("files of jobs have not moved", "agent", key, "why", move.problem);
   // The cause may be the target or the job, so others of both get their turn.
   ++move.failures[std::exchange(move.target, AgentId())];
