@@ -10,6 +10,7 @@
 #include "api/wire/file_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
+#include "client/tasks/log_agent.hpp"
 #include "client/tasks/output_text.hpp"
 #include "client/tasks/task_finder.hpp"
 
