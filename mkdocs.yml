@@ -61,6 +61,7 @@ nav:
           - Batch jobs: applications/batch.md
           - Handlers and clean-up: applications/conditions.md
           - Following jobs: applications/following-jobs.md
+          - Fix and continue: applications/fix-and-continue.md
           - Uploads and outputs: applications/uploads-and-outputs.md
           - Gangs: applications/gangs.md
           - Spark and Dask: applications/spark-and-dask.md

@@ -1,0 +1,108 @@
+"""A team's member corrects, holds and throttles batches, and finds their tasks by input."""
+import json
+
+import team_cluster
+from harness import until
+
+SMALL = {"cpus": 0.01, "mem": 32}
+
+
+class RetriesTest(team_cluster.TeamTest):
+    def write(self, name, content):
+        path = self.alice.home / name
+        path.write_text(content if isinstance(content, str) else json.dumps(SMALL | content))
+        return str(path)
+
+    def ended(self, job):
+        self.alice("wait", job, check=False)
+        return self.alice.json("job", job)
+
+    def submit(self, spec):
+        return self.alice("submit", self.write("job.json", spec)).stdout.strip()
+
+    def results(self, job):
+        return {row["input"]: row["result"].strip() for row in self.alice.json("result", job)}
+
+    def test_a_sweep_is_corrected_step_by_step(self):
+        self.write("work.sh", "test $CLUSTER_INPUT = 1 && echo old")
+        spec = {"name": "sweep", "array": "1-4", "keep_going": True, "running_max": 1, "uploads": ["work.sh"],
+                "shell": "sh work.sh > $CLUSTER_RESULT"}
+        job = self.submit(spec)
+        failed = self.ended(job)
+        self.assertIn("task 1 (input 2) of stage main", failed["message"])
+        self.assertEqual([row["input"] for row in failed["failed_tasks"]], ["2", "3", "4"])
+        self.assertEqual({row["index"]: row["input"] for row in self.alice.json("tasks", "--job", job)}, dict(enumerate("1234")))
+        self.assertIn("(input 3)", self.alice("why", f"{job}.main.2.1").stdout)
+        self.assertIn("has the input 9", self.alice.refused("retry", job, "--input", "9"))
+
+        line = ("retry", "--input", "3", job, "--upload", self.write("work.sh", "echo new"), "--mem", "48", "--idempotency-key", "k")
+        self.alice(*line)
+        revision = self.ended(job)["revision"]
+        self.alice(*line)
+        shown = self.alice.json("job", job)
+        self.assertEqual((shown["state"], shown["failed"], shown["revision"]), ("failed", 2, revision))
+        self.assertIn("48", str(shown["stages"][0]["resources"]))
+        self.assertIn(f"retry job {job} for 1 chosen task with changed resources, uploads", self.admin("audit").stdout)
+
+        file = json.dumps(SMALL | spec | {"uploads": [], "shell": "echo posted > $CLUSTER_RESULT"})
+        status, text = self.alice.http(f"/cluster/v1/jobs/{job}/retry", {"file": file, "indexes": [3]})
+        self.assertEqual(status, 200, text)
+        self.ended(job)
+        self.write("work.sh", "echo last")
+        self.alice("retry", "sweep", self.write("job.json", spec), "--wait")
+        self.assertEqual(self.results(job), {"1": "old", "2": "last", "3": "new", "4": "posted"})
+
+    def test_a_correction_is_checked_like_a_submission(self):
+        spec = {"name": "checked", "shell": "false", "identity": True}
+        job = self.submit(spec)
+        before = self.ended(job)
+        self.admin("quota", "set", "team-a", "--priority-max", "5")
+        for change, says in (({"user": "root"}, "host privileges"), ({"role": "team-b"}, "team-"), ({"priority": 9}, "priority"),
+                             ({"secrets": [{"name": "blog~key", "variable": "KEY"}]}, "blog"), ({"instances": 2}, "from 1 to 2")):
+            self.assertIn(says, self.alice.refused("retry", job, self.write("fixed.json", spec | change)))
+        for action, body in ("retry", {"resources": "mem:64"}), ("hold", {}):
+            self.assertEqual(self.bob.http(f"/cluster/v1/jobs/{job}/{action}", body)[0], 403)
+        # The master never reads its own files for a caller.
+        uploads = [{"source": self.write("local", "text")}]
+        for path, body, says in (
+                (f"jobs/{job}/retry", {"file": json.dumps(spec | {"uploads": uploads})}, "was not sent"),
+                ("calls/rerun_job", {"name": job, "uploads": uploads}, "names files"),
+                ("calls/rerun_job", {"name": job, "spec": {"stages": [{"settings": {"uploads": uploads}}]}}, "needs a digest")):
+            self.assertIn(says, self.alice.http("/cluster/v1/" + path, body)[1])
+        self.assertEqual(self.alice.json("job", job)["revision"], before["revision"])
+
+        self.admin("retry", job, "--mem", "64")
+        self.assertEqual(self.ended(job)["stages"][0]["settings"], before["stages"][0]["settings"])
+
+    def test_a_batch_is_held_throttled_and_resumed(self):
+        job = self.submit({"name": "paced", "array": "1-4", "running_max": 1, "shell": "exec sleep 600"})
+        self.addCleanup(self.alice, "kill", "--wait", job)
+
+        def reasons():
+            return [row["detail"]["name"] for row in self.alice.json("tasks", "--job", job) if row["state"] == "waiting"]
+
+        until(lambda: reasons() == ["running_max"] * 3, 20, "one task runs")
+        self.alice("jobs", "hold", "paced")
+        self.alice("jobs", "throttle", "paced", "2")
+        self.assertEqual(reasons(), ["job_held"] * 3)
+        self.assertEqual([row["id"] for row in self.alice.json("jobs") if row["held"]], [job])
+        self.assertIn("cluster jobs resume", self.alice("why", job).stdout)
+        self.alice("jobs", "resume", "paced")
+        until(lambda: reasons() == ["running_max"] * 2, 20, "two tasks run")
+        self.alice("jobs", "throttle", "paced", "0")
+        until(lambda: not reasons(), 20, "all tasks run")
+
+    def test_directories_are_named_by_any_input(self):
+        names = {"1": "1", "%2E.%2Fa%20b": "../a b", "%2Drf": "-rf", "grün": "grün", "Grün~4": "Grün", "x" * 200 + "~5": "x" * 300}
+        job = self.submit({"name": "named", "inputs": list(names.values()), "outputs": ["out"],
+                           "shell": 'printf %s "$CLUSTER_INPUT" > out'})
+        self.ended(job)
+        numbered = {str(index): text for index, text in enumerate(names.values())}
+        for options, expected in ((), numbered), (("--by-input",), names):
+            target = self.alice.home / f"got{len(options)}"
+            self.alice("outputs", job, "--to", target, *options)
+            self.assertEqual({one.name: (one / "out").read_text() for one in target.glob("*/*")}, expected)
+
+
+if __name__ == "__main__":
+    team_cluster.main()
