@@ -72,7 +72,13 @@ void RegistryApply::stage_progressed(const JobRef& ref, bool has_failed, bool is
     return fail_stage(ref.job, ref.stage, at);
   }
   if (counts.open > 0) return;
-  end_stages(ref.job, {{ref.stage, counts.failed > 0 ? Outcome::failed : Outcome::succeeded}}, at);
+  if (counts.failed == 0) return end_stages(ref.job, {{ref.stage, Outcome::succeeded}}, at);
+  // Tasks that a retry has merely left out are no failure, so no handler runs for them.
+  EndCause cause = EndCause::stop;
+  job.tasks[ref.stage].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+    if (task.state == JobTask::State::failed || !skips_work()) cause = EndCause::none;
+  });
+  end_stages(ref.job, {{ref.stage, Outcome::failed, cause}}, at);
 }
 
 // Fails this stage, and interrupts the other work.
@@ -218,7 +224,10 @@ void RegistryApply::review_stages(const JobId& id, const std::string& named, Wal
   const JobRecord& job = *state_.find(id);
   EndedStages ended;
   for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
-    const bool has_begun = state_.job_counts_.at(id).stages[i].open < job.tasks[i].size();
+    bool has_begun = false;
+    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      has_begun |= task.state != JobTask::State::waiting;
+    });
     if (job.stages[i].outcome != Outcome::open || has_begun) continue;
     if (job.spec.stages[i].name == named) continue;
     if (const auto its = end_of_waiting(job, i)) ended.push_back(*its);

@@ -16,7 +16,7 @@ std::string problem_of_pace(const JobRecord* job, const PaceJob& command) {
   if (job == nullptr) return "no such job is known";
   if (job->spec.kind != JobKind::batch) return "this is a service; use `cluster scale`";
   if (is_terminal(job->state)) return "the job has ended; `cluster retry` continues it";
-  if (job->state != JobState::active) return "the job is stopping";
+  if (job->state != JobState::active || job->is_stopped) return "the job is stopping";
   if (job->stages.empty()) return "an earlier version began this job; stop and retry it first";
   if (command.action != PaceJob::Action::throttle) return {};
   bool has_gang = false;

@@ -126,15 +126,23 @@ void reopen_stage(JobRecord& job, std::uint32_t stage, const RerunJob& command, 
   job.stages[stage] = {};
 }
 
+// The stage counts as stopped unless it has failed itself, because the retry may repair the failure
+// that interrupted it.
 void leave_out_stage(JobRecord& job, std::uint32_t stage, const RerunJob& command) {
+  using End = StageRecord::Outcome;
+  StageRecord& record = job.stages[stage];
+  bool is_at_fault = record.outcome == End::failed && record.cause == StageRecord::Cause::none;
+  bool has_begun = record.began_at != WallTime{};
   JobTasks tasks;
   job.tasks[stage].for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
+    is_at_fault |= task.state == JobTask::State::failed;
+    has_begun |= task.state != JobTask::State::waiting;
     tasks.append(count, task.state == JobTask::State::failed ? left_out_of(command, task) : task);
   });
   job.tasks[stage] = std::move(tasks);
-  StageRecord& record = job.stages[stage];
-  if (record.outcome != StageRecord::Outcome::open) return;
-  record.outcome = StageRecord::Outcome::failed;
+  record.cause = is_at_fault ? StageRecord::Cause::none : StageRecord::Cause::stop;
+  if (record.outcome != End::open) return;
+  record.outcome = has_begun ? End::failed : End::skipped;
   record.ended_at = command.at;
 }
 

@@ -88,7 +88,7 @@ void TaskJobs::act_on_pipeline(const ClusterState& state, WallTime now) {
   if (job == nullptr) return propose(SubmitJob{.job = *pipeline_, .at = now});
   const bool can_change = state.format() >= registry::format_of_batch_changes;
   if (can_change && job->state == JobState::active) change_pace(*job);
-  if (job->state != JobState::failed || is_stopped_) return;
+  if (!is_terminal(job->state) || job->state == JobState::succeeded || is_stopped_) return;
   const std::vector<StageSpec>& stages = job->spec.stages;
   const std::string stage =
       world_.random().chance(1, 2) ? "" : stages[world_.random().below(stages.size())].name;

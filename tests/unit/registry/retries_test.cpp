@@ -65,7 +65,7 @@ TEST_CASE_METHOD(FailedSweep, "a retry runs only the chosen tasks", "[registry][
   run(0, 1);
   run(0, 3);
   run(1, 0, "total");
-  CHECK((job().state == JobState::failed || job().state == JobState::stopped));
+  CHECK(job().state == JobState::stopped);
 
   apply(RetryJob{.job = spec.id, .stage = "", .at = wall(70)});
   run(2, 0);
@@ -77,6 +77,14 @@ TEST_CASE_METHOD(FailedSweep, "a retry runs only the chosen tasks", "[registry][
   CHECK(piece(0, 3).state == waiting);
   CHECK(piece(1, 0).state == waiting);
   CHECK(piece(2, 0).state == succeeded);
+}
+
+TEST_CASE_METHOD(FailedSweep, "tasks that are left out start no handler", "[registry][rerun]") {
+  spec.stages[1].settings.when = StageCondition::failed;
+  apply(rerun({{0, 1, 1}}));
+  run(0, 1);
+  CHECK(job().stages[1].outcome == StageRecord::Outcome::skipped);
+  CHECK(job().state == JobState::stopped);
 }
 
 TEST_CASE_METHOD(FailedSweep, "a retry refuses a choice that cannot run", "[registry][rerun]") {
