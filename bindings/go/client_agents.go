@@ -111,7 +111,7 @@ func (c *Client) CancelMaintenance(
 }
 
 // RemoveAgent declares the agent permanently gone: its tasks and volumes are lost, and it cannot
-// return.
+// return. If it has tasks with fencing, this waits until they have stopped.
 func (c *Client) RemoveAgent(
 	ctx context.Context,
 	agent string,

@@ -132,6 +132,7 @@ func (g AgentAPI) Stop(ctx context.Context, agent string, options ...StopAgentOp
 }
 
 // Remove declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.
+// If it has tasks with fencing, this waits until they have stopped.
 func (g AgentAPI) Remove(
 	ctx context.Context,
 	agent string,

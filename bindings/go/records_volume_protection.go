@@ -34,7 +34,7 @@ type VolumeRecoveryPoint struct {
 	// That agent is not connected, but may return.
 	IsHolderAway bool `json:"is_holder_away"`
 	IsHolderGone bool `json:"is_holder_gone"`
-	// An older backup was restored, so the volume lacks its last writes.
+	// The volume went on from older data, and lacks its last writes.
 	IsBypassed bool `json:"is_bypassed"`
 }
 

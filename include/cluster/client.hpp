@@ -512,6 +512,7 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<AgentInfo> cancel_maintenance(std::string agent,
                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.
+  // If it has tasks with fencing, this waits until they have stopped.
   Op<AgentInfo> remove_agent(std::string agent,
                              ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Restores the volumes of a lost machine from their backups, removes its master and its agent,

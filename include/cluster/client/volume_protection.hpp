@@ -27,7 +27,7 @@ struct VolumeRecoveryPoint {
   std::string hostname{};       // The machine of the agent that has it.
   bool is_holder_away = false;  // That agent is not connected, but may return.
   bool is_holder_gone = false;
-  bool is_bypassed = false;  // An older backup was restored, so the volume lacks its last writes.
+  bool is_bypassed = false;  // The volume went on from older data, and lacks its last writes.
   CLUSTER_FIELDS(taken_at, place, bytes, sent_bytes, is_available, state, checksum, hostname,
                  is_holder_away, is_holder_gone, is_bypassed)
   friend bool operator==(const VolumeRecoveryPoint&, const VolumeRecoveryPoint&) = default;

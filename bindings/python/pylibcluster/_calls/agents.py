@@ -229,7 +229,7 @@ class AgentsCalls(Caller):
         timeout: Seconds | None = None,
     ) -> api.AgentInfo:
         """Declares the agent permanently gone: its tasks and volumes are lost, and it cannot
-        return.
+        return. If it has tasks with fencing, this waits until they have stopped.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.

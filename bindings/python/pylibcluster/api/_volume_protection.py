@@ -42,7 +42,7 @@ class VolumeRecoveryPoint:
     #: That agent is not connected, but may return.
     is_holder_away: bool = False
     is_holder_gone: bool = False
-    #: An older backup was restored, so the volume lacks its last writes.
+    #: The volume went on from older data, and lacks its last writes.
     is_bypassed: bool = False
 
 

@@ -115,7 +115,8 @@ class AgentApi {
   Op<void> stop(std::string agent, StopAgentOptions stop = defaults_of<StopAgentOptions>()) const {
     return client_.stop_agent(std::move(agent), stop);
   }
-  // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.
+  // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return. If
+  // it has tasks with fencing, this waits until they have stopped.
   Op<AgentInfo> remove(
       std::string agent,
       ChangeOptions options = defaults_of<ChangeOptions>()) const {

@@ -110,7 +110,7 @@ static void add_agents_calls(std::vector<Method>& table) {
 
   method = &add_method(table, "remove_agent", subject,
       "Declares the agent permanently gone: its tasks and volumes are lost, and it cannot "
-      "return.");
+      "return. If it has tasks with fencing, this waits until they have stopped.");
   add_parameter<std::string>(*method, "agent");
   add_parameter<ChangeOptions>(*method);
   method->result = &type_of<AgentInfo>();

@@ -23,7 +23,7 @@ static void describe(Type& type, const VolumeRecoveryPoint& plain) {
   add(type, plain.is_holder_away, "is_holder_away", "That agent is not connected, but may return.");
   add(type, plain.is_holder_gone, "is_holder_gone", "");
   add(type, plain.is_bypassed, "is_bypassed",
-      "An older backup was restored, so the volume lacks its last writes.");
+      "The volume went on from older data, and lacks its last writes.");
 }
 
 static void describe(Type& type, const VolumeBackupLeftover& plain) {
