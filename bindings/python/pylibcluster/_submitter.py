@@ -78,7 +78,8 @@ class Submitter:
             return
         try:
             while self._secrets:
-                await self.client.remove_secret(self._secrets[-1], force=True)
+                with contextlib.suppress(NotFound):
+                    await self.client.remove_secret(self._secrets[-1], force=True)
                 self._secrets.pop()
         except ClusterError as error:
             self._logger.warning("cannot remove the secret %s: %s", ", ".join(self._secrets), error)

@@ -23,6 +23,7 @@ common_settings = CommonSettings(non_local_exec=True, implies_no_shared_fs=False
 class ExecutorSettings(ExecutorSettingsBase):
     # Snakemake evaluates these annotations, and does not understand `str | None`.
     settings: Optional[str] = field(default=None, metadata={
+        "parse_func": os.path.abspath, "unparse_func": str,  # Snakemake may change the directory.
         "metavar": "FILE", "help": "A TOML file with further keys for all jobs, such as project, class, user or image."})
     direct: bool = field(default=False, metadata={
         "help": "Run plain shell rules without starting Snakemake in each job, which takes about a second."})
