@@ -9,7 +9,8 @@ namespace cluster::operators {
 namespace {
 
 bool can_be_abandoned(const JobRecord& job) {
-  return job.spec.settings.abandon_after > Duration::zero() && job.state == JobState::active;
+  return job.spec.settings.abandon_after > Duration::zero() && job.state == JobState::active &&
+         !job.is_stopped;
 }
 
 }  // namespace
