@@ -21,7 +21,7 @@ def square(number: int) -> tuple[int, str]:
 
 def check_states() -> None:
     def await_state(job: str, state: str) -> str:
-        until(lambda: provider.status([job])[0].status_name == state, PATIENCE, f"{job} is {state}")
+        until(lambda: str(provider.status([job])[0].status_name) == state, PATIENCE, f"{job} is {state}")
         return str(provider.status([job])[0].message)
 
     provider = ClusterProvider(mem=32, settings={"time_max": "3s"}, worker_init="word=broken")

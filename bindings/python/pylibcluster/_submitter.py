@@ -18,8 +18,8 @@ from pylibcluster._discovery import Target
 from pylibcluster._errors import ClusterError, InvalidArgument, NoLeader, NotFound, Overloaded, TimedOut, Unsupported
 from pylibcluster._runtime import Runtime
 
-# All times are in seconds.
-ABANDON_AFTER = "30s"
+ABANDON_AFTER = "2m"
+# The other times are in seconds.
 OUTAGE_MAX = 300
 POLL_INTERVAL = 3
 REPEAT_INTERVAL = 300  # For equal warnings.
@@ -29,11 +29,12 @@ TRANSIENT_ERRORS = (NoLeader, Overloaded, TimedOut)
 
 
 async def submit_compatibly(client: Client, spec: api.JobSpec) -> api.JobHandle:
-    """Leaves out `abandon_after` if masters of an earlier version refuse it."""
+    """Removes `abandon_after` from the spec if masters of an earlier version refuse it."""
     if spec.settings.abandon_after:
         with contextlib.suppress(InvalidArgument, Unsupported):  # Other causes fail again below.
             return await client.submit(spec)
-    return await client.submit(dataclasses.replace(spec, settings=dataclasses.replace(spec.settings, abandon_after=0)))
+        spec.settings = dataclasses.replace(spec.settings, abandon_after=0)
+    return await client.submit(spec)
 
 
 def has_ended(job: api.JobInfo) -> bool:
@@ -55,6 +56,7 @@ class Submitter:
         self._runtime: Runtime | None = None
         self._secrets: list[str] = []
         self._watches = 0
+        self._has_old_masters = False  # Finding that out may take a request's whole timeout.
         self._asked_at = -math.inf
         self._warned_at: dict[str, float] = {}
 
@@ -97,14 +99,19 @@ class Submitter:
         self._secrets.append(name)
         return api.SecretUse(name=name, variable=variable)
 
-    async def submit(self, spec: api.JobSpec) -> str:
+    async def submit(self, spec: api.JobSpec, outage_max: float = OUTAGE_MAX) -> str:
         """Starts exactly one job, also across an outage of the masters, and returns its id."""
         stem = re.sub(r"[^A-Za-z0-9_]+", "-", spec.name)[:40].strip("-_") or "job"
         spec = dataclasses.replace(spec, id=f"{stem}-{secrets.token_hex(6)}")
-        end = time.monotonic() + OUTAGE_MAX
+        wanted = spec.settings
+        if self._has_old_masters:
+            spec.settings = dataclasses.replace(wanted, abandon_after=0)
+        end = time.monotonic() + outage_max
         while True:
             try:
-                return (await submit_compatibly(self.client, spec)).id
+                job = await submit_compatibly(self.client, spec)
+                self._has_old_masters = spec.settings != wanted
+                return job.id
             except TRANSIENT_ERRORS as error:
                 if time.monotonic() > end:
                     raise
@@ -152,7 +159,7 @@ class Submitter:
     async def describe_end(self, job: api.JobInfo) -> str:
         """Says how a job has ended, with the last lines of the task that failed."""
         text = f"job {job.id} {job.state}: {job.message}".removesuffix(": ")
-        if job.cause is None:
+        if job.cause is None or job.state != "failed":
             return text
         output = b""
         with contextlib.suppress(ClusterError):

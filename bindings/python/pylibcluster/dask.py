@@ -29,7 +29,7 @@ from pylibcluster._cluster import job_with_settings
 from pylibcluster._discovery import find_cluster, find_token
 from pylibcluster._errors import ClusterError, InvalidArgument
 from pylibcluster._library import listed
-from pylibcluster._submitter import ABANDON_AFTER, TRANSIENT_ERRORS, Submitter, submit_compatibly
+from pylibcluster._submitter import TRANSIENT_ERRORS, Submitter
 
 __all__ = ["DaskCluster"]
 
@@ -40,6 +40,7 @@ _PAUSE_MIN, _PAUSE_MAX = 1.0, 60.0  # Seconds before a worker is replaced.
 _RENEW_AFTER, _RENEW_SPREAD, _ROOM_WAIT = 0.5, 0.3, 0.1
 _GOLDEN_RATIO = (1 + math.sqrt(5)) / 2  # The fractions of its multiples are spread evenly, however many there are.
 _CHECK_INTERVAL = 0.25  # Seconds
+_ABANDON_AFTER = "30s"  # It can be short, because a driver that was only suspended submits the job again.
 _WORKER_KEYS = ("tls_ca_file", "tls_worker_cert", "tls_worker_key", "tls_client_cert", "tls_client_key")
 
 
@@ -64,7 +65,7 @@ class DaskCluster(SpecCluster):
         """
         if isinstance(masters, int):
             raise TypeError(f"the first argument is an address; write DaskCluster(n_workers={masters})")
-        file = {"name": name, "command": ["worker"], "cpus": cpus, "mem": mem, "abandon_after": ABANDON_AFTER,
+        file = {"name": name, "command": ["worker"], "cpus": cpus, "mem": mem, "abandon_after": _ABANDON_AFTER,
                 **({"image": image, "image_entrypoint": False} if image else {})}
         self._job = job_with_settings(file, settings or {})
         stage = self._job.stages[0]
@@ -196,7 +197,7 @@ class _WorkerJob(ProcessInterface):
             self._owner._leaving.discard(self)
 
     async def _submit(self) -> None:
-        self._job = (await submit_compatibly(self._submitter.client, self._spec)).id
+        self._job = await self._submitter.submit(self._spec, outage_max=0)
 
     async def _keep(self) -> None:
         pause = _PAUSE_MIN
