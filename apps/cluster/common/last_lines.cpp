@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "json.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -11,7 +12,7 @@ namespace cluster::app {
 std::string failure_heading(const TaskInfo& task) {
   const std::string& how = task.message.empty() ? task.reason : task.message;
   return fmt::format("{}{} failed {} ago{}", task.id,
-                     task.input.empty() ? "" : " (input \"" + task.input + "\")",
+                     task.input.empty() ? "" : " (input " + dump_json(Json(task.input)) + ")",
                      age_text(std::max<Duration>(wall_now() - task.updated_at, Duration())),
                      how.empty() ? "" : ": " + how);
 }

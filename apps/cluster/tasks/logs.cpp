@@ -36,6 +36,7 @@ struct ReadLogsOptions {
   bool ignore_case = false;
   bool standard_output = false;
   bool json = false;
+  Duration agent_timeout = LogsOptions().agent_timeout;
 };
 
 LogsOptions logs_options_of(const ReadLogsOptions& options) {
@@ -44,7 +45,8 @@ LogsOptions logs_options_of(const ReadLogsOptions& options) {
                      .standard_error = options.both || options.standard_error,
                      .tail = options.lines,
                      .timestamps = options.timestamps,
-                     .container = options.container};
+                     .container = options.container,
+                     .agent_timeout = options.agent_timeout};
   wanted.since = time_ago(options.since);
   return wanted;
 }
@@ -166,6 +168,8 @@ int print_failed_tasks(const Client& client, const std::vector<TaskInfo>& failed
   for (std::size_t i = 0; i < shown.size(); ++i) {
     if (i < failed.size()) complain(failure_heading(shown[i]));
     options.task = shown[i].id;
+    // An agent that is down must not cost the whole timeout for each task.
+    if (code != 0 || i == failed.size()) options.agent_timeout = std::chrono::milliseconds(500);
     const int its = print_output(client, full_name_of(shown[i]), prefix, options, signals);
     if (its > 128) return its;
     if (i < failed.size()) code = std::max(code, its);

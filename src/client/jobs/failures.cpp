@@ -53,7 +53,8 @@ FailedRows failed_attempts_of(const JobRecord& job, const FailedRows& rows, Wall
   if (is_service && !failed.empty())
     return {*std::ranges::max_element(failed, {}, &wire::TaskRow::launched_at)};
   std::ranges::stable_partition(failed, [&](const wire::TaskRow& row) {
-    return job.tasks[row.job->stage][row.job->index].state == JobTask::State::failed;
+    const JobTask& task = job.tasks[row.job->stage][row.job->index];
+    return task.state == JobTask::State::failed && is_wanted(task);  // A retry may leave some out.
   });
   return failed;
 }
