@@ -57,11 +57,12 @@ class RetriesTest(team_cluster.TeamTest):
         job = self.submit(spec)
         before = self.ended(job)
         self.admin("quota", "set", "team-a", "--priority-max", "5")
-        for change, says in (({"user": "root"}, "host privileges"), ({"role": "team-b"}, "team-"), ({"priority": 9}, "priority"),
+        for change, says in (({"user": "root"}, "run-as"), ({"network": {"mode": "host"}}, "host privileges"),
+                             ({"role": "team-b"}, "team-"), ({"priority": 9}, "priority"),
                              ({"secrets": [{"name": "blog~key", "variable": "KEY"}]}, "blog"), ({"instances": 2}, "from 1 to 2")):
             self.assertIn(says, self.alice.refused("retry", job, self.write("fixed.json", spec | change)))
         for action, body in ("retry", {"resources": "mem:64"}), ("hold", {}):
-            self.assertEqual(self.bob.http(f"/cluster/v1/jobs/{job}/{action}", body)[0], 403)
+            self.assertEqual(self.bob.http(f"/cluster/v1/jobs/{job}/{action}", body)[0], 404)
         # The master never reads its own files for a caller.
         uploads = [{"source": self.write("local", "text")}]
         for path, body, says in (

@@ -33,6 +33,7 @@ JobSummary summary_of(const JobRecord& job) {
   }
   summary.job.is_stopped = job.is_stopped;
   summary.job.is_skipped = job.is_skipped;
+  summary.job.is_held = job.is_held;
   return summary;
 }
 
