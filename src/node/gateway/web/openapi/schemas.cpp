@@ -61,6 +61,7 @@ JsonSchema Schemas::of_body(const Shape& shape, std::string_view required) {
           {"type", "integer"}, {"minimum", 0}, {"maximum", UINT64_MAX >> (64 - 8 * shape.size)}};
     case Kind::optional: return of_body(*shape.item, {});
     case Kind::list: return {{"type", "array"}, {"items", of_body(*shape.item, {})}};
+    case Kind::map: return {{"type", "object"}, {"additionalProperties", of_body(*shape.item, {})}};
     default: break;
   }
   CLUSTER_CHECK(shape.kind == Kind::record, "the members of a body have plain types");
