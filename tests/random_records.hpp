@@ -208,6 +208,7 @@ class RandomRecords {
                   .revision = number(),
                   .waits_for = list([&] { return id<JobId>(); }),
                   .retried_at = wall_time()};
+    job.is_held = job.revision % 2 == 1;
     for (const StageSpec& stage : job.spec.stages) {
       auto& tasks = job.tasks.emplace_back();
       for (std::uint32_t i = 0; i < stage.instances; ++i) tasks.push_back(job_task());

@@ -123,8 +123,12 @@ RegistryApply::StageEnd RegistryApply::interrupted_stage(const JobRecord& job, s
 // A retry clears the time, but may keep tasks that have ended.
 bool RegistryApply::has_stage_begun(const JobRecord& job, std::uint32_t stage) const {
   const ClusterState::StageCounts& counts = state_.job_counts_.at(job.spec.id).stages[stage];
-  return job.stages[stage].began_at != WallTime{} || counts.launched > 0 ||
-         counts.open < job.tasks[stage].size();
+  if (job.stages[stage].began_at != WallTime{} || counts.launched > 0) return true;
+  bool has_ended_task = false;  // The counts also take tasks as ended that a retry has left out.
+  job.tasks[stage].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+    has_ended_task |= task.state != JobTask::State::waiting;
+  });
+  return has_ended_task;
 }
 
 void RegistryApply::end_stages(const JobId& id, EndedStages ended, WallTime at) {
@@ -224,11 +228,7 @@ void RegistryApply::review_stages(const JobId& id, const std::string& named, Wal
   const JobRecord& job = *state_.find(id);
   EndedStages ended;
   for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
-    bool has_begun = false;
-    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
-      has_begun |= task.state != JobTask::State::waiting;
-    });
-    if (job.stages[i].outcome != Outcome::open || has_begun) continue;
+    if (job.stages[i].outcome != Outcome::open || has_stage_begun(job, i)) continue;
     if (job.spec.stages[i].name == named) continue;
     if (const auto its = end_of_waiting(job, i)) ended.push_back(*its);
   }

@@ -87,6 +87,16 @@ TEST_CASE_METHOD(FailedSweep, "tasks that are left out start no handler", "[regi
   CHECK(job().state == JobState::stopped);
 }
 
+TEST_CASE("a stage has not begun because a retry left out its tasks", "[registry][rerun]") {
+  World world;
+  world.apply(RaiseFormat{.format = 12, .by = "test"});
+  world.apply(SubmitJob{job_spec("j", {stage("map", 2)}), wall(4)});
+  world.apply(StopJob{JobId("j"), "by hand", wall(5)});
+  world.apply(RerunJob{.job = JobId("j"), .chosen = {{0, 1, 1}}, .at = wall(6)});
+  world.apply(StopJob{JobId("j"), "by hand", wall(7)});
+  CHECK(world.job().stages[0].outcome == StageRecord::Outcome::skipped);
+}
+
 TEST_CASE_METHOD(FailedSweep, "a retry refuses a choice that cannot run", "[registry][rerun]") {
   CHECK_THAT(refusal(rerun({{0, 0, 1}})), Catch::Contains("have succeeded"));
   CHECK_THAT(refusal(rerun({{1, 0, 1}}, "sum")), Catch::Contains("comes after stage map"));
