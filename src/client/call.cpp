@@ -231,8 +231,11 @@ Op<std::uint32_t> Call::read_format(Call call, std::uint32_t wanted) {
   if (known >= wanted) co_return known.load();
   const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
   if (!status) co_return status.error();
-  if (status->format > known) known = status->format;
-  co_return status->format;
+  // The socket of a node of release 1.0 drops `now`, and cannot forward requests of later formats.
+  const std::uint32_t format =
+      status->now == WallTime() ? std::min(status->format, 11U) : status->format;
+  if (format > known) known = format;
+  co_return format;
 }
 
 Op<bool> masters_know(Call call, wire::AdminBody request) {

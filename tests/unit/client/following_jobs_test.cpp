@@ -23,14 +23,16 @@ TEST_CASE("a search for jobs has the same result with new and old masters", "[cl
   for (const char* name : {"a", "b", "b", "c"}) ids.push_back(submit_followed(admin, name).id);
   value_of(admin.wait(value_of(admin.stop_job(ids[1]))));
   const JobInfo last = value_of(admin.wait(value_of(admin.stop_job(ids[2]))));
-  const bool is_old = GENERATE(false, true);
+  // A status of format 12 without a time has passed the socket of an old node.
+  const std::uint32_t old_format = GENERATE(0U, 11U, 12U);
+  const bool is_old = old_format != 0;
   std::atomic<int> whole_lists = 0;
   const Client client =
       intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
         if (request.body.is<wire::GetJobs>()) ++whole_lists;
         if (!is_old || !request.body.is<wire::GetStatus>()) return network.send(std::move(request));
         wire::MasterStatus status;
-        status.format = 11;
+        status.format = old_format;
         return Op<wire::AdminBody>::ready(wire::AdminBody(status));
       });
   const auto found = [&](const JobSearchOptions& filter) {

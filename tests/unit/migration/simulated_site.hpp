@@ -123,7 +123,8 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
       return wire::AdminBody(wire::KeysAnswer{registry::encode_answer(answer)});
     }
     if (request.is<wire::GetStatus>())
-      return wire::AdminBody(wire::MasterStatus{.cluster = uid, .format = state.format()});
+      return wire::AdminBody(wire::MasterStatus{
+          .cluster = uid, .format = state.format(), .now = WallTime(Duration(1))});
     if (request.is<wire::GetMigrations>())
       return wire::AdminBody(wire::MigrationRows{{*operators::find_migration(state, "shop")}});
     const master::LiveView live = live_view();
