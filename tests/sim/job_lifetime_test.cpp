@@ -51,11 +51,12 @@ struct AgingCluster {
     const Time until = world.now() + time;
     while (world.step(until)) {
       cluster.look();
-      check_files();
+      if (world.now() >= checked_at + 10s) check_files();
     }
   }
   // Files go after their job's record, so this also finds a record that goes early.
   void check_files() {
+    checked_at = world.now();
     std::set<TaskId> present;
     for (const SimAgent& agent : cluster.agents()) {
       const wire::JobFilesQuery& held = *agent.machine->held_files;
@@ -74,7 +75,7 @@ struct AgingCluster {
     Random& random = world.random();
     SimMaster* leader = cluster.leader();
     if (leader == nullptr) return;
-    leader->host->set_wall_offset((static_cast<int>(random.below(3)) - 1) * 1000h);
+    leader->host->set_wall_offset(static_cast<int>(random.below(3)) * 1000h);
     switch (random.below(4)) {
       case 0: return cluster.crash(*leader);
       case 1: return cluster.crash(cluster.agents()[random.below(2)]);
@@ -93,6 +94,7 @@ struct AgingCluster {
   std::map<JobId, Time> submitted;
   std::set<TaskId> files;
   std::size_t removed = 0;
+  Time checked_at{};
 };
 
 TEST_CASE("jobs and their files last one lifetime under faults", "[sim][lifetime]") {

@@ -8,12 +8,10 @@
 #include <tuple>
 #include <vector>
 
-#include "api/model/format.hpp"
 #include "api/model/holdings.hpp"
 #include "base/check.hpp"
 #include "master/state/cluster_state.hpp"
 #include "master/state/digest.hpp"
-#include "master/state/job_files.hpp"
 
 namespace cluster::test {
 
@@ -192,14 +190,8 @@ inline void check_invariants(const ClusterState& state, const RegistryLimits& li
           std::ranges::any_of(state.grants(),
                               [](const auto& item) { return is_for_permissions(item.second); }),
       "somebody can change permissions");
-  for (std::size_t i = 0; i + limits.ended_tasks_kept < state.history().size(); ++i) {
-    const TaskRecord& task = state.history()[i];
-    CLUSTER_CHECK(task.job && registry::lists_failure(state.find(task.job->job), task.key.task),
-                  "the history is bounded, apart from the failures that jobs list");
-  }
-  const std::size_t small_jobs =
-      state.format() < registry::format_of_job_lifetimes ? 1 : EndedJobs::weight_max;
-  CLUSTER_CHECK(ended_jobs <= limits.ended_jobs_kept * small_jobs, "ended jobs are bounded");
+  CLUSTER_CHECK(state.history().size() <= limits.ended_tasks_kept, "the history is bounded");
+  CLUSTER_CHECK(ended_jobs <= limits.ended_jobs_kept, "ended jobs are bounded");
 }
 
 inline bool same_tables(const ClusterState& a, const ClusterState& b) {
