@@ -9,13 +9,14 @@ namespace cluster::schedules {
 ScheduleHealth health_with_runs(const ScheduleRecord& record,
                                 const std::vector<const JobRecord*>& runs) {
   ScheduleHealth health{.skipped = record.skipped, .succeeded_at = record.succeeded_at};
+  WallTime success{};
   for (const JobRecord* run : runs) {
     if (!is_terminal(run->state) && health.active_run.empty())
       health.active_run = run->spec.id.value();
-    if (run->state != JobState::succeeded) continue;
-    health.succeeded_at = std::max(health.succeeded_at, run->ended_at);
-    if (run->ended_at > record.skipped_at) health.skipped = 0;
+    if (run->state == JobState::succeeded) success = std::max(success, run->ended_at);
   }
+  health.succeeded_at = std::max(health.succeeded_at, success);
+  if (health.active_run.empty() && success > record.skipped_at) health.skipped = 0;
   if (record.is_paused) return health;
   // A replacement always waits for a moment, until the run before it has stopped.
   const bool is_blocked =
