@@ -122,7 +122,7 @@ class Browser:
             except LookupError:
                 pass  # The page has just replaced the element.
             if time.monotonic() > deadline:
-                raise AssertionError(f"no {what} on the page:\n{self.text()}")
+                raise AssertionError(f"no {what} on the page:\n{self.text()}\nconsole: {self.errors()}")
             time.sleep(0.03)  # poll
 
     def find(self, where: str) -> str:

@@ -82,7 +82,7 @@ class Causes(unittest.TestCase):
         self.inspect("deployment")
         page.click(banner + "/button[.='Roll back']")
         page.click("dialog .primary")
-        page.until(lambda: page.run("return !document.querySelector('.callout.bad')"), "healthy service", 30)
+        page.until(lambda: bool(page.run("return !document.querySelector('.callout.bad')")), "healthy service", 30)
         self.assertEqual([(row["version"], row["ready"]) for row in self.cluster.json("services")], [(1, 1)])
 
     def test_a_pending_service_says_why_without_a_click(self) -> None:

@@ -34,6 +34,7 @@ export class Explanation {
   #isExpanded = false;
   #isDue = true;
   #timer = 0;
+  #pause = 0;
 
   /** @param {import("../core/page.js").Page} page @param {string} name A task, a job or a service. */
   constructor(page, name) {
@@ -55,6 +56,7 @@ export class Explanation {
     if (cause !== this.#cause) {
       this.#answer = null; // It explains an earlier problem.
       this.#isDue = true;
+      this.#pause = 0;
     }
     this.#cause = cause;
     if (this.#isDue && (needsReasons || this.#isExpanded)) void this.#ask();
@@ -81,7 +83,7 @@ export class Explanation {
     );
   }
 
-  /** The master examines every agent, so the answer is renewed after 1,000 times its duration. */
+  /** The master examines every agent, so the pauses grow to 1,000 times the duration of a request. */
   async #ask() {
     if (this.#isAsking) return;
     this.#isAsking = true;
@@ -98,12 +100,12 @@ export class Explanation {
     }
     this.#isAsking = false;
     this.#page.redraw();
-    const pause = Math.min(Math.max(PAUSE_MIN, (performance.now() - began) * 1000), PAUSE_MAX);
+    this.#pause = Math.max(PAUSE_MIN, Math.min(2 * this.#pause, (performance.now() - began) * 1000, PAUSE_MAX));
     this.#timer = window.setTimeout(async () => {
       await untilWatched();
       this.#isDue = true;
       this.#page.redraw();
-    }, pause);
+    }, this.#pause);
   }
 }
 

@@ -18,14 +18,14 @@ export class LastLines {
   }
 
   /**
-   * Shows nothing until the agent has answered, and if it does not have the output any more.
+   * Keeps the lines of the previous task until the agent has answered, so that the page does not jump.
+   * Shows nothing if the output is gone.
    * @param {{framework: string, id: string}} task
    */
   render(task) {
     const name = `${task.framework}/${task.id}`;
     if (name !== this.#task) {
       this.#task = name;
-      this.#text = "";
       if (session.can("output")) void this.#read(task, name);
     }
     if (this.#text === "") return null;
@@ -41,7 +41,7 @@ export class LastLines {
       ).catch(() => null);
       if (this.#task !== name) return;
       const text = linesOf(output?.data ?? "");
-      if (text === "") continue;
+      if (text === "" && file === "stderr") continue;
       this.#text = text;
       this.#page.redraw();
       return;

@@ -138,9 +138,10 @@ export function schedulesView(page) {
       {
         label: "Schedule",
         sort: "name",
-        cell: ({ name, schedule, time_zone: zone }) => [
+        cell: ({ name, schedule, time_zone: zone, next }) => [
           h("a", { href: withQuery({ name, offset: "" }) }, name),
           h("small", null, `${schedule} ${zone}`),
+          next ? h("small", { class: "narrow" }, `next: ${dateText(next)}`) : null,
         ],
       },
       { label: "Last run", cell: lastRunOf },
@@ -153,6 +154,7 @@ export function schedulesView(page) {
       {
         label: "Next run",
         sort: "next",
+        isWide: true,
         cell: ({ next, paused }) => (next ? dateText(next) : paused ? badge("paused") : "–"),
       },
       {
