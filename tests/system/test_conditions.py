@@ -11,7 +11,7 @@ HANG = "exec sleep 600"
 
 
 def stage(name, shell, *after, **more):
-    return {"name": name, "shell": shell, "after": after, "cpus": 0.01, "mem": 16} | more
+    return {"name": name, "shell": shell, "cpus": 0.01, "mem": 16} | ({"after": after} if after else {}) | more
 
 
 class ConditionsTest(ClusterTest):
@@ -74,6 +74,12 @@ class ConditionsTest(ClusterTest):
             self.assertEqual(self.cluster.job(job)["state"], "stopping")
         self.cluster("kill", "--no-cleanup", job, check=True)
         self.assertEqual(self.outcomes(job, "stopped")[2], "failed stop")
+
+    def test_no_cleanup_blocks_the_removal_of_a_project(self):
+        self.cluster("projects", "create", "shop", check=True)
+        job = self.submit("shop~stuck", stage("work", HANG), stage("clean", HANG, "work", when="ended"))
+        until(lambda: self.cluster.json("job", job)["launched"], 30, "it runs")
+        self.cluster("projects", "remove", "shop", check=True)
 
     def test_a_killed_job_has_not_failed_for_its_followers(self):
         job = self.submit("killed", stage("main", HANG))

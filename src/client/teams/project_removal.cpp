@@ -94,9 +94,19 @@ Result<void> stop_project_work(const Call& call, const ProjectClosure& closure) 
         wire::ChangeServiceRequest{.name = row.record.name, .action = wire::ServiceAction::remove});
   }
   for (const JobRecord& job : jobs->jobs) {
-    if (call.shows(job.spec.id.value()) && job.state == JobState::active &&
-        job.spec.service.empty())
+    if (!call.shows(job.spec.id.value()) || job.state != JobState::active ||
+        !job.spec.service.empty())
+      continue;
+    // A member's clean-up must not block the removal. Only a batch of several stages has one.
+    const wire::AbortJobRequest request{job.spec.id};
+    const auto aborts =
+        job.stages.size() > 1 ? masters_know(call, request).get() : Result<bool>(false);
+    if (!aborts) return aborts.error();
+    if (*aborts) {
+      requests.emplace_back(request);
+    } else {
       requests.emplace_back(wire::StopJobRequest{job.spec.id});
+    }
   }
   return remove_if_closed(call, closure, std::move(requests));
 }

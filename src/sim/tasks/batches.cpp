@@ -252,7 +252,9 @@ std::string BatchRules::problem_of_ended(const JobRecord& job) const {
     if (const std::string problem = problem_of_interruption(job, i); !problem.empty())
       return name + " has ended" + stage + problem;
     const StageRecord::Cause cause = job.stages[i].cause;
-    has_failed = has_failed || cause == StageRecord::Cause::time_limit ||
+    // A retry may repair the failure, and leave out a stage that it had prevented.
+    const bool is_left_out = cause == StageRecord::Cause::failure && job.retried_at != WallTime{};
+    has_failed = has_failed || is_left_out || cause == StageRecord::Cause::time_limit ||
                  (job.stages[i].outcome == Outcome::failed && cause != StageRecord::Cause::stop);
   }
   if ((has_failed || job.is_skipped) == (job.state == JobState::failed)) return {};

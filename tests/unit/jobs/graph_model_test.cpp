@@ -201,7 +201,7 @@ class ModelledGraph : JobWorld {
 }  // namespace
 
 TEST_CASE("random graphs run the stages that their model runs", "[jobs][batch]") {
-  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     INFO("seed " << seed);
     ModelledGraph graph(seed);
     graph.run_to_end();

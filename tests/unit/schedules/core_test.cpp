@@ -316,6 +316,26 @@ TEST_CASE("a time at which the last run goes on is treated as the schedule says"
   }
 }
 
+TEST_CASE("a replaced run cleans up, but not for ever", "[schedules]") {
+  ScheduleWorld world(12);
+  auto file = ScheduleWorld::file("0 * * * *", MissedRuns::latest, RunOverlap::replace);
+  StageSpec clean = file.job.stages.front();
+  clean.name = "clean";
+  clean.after = {"main"};
+  clean.settings.when = StageCondition::ended;
+  file.job.stages.push_back(clean);
+  world.save(schedules::create(nullptr, file, "alice", world.wall).value());
+  world.run(hours(1) + minutes(30), minutes(1));
+  world.finish_run(TaskState::finished);
+
+  world.run(hours(1), minutes(1));
+  CHECK(world.runs(true) == Texts{"0101T0100"});
+  CHECK(world.state.find(JobId("report.20260101T010000Z"))->is_stopped);
+
+  world.run(hours(1), minutes(1));
+  CHECK(world.runs(true) == Texts{"0101T0300"});
+}
+
 TEST_CASE("a hung run is reported until its schedule recovers", "[schedules]") {
   ScheduleWorld world(12);
   world.create("* * * * *");

@@ -163,9 +163,18 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
   if (live.is_blocked && overlap == RunOverlap::replace && !follows) {
     for (const std::string& id : going_on) {
       const JobRecord& replaced = *state_.find(JobId(id));
-      if (replaced.state != JobState::active || replaced.is_stopped) continue;
+      if (replaced.state != JobState::active) continue;
+      if (replaced.is_stopped) {
+        // Each step of its clean-up gets at least one whole interval.
+        const WallTime step =
+            std::ranges::max(replaced.stages, {}, &StageRecord::ended_at).ended_at;
+        if (times->next(step).value_or(never) >= record.waiting.back()) continue;
+      }
       return propose(name,
-                     StopJob{.job = JobId(id), .reason = "replaced by the next run", .at = at.wall},
+                     StopJob{.job = JobId(id),
+                             .reason = "replaced by the next run",
+                             .at = at.wall,
+                             .skips_cleanup = replaced.is_stopped},
                      effects);
     }
   }
