@@ -10,17 +10,18 @@ namespace {
 
 using FollowedTexts = std::vector<std::string>;
 
-JobHandle submit_followed(const Client& client, const std::string& name,
+JobHandle submit_followed(const Client& client, const std::string& id, const std::string& name,
                           const std::string& shell = "true") {
-  return value_of(client.submit({.name = name, .stages = {{.command = {.shell = shell}}}}));
+  return value_of(
+      client.submit({.id = JobId(id), .name = name, .stages = {{.command = {.shell = shell}}}}));
 }
 
 TEST_CASE("a search for jobs has the same result with new and old masters", "[client][jobs]") {
   EmbeddedCluster cluster(1, 0);
   const Client admin = cluster.connect();
-  value_of(admin.volume_restores());  // This waits for the latest format.
-  FollowedTexts ids;
-  for (const char* name : {"a", "b", "b", "c"}) ids.push_back(submit_followed(admin, name).id);
+  value_of(admin.volume_restores());                // This waits for the latest format.
+  const FollowedTexts ids{"a1", "b1", "b2", "c1"};  // They order the jobs of one millisecond.
+  for (const std::string& id : ids) submit_followed(admin, id, id.substr(0, 1));
   value_of(admin.wait(value_of(admin.stop_job(ids[1]))));
   const JobInfo last = value_of(admin.wait(value_of(admin.stop_job(ids[2]))));
   // A status of format 12 without a time has passed the socket of an old node.
@@ -59,7 +60,7 @@ TEST_CASE("a search for jobs has the same result with new and old masters", "[cl
 TEST_CASE("a failure has its last lines until the task succeeds", "[client][jobs]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
-  value_of(client.wait(submit_followed(client, "flaky", R"(test $CLUSTER_ATTEMPT = 2 && exit
+  value_of(client.wait(submit_followed(client, "f1", "flaky", R"(test $CLUSTER_ATTEMPT = 2 && exit
       seq 100; { seq 99999 | tr '\n' '\r'; printf '\n\377\n%02000d' 7; } >&2; exit 3)")));
 
   const auto failures = value_of(client.failures("flaky", {.lines = 3}));

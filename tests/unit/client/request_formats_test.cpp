@@ -13,8 +13,8 @@ TEST_CASE("a client holds a request back until the masters know it", "[client][d
   const Interceptor masters = [&](const admin::Envelope& request, calls::Backend&) {
     if (!request.body.is<wire::GetStatus>())
       return Op<wire::AdminBody>::ready(Error{Errc::failed, "it has arrived"});
-    return Op<wire::AdminBody>::ready(
-        wire::AdminBody(wire::MasterStatus{.format = format, .now = WallTime(Duration(1))}));
+    return Op<wire::AdminBody>::ready(wire::AdminBody(
+        wire::MasterStatus{.format = format, .now = WallTime(std::chrono::hours(1))}));
   };
   const Client client = ClientAccess::make(std::make_shared<calls::Connection>(
       threads.host(), ClientOptions{.timeout = std::chrono::milliseconds(1)},

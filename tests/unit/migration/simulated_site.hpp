@@ -124,7 +124,7 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
     }
     if (request.is<wire::GetStatus>())
       return wire::AdminBody(wire::MasterStatus{
-          .cluster = uid, .format = state.format(), .now = WallTime(Duration(1))});
+          .cluster = uid, .format = state.format(), .now = WallTime(std::chrono::hours(1))});
     if (request.is<wire::GetMigrations>())
       return wire::AdminBody(wire::MigrationRows{{*operators::find_migration(state, "shop")}});
     const master::LiveView live = live_view();
