@@ -8,6 +8,8 @@
 #include <future>
 #include <utility>
 
+#include "agentlib/access/stage_outputs.hpp"
+#include "agentlib/history/job_owner.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/retention/job_file_arrival.hpp"
@@ -81,6 +83,11 @@ wire::FetchedJobFiles ProcessLauncher::adopt_job_files(const std::string& stagin
     if (!std::filesystem::exists(from, error) && !error) continue;
     if (runs_.contains(key))
       return {.is_done = true, .tasks = i, .problem = "it has an open task with this id"};
+    // The source may have lost outputs that this agent still has.
+    if (!request.tasks[i].has_failed && !read_stage_outputs(to.string()).empty() &&
+        read_stage_outputs(from).empty() &&
+        stored_job_role(options_.directory, key) == request.tasks[i].role)
+      continue;
     std::filesystem::create_directories(to.parent_path(), error);
     // An existing directory may be an earlier copy that is being read, or that of an earlier job.
     if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_EXCHANGE) != 0) {

@@ -79,14 +79,21 @@ transfers::OutputAgents output_agents(const Call& call, const wire::AgentRows& r
   return agents;
 }
 
+// It skips the stages that an earlier call has completed in `done`.
 Result<void> download_stages(const transfers::OutputAgents& agents, const JobRecord& job,
                              const std::string& directory, const OutputsOptions& options,
                              std::vector<StageDownload>& done) {
+  const std::vector<StageDownload> earlier = std::exchange(done, {});
   for (std::size_t i = 0; i < job.stages.size() && !agents.cancel.stop_requested(); ++i) {
     const StageSpec& stage = job.spec.stages[i];
     const bool is_wanted =
         options.stage.empty() ? !is_unneeded(job.stages[i]) : stage.name == options.stage;
     if (!is_wanted || stage.settings.outputs.empty()) continue;
+    const auto known = std::ranges::find(earlier, stage.name, &StageDownload::stage);
+    if (known != earlier.end() && !known->directory.empty()) {
+      done.push_back(*known);
+      continue;
+    }
     const JobTasks& tasks = job.tasks[i];
     const auto kept = std::ranges::count_if(
         tasks, [](const JobTask& task) { return !task.output->agent.empty(); });
@@ -109,22 +116,41 @@ Result<void> download_stages(const transfers::OutputAgents& agents, const JobRec
                   options.stage.empty() ? job.spec.id.value() : "stage " + options.stage)};
 }
 
+bool have_outputs_moved(const JobRecord& before, const JobRecord& after) {
+  const auto stays = [](const JobTask& was, const JobTask& is) {
+    return !was.output->agent || was.attempt != is.attempt || was.output->agent == is.output->agent;
+  };
+  return before.retried_at == after.retried_at &&
+         !std::ranges::equal(before.tasks, after.tasks, [&](const JobTasks& a, const JobTasks& b) {
+           return std::ranges::equal(a, b, stays);
+         });
+}
+
 Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
                                                     std::string directory, OutputsOptions options) {
-  const auto job = co_await find_job_to_read(call, name, options.stage);
+  auto job = co_await find_job_to_read(call, name, options.stage);
   if (!job) co_return job.error();
-  const wire::GetAgents get{};
-  const auto rows = co_await call.ask<wire::AgentRows>(get);
-  if (!rows) co_return rows.error();
   if (directory.empty()) directory = job->spec.id.value();
   std::vector<StageDownload> stages;
-  const std::function<Result<void>()> download = [&] {
-    return download_stages(output_agents(call, *rows), *job, directory, options, stages);
-  };
-  const auto done = co_await call.blocking(download);
-  if (auto ended = call.ended()) co_return *ended;
-  if (!done) co_return done.error();
-  co_return stages;
+  for (;;) {
+    const wire::GetAgents get{};
+    const auto rows = co_await call.ask<wire::AgentRows>(get);
+    if (!rows) co_return rows.error();
+    const std::function<Result<void>()> download = [&] {
+      return download_stages(output_agents(call, *rows), *job, directory, options, stages);
+    };
+    const auto done = co_await call.blocking(download);
+    if (auto ended = call.ended()) co_return *ended;
+    const auto is_missing = [](const StageDownload& one) { return one.directory.empty(); };
+    if (done && std::ranges::none_of(stages, is_missing)) co_return stages;
+    // An agent may have left during the download.
+    auto latest = co_await find_whole_job(call, job->spec.id.value());
+    if (!latest || !have_outputs_moved(*job, *latest)) {
+      if (!done) co_return done.error();
+      co_return stages;
+    }
+    job = std::move(latest);
+  }
 }
 
 // Returns the names of the stages that a task comes after which waits or is being prepared.

@@ -1,6 +1,4 @@
 // Records that outputs and the logs of failures have moved to another agent.
-#include <algorithm>
-
 #include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "master/state/apply.hpp"
@@ -18,9 +16,10 @@ void RegistryApply::on(const MoveJobFiles& command) {
   for (const TaskId& task : command.tasks) {
     JobRecord* job = tables_.jobs.change(job_of_task_id(task.value()));
     if (job == nullptr) continue;
-    const auto failure = std::ranges::find(job->failures, task, &FailedAttempt::task);
-    if (failure != job->failures.end() && failure->agent == command.from)
-      change(*job, [&](JobRecord&) { failure->agent = command.to; });
+    for (FailedAttempt& failure : job->failures) {
+      if (failure.task == task && failure.agent == command.from)
+        change(*job, [&](JobRecord&) { failure.agent = command.to; });
+    }
     const auto ref = parse_task_id(job->spec, task.value());
     if (!ref) continue;
     const JobTask& known = job->tasks[ref->stage][ref->index];
