@@ -154,7 +154,10 @@ TEST_CASE("a full target and an unreadable file delay no other files", "[sim][dr
   run.unreadable = run.held.at(run.id_of(0)).begin()->value();
 
   for (std::size_t agent = 0; agent < 3; ++agent) run.drain(agent);
-  run.history.run_for(25s);
+  const auto has_settled = [&] {
+    return run.erased.size() == 2 && run.held[run.id_of(0)].size() == 1;
+  };
+  for (int round = 0; round < 200 && !has_settled(); ++round) run.history.run_for(3s);
 
   REQUIRE(run.cluster.checker().violation().value_or("") == "");
   CHECK(run.erased.size() == 2);

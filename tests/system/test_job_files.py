@@ -200,7 +200,7 @@ shell = "test $CLUSTER_ATTEMPT = 2 && sha256sum data > $CLUSTER_RESULT"
         wait = f"until test -e {self.here}/$CLUSTER_STAGE; do sleep 0.1; done"
         job = self.cluster.submit(f"""stage = [
             {{ name = "make", shell = "echo $CLUSTER_ATTEMPT > n; grep 1 n || {wait}", outputs = ["n"] }},
-            {{ name = "gate", after = ["make"], shell = "{wait}" }},
+            {{ name = "gate", shell = "{wait}" }},
             {{ name = "use", after = ["make", "gate"], shell = "grep 2 inputs/make/n" }}]""")
         [made] = until(lambda: [task for task in self.cluster.tasks(job) if task["state"] == "finished"], 20, "outputs")
         needed = f"outputs of stage make of job {job}"

@@ -1,4 +1,5 @@
 // Tests how the outputs and failure logs of jobs keep a pool's machine.
+#include "api/model/format.hpp"
 #include "api/model/job_file_move.hpp"
 #include "tests/unit/pools/fixture.hpp"
 
@@ -6,6 +7,7 @@ namespace cluster::pools {
 
 TEST_CASE_METHOD(PoolFixture, "a machine stays until the files of its jobs have moved", "[pools]") {
   const std::vector<AgentFeature> features{{.name = "outputs"}, {.name = feature_job_files}};
+  simulation().apply(RaiseFormat{registry::format_of_job_file_moves, "test"});
   pool.spec.keep_outputs = minutes(5);
   set_pool(pool);
   JobSpec job = batch("night", 1, "cpus:2");

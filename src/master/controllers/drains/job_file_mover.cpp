@@ -112,6 +112,7 @@ void JobFileMover::finish(const std::string& key) {
 }
 
 // The hash spreads the sources over the targets, and lets the next leader choose the same one.
+// Each round of failures has another order, or a task could meet the same full target for ever.
 AgentId JobFileMover::choose_target(const std::string& key, const Move& move,
                                     const Core& core) const {
   const auto is_fit = [&](const AgentRecord* agent) {
@@ -122,8 +123,9 @@ AgentId JobFileMover::choose_target(const std::string& key, const Move& move,
   std::set<std::tuple<std::uint32_t, bool, std::size_t, AgentId>> ranked;
   for (const auto& [id, agent] : context_.state.agents()) {
     if (!is_fit(&agent)) continue;
-    ranked.emplace(move.failures.contains(id) ? move.failures.at(id) : 0u,
-                   registry::is_pool_agent(agent), std::hash<std::string>()(key + id.value()), id);
+    const std::uint32_t failures = move.failures.contains(id) ? move.failures.at(id) : 0u;
+    ranked.emplace(failures, failures == 0 && registry::is_pool_agent(agent),
+                   std::hash<std::string>()(key + id.value() + std::to_string(failures)), id);
   }
   return ranked.empty() ? AgentId() : std::get<AgentId>(*ranked.begin());
 }
