@@ -29,6 +29,7 @@ TEST_CASE_METHOD(PoolFixture, "a machine stays until the files of its jobs have 
     disconnect("own");
     run(minutes(10));
     CHECK_THAT(report(), Contains("of job night, which have yet to move"));
+    reconnect("own");
     simulation().apply(MoveJobFiles{task.agent, AgentId("own"), {task.key.task}});
   }
   SECTION("or for keep_outputs if there is no other agent") {
