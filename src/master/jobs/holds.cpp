@@ -35,18 +35,20 @@ bool Holds::gather(const JobClass& its_class, std::optional<GatheredRoom> room) 
   return had_one;
 }
 
-// A role has one hold for its batches and a few for its services, so no team can use up all.
+// A role has one hold for its batches. With its sub-roles, it leaves half of all to other teams.
 bool Holds::may_gather(const JobClass& its_class, std::size_t classes_max) const {
   const bool is_service = its_class.precedence.is_service;
   std::size_t all = 0;
-  std::size_t of_role = 0;
+  std::size_t of_team = 0;
+  const std::string team = its_class.role.substr(0, its_class.role.find('/'));
   for (const auto& [other, room] : gathered_) {
     if (other.precedence.is_service != is_service) continue;
     ++all;
-    if (other.role == its_class.role && other.precedence >= its_class.precedence) ++of_role;
+    if (rules::is_role_within(other.role, team)) ++of_team;
+    if (!is_service && other.role == its_class.role && other.precedence >= its_class.precedence)
+      return false;
   }
-  return all < classes_max && of_role < (is_service ? classes_max / 2 : 1) &&
-         !gathered_.contains(its_class);
+  return all < classes_max && of_team < classes_max / 2 && !gathered_.contains(its_class);
 }
 
 void Holds::on_launch(const JobClass& its_class, Time now) {

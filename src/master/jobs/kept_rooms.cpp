@@ -38,9 +38,9 @@ void KeptRooms::on(const ClusterEvent& event, Time now) {
 }
 
 void KeptRooms::on_changed(const JobId& id) {
-  const JobRecord* job = rooms_.empty() ? nullptr : state_.find(id);
-  if (job == nullptr || job->spec.kind != JobKind::service) return;
-  const RoomOwner first = room_owner_of(job->spec, 0);
+  if (rooms_.empty()) return;
+  const JobRecord* job = state_.find(id);
+  const RoomOwner first = job == nullptr ? RoomOwner(id.value(), 0) : room_owner_of(job->spec, 0);
   for (auto at = rooms_.lower_bound(first); at != rooms_.end() && at->first.first == first.first;
        ++at)
     changed_.insert(at->first);
@@ -190,12 +190,12 @@ void KeptRooms::restore(const RoomOwner& owner, std::vector<KeptRoom> rooms, Tim
   }
 }
 
-std::set<AgentId> KeptRooms::give_up(
-    const std::function<bool(const RoomOwner&, const KeptRoom&)>& matches, Allocator& allocator) {
+std::set<AgentId> KeptRooms::give_up(const std::function<bool(const KeptRoom&)>& matches,
+                                     Allocator& allocator) {
   std::set<AgentId> agents;
   for (auto& [owner, rooms] : rooms_) {
     for (KeptRoom& room : rooms) {
-      if (room.held.empty() || !matches(owner, room)) continue;
+      if (room.held.empty() || !matches(room)) continue;
       free_kept_room(room, allocator);
       room.held = {};
       room.until = Time::min();  // The next update removes it.

@@ -56,8 +56,7 @@ class KeptRooms {
   std::vector<KeptRoom> release(const RoomOwner&, Allocator&);
   void restore(const RoomOwner&, std::vector<KeptRoom>, Time now, Allocator&);
   // Gives the matching rooms up, and returns their agents.
-  std::set<AgentId> give_up(const std::function<bool(const RoomOwner&, const KeptRoom&)>&,
-                            Allocator&);
+  std::set<AgentId> give_up(const std::function<bool(const KeptRoom&)>&, Allocator&);
 
   Resources held_for(const RoomOwner&, const AgentId&) const;
   // Returns a clause for the reason of a task that would fit into kept room, or an empty text.

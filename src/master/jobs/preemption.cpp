@@ -103,8 +103,19 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
     rooms_.refresh(*home, round.market);
   }
   StageAgents agents = agents_of(stage, true, homes);
+  const RoomOwner owner = room_owner_of(job, i);
+  std::vector<KeptRoom> kept;
+  if (job.kind == JobKind::service) kept = kept_.release(owner, round.market.allocator);
+  const auto refresh_kept = [&] {
+    for (const KeptRoom& room : kept) {
+      if (!room.held.empty()) rooms_.refresh(room.agent, round.market);
+    }
+  };
+  refresh_kept();
   take_kept_rooms(now, stage, agents, round);
   room_maker_.make(now, stage, job, waiting, agents, rooms_, round.market, round.effects.evictions);
+  kept_.restore(owner, kept, now, round.market.allocator);
+  refresh_kept();
   for (const auto& [place, own] : released) {
     reservations_.restore(round.market.allocator, job.service, place.first, place.second, own);
     rooms_.refresh(place.second, round.market);

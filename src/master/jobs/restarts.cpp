@@ -41,6 +41,7 @@ void JobCore::use_kept_rooms(Time now, const StageKey& stage, Round& round) {
   while (round.placed < placed + held && instances_.launching_count() < tuning_.launching_max) {
     if (!place_next(now, stage.first, round)) break;
   }
+  std::ranges::stable_partition(rooms, [](const KeptRoom& room) { return !room.held.empty(); });
   std::size_t moved = round.placed - placed;
   for (std::size_t i = first; i < round.effects.launches.size(); ++i) {
     const auto used = std::ranges::find(rooms, round.effects.launches[i].agent, &KeptRoom::agent);
@@ -69,9 +70,8 @@ void JobCore::take_kept_rooms(Time now, const StageKey& stage, StageAgents& agen
   const JobSpec& job = instances_.record(stage.first).spec;
   const StageSpec& spec = job.stages[stage.second];
   Allocator& allocator = round.market.allocator;
-  const auto yields = [&](const RoomOwner& owner, const KeptRoom& room) {
+  const auto yields = [&](const KeptRoom& room) {
     if (!agents.suitability_of(room.agent)) return false;
-    if (owner == room_owner_of(job, stage.second)) return true;
     const bool is_owed = room.account.is_evictable &&
                          allocator.is_guaranteed(role_of(spec), spec.resources, room.account.role);
     return (is_owed || may_preempt(job, stage.second, room.importance)) &&
