@@ -157,7 +157,8 @@ class Cluster(Servers):
             output = subprocess.run([self.program, "up", *self.options], env=self.environment, check=True,
                                     stdout=subprocess.PIPE, text=True).stdout
             print(output, end="", flush=True)
-            self.http = output.split("--master mesos://")[1].split()[0].split(",")
+            if "--master mesos://" in output:  # A build may lack the adapters.
+                self.http = output.split("--master mesos://")[1].split()[0].split(",")
             self.agent_http = self.http_addresses("agents")
         except BaseException:
             self.remove(has_failed=True)
