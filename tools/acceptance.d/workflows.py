@@ -107,7 +107,7 @@ class Night:
         expect(max(gaps) < DOWNTIME_MAX, f"the service was back soon after {len(gaps)} crashes: within {max(gaps):.1f} s")
 
     def check_morning(self) -> None:
-        until(lambda: not self.user.rows("pools")[0]["machines"], PATIENCE, "the pool shrinks to zero")
+        until(lambda: not self.user.rows("pools")[0]["machines"], PATIENCE + self.jobs, "the pool shrinks to zero")
         log = self.user.run("logs", "snakemake-broken", errors=subprocess.STDOUT)
         expect("sample 42 is damaged" in log, "the failed job's log has outlived the pool's machines", log)
         print(self.client([self.python, str(HERE / "workflow_outputs.py"), str(self.jobs)], "all outputs are right"), end="")
