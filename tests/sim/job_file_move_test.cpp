@@ -148,6 +148,19 @@ TEST_CASE("the files of jobs outlive their agents under faults", "[sim][drains]"
   CHECK(run.readers.empty());
 }
 
+TEST_CASE("a copy does not count if its target was drained meanwhile", "[sim][drains]") {
+  LeavingAgents run(1);
+  run.drain(4);
+  run.history.run_for(10s);
+  REQUIRE(run.erased.contains(run.id_of(4)));
+  const TaskId task = *run.held.at(run.id_of(0)).begin();
+
+  REQUIRE(run.cluster.propose(MoveJobFiles{run.id_of(0), run.id_of(4), {task}}));
+  run.history.run_for(1s);
+
+  CHECK(run.held[run.id_of(0)].contains(task));
+}
+
 TEST_CASE("a full target and an unreadable file delay no other files", "[sim][drains]") {
   LeavingAgents run(1);
   run.full = run.id_of(GENERATE(3u, 4u));
