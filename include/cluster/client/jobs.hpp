@@ -119,7 +119,7 @@ struct JobInfo {
   std::optional<JobFailure> cause{};       // The task that decided an unsuccessful end.
   std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
   std::string why_waiting{};  // Only a watch sets it, when tasks wait without progress.
-  bool is_held = false;  // No task starts until `resume_job`. Lists have this member too.
+  bool is_held = false;       // No task starts until `resume_job`. Lists have this member too.
   // Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.
   bool skipped = false;
   CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
