@@ -183,7 +183,17 @@ Op<JobHandle> rerun_named_job(Call call, std::string name, RerunOptions rerun,
     if (!uploaded) co_return uploaded.error();
     request->spec = jobfile::stored_part(*std::move(uploaded));
   }
-  co_return co_await commit_with_result(call, *request, options, key, handle);
+  // The request is derived from the spec that was read, so it must not undo a later correction.
+  const bool has_users_revision = options.expected_revision.has_value();
+  if (!has_users_revision) options.expected_revision = job->revision;
+  auto done = co_await commit_with_result(call, *request, options, key, handle);
+  if (done || has_users_revision || done.error().code != Errc::conflict) co_return done;
+  if (!is_terminal(job->state))
+    co_return Error{Errc::invalid_argument, "the job has not ended; stop it first, or wait"};
+  co_return Error{
+      Errc::conflict,
+      "job " + handle.id +
+          " has changed meanwhile, so this retry did nothing; check the job, and try again"};
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Tests the calls of `Client` that find jobs, and say why they wait or have failed.
 #include <atomic>
+#include <optional>
 
 #include "api/wire/member_messages.hpp"
 #include "api/wire/task_messages.hpp"
@@ -83,6 +84,39 @@ TEST_CASE("a failure has its last lines until the task succeeds", "[client][jobs
   value_of(client.wait(value_of(client.retry_job("flaky"))));
   CHECK(value_of(client.failures("flaky")).empty());
   CHECK(value_of(client.failures(failures[0].task.id)).size() == 1);
+}
+
+Op<wire::AdminBody> repeat_first_response(Op<wire::AdminBody> sent,
+                                          std::optional<wire::AdminBody>* first) {
+  auto response = co_await sent;
+  if (!response || !response->is<wire::JobAnswer>()) co_return response;
+  if (!*first) *first = *response;
+  co_return **first;
+}
+
+TEST_CASE("a retry does not undo a correction that it has not read", "[client][jobs]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client other = cluster.connect();
+  value_of(other.volume_restores());  // This waits for the latest format.
+  const auto stop = [&](const JobHandle& job) {
+    return value_of(other.wait(value_of(other.stop_job(job.id))));
+  };
+  stop(submit_followed(other, "r1", "raced"));
+  std::optional<wire::AdminBody> first;
+  const Client stale =
+      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+        if (!request.body.is<wire::GetJob>()) return network.send(std::move(request));
+        return repeat_first_response(network.send(std::move(request)), &first);
+      });
+  const RerunOptions more_memory{.resources = value_of(Resources::parse("mem:512"))};
+  value_of(stale.job("raced"));
+  stop(value_of(other.rerun_job("raced", {.resources = value_of(Resources::parse("cpus:3"))})));
+
+  CHECK(error_of(stale.rerun_job("raced", more_memory)).code == Errc::conflict);
+
+  value_of(other.rerun_job("raced", more_memory));
+  const JobInfo job = value_of(other.job("raced"));
+  CHECK(job.spec.value().stages.at(0).resources == value_of(Resources::parse("cpus:3;mem:512")));
 }
 
 }  // namespace
