@@ -64,6 +64,13 @@ class FollowingJobs(ClusterTest):
         self.assertEqual([one["standard_output"] for one in self.cluster.json("why", job)["failures"]], [["part 2"], ["part 3"]])
         self.assertEqual(self.cluster("logs", "sweep", check=True).stdout, f"[{job}.main.1.1] part 2\n[{job}.main.2.1] part 3\n")
 
+    def test_a_time_limit_shows_the_task_that_it_interrupts(self):
+        jobs = [self.detach("hung", "echo stuck; exec sleep 600", "--cpus", "0.1", "--set", f"{limit}=5s")
+                for limit in ("job_time_max", "stage_time_max")]
+        for job in jobs:
+            for text in self.cluster("wait", job).stderr, self.cluster("why", job).stdout:
+                self.assertRegex(text, r"main.0.1 was killed .*\n  \| stuck\n")
+
     def test_logs_has_the_failed_task_before_its_hook(self):
         job = self.cluster("submit", "--wait", "-", input='shell = "echo cause; false"\non_failure = "echo hook"').stdout.strip()
         self.assertEqual(self.cluster("logs", job, check=True).stdout, f"[{job}.main.0.1] cause\n[{job}.on-failure.0.1] hook\n")

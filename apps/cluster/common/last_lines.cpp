@@ -11,8 +11,9 @@ namespace cluster::app {
 
 std::string failure_heading(const TaskInfo& task) {
   const std::string& how = task.message.empty() ? task.reason : task.message;
-  return fmt::format("{}{} failed {} ago{}", task.id,
+  return fmt::format("{}{} {} {} ago{}", task.id,
                      task.input.empty() ? "" : " (input " + dump_json(Json(task.input)) + ")",
+                     task.state == TaskState::killed ? "was killed" : "failed",
                      age_text(std::max<Duration>(wall_now() - task.updated_at, Duration())),
                      how.empty() ? "" : ": " + how);
 }

@@ -51,7 +51,8 @@ Result<JobInfo> follow_job(const Client& client, const JobHandle& handle) {
     std::erase_if(reason, [](char c) { return c >= '0' && c <= '9'; });
     if (!reason.empty() && reasons.insert(reason).second) say("waiting: " + job.why_waiting);
   }
-  if (job.counts.failed > 0 || (job.counts.failures > 0 && job.exit_code != 0))
+  if (job.state == JobState::failed || job.counts.failed > 0 ||
+      (job.counts.failures > 0 && job.exit_code != 0))
     print_failures(client, job.id, stderr);
   if (job.exit_code == 127 && job.spec) suggest_upload(job.spec->stages.front());
   say(std::string(state_text(job)) + (job.message.empty() ? "" : ": " + job.message));

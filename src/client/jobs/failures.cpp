@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/lists/task_lists.hpp"
+#include "api/model/task_counts.hpp"
 #include "api/wire/file_messages.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
@@ -31,16 +33,33 @@ bool has_attempt_failed(const TaskStatus& status) {
          status.state == TaskState::error;
 }
 
-// Returns the latest failed attempt of each task that has not succeeded since.
+// A stage that has failed by itself without a failed task has reached its own limit.
+bool has_stage_timed_out(const JobRecord& job, std::uint32_t number) {
+  const StageRecord& stage = job.stages[number];
+  if (stage.outcome != StageRecord::Outcome::failed) return false;
+  return stage.cause == StageRecord::Cause::time_limit ||
+         (stage.cause == StageRecord::Cause::none && count_tasks(job, number).failed == 0 &&
+          job.spec.stages[number].settings.stage_time_max > Duration::zero());
+}
+
+// Returns the latest failed attempt of each task that has not succeeded since. An attempt that a
+// time limit has interrupted counts as failed.
 FailedRows failed_attempts_of(const JobRecord& job, const FailedRows& rows, WallTime now) {
   const bool is_service = job.spec.kind == JobKind::service;
+  std::set<std::uint32_t> timed_out;
+  for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
+    if (has_stage_timed_out(job, i)) timed_out.insert(i);
+  }
   std::map<std::pair<std::uint32_t, std::uint32_t>, const wire::TaskRow*> latest;
   for (const wire::TaskRow& row : rows) {
     if (!row.job || row.agent.empty()) continue;
     const JobRef& ref = *row.job;
     if (ref.stage >= job.tasks.size() || ref.index >= job.tasks[ref.stage].size()) continue;
     const JobTask& task = job.tasks[ref.stage][ref.index];
-    const bool is_final = task.state == JobTask::State::failed && task.attempt == ref.attempt;
+    const bool is_interrupted = row.status.state == TaskState::killed &&
+                                timed_out.contains(ref.stage) && row.launched_at >= job.retried_at;
+    const bool is_final =
+        (task.state == JobTask::State::failed || is_interrupted) && task.attempt == ref.attempt;
     const bool has_recovered = task.state == JobTask::State::succeeded ||
                                (is_service && task.state == JobTask::State::launched &&
                                 row.status.at + recovered_after < now);
