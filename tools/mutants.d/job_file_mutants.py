@@ -6,7 +6,7 @@ STREAM = ("agentlib/job_file_stream_test",)
 
 MUTANTS = [
     ("files move to an agent that was drained meanwhile", "src/master/state/apply_file_moves.cpp",
-     " || !registry::takes_job_files(*target)", "", (), MOVES),
+     " && !registry::takes_job_files(*target)", " && false", (), MOVES),
     ("a partial copy moves its whole batch", "src/master/controllers/drains/job_file_mover.cpp",
      "std::min<std::size_t>(asked, fetched.tasks)", "asked", (), MOVES),
     ("a pool deletes a machine before its files have moved", "src/master/controllers/pools/lifecycle.cpp",

@@ -9,9 +9,11 @@ namespace cluster {
 void RegistryApply::on(const MoveJobFiles& command) {
   if (state_.format_ < registry::format_of_job_file_moves)
     return refuse({.agent = command.to}, "the state's format is too old for this command");
-  // A drained agent without files may be shut down at any moment.
+  // A drained agent without files may be shut down at any moment, but is better than a gone one.
+  const AgentRecord* source = state_.find(command.from);
+  const bool is_last_copy = source != nullptr && source->state == AgentRecord::State::gone;
   const AgentRecord* target = state_.find(command.to);
-  if (target == nullptr || !registry::takes_job_files(*target))
+  if (target == nullptr || (!is_last_copy && !registry::takes_job_files(*target)))
     return refuse({.agent = command.to}, "the agent takes no files any more");
   for (const TaskId& task : command.tasks) {
     JobRecord* job = tables_.jobs.change(job_of_task_id(task.value()));

@@ -61,18 +61,44 @@ std::deque<wire::TaskWithFiles> job_files_on(const ClusterState& state, const Ag
   return files;
 }
 
+bool is_gone_holder(const AgentRecord* agent) {
+  return agent != nullptr && agent->state == AgentRecord::State::gone;
+}
+
+// Returns the next batch of a gone agent's copies whose originals are on one other agent. An
+// unreachable agent stays the holder, because it may return, and the originals may be deleted.
+MoveJobFiles return_to_originals(const ClusterState& state, const AgentId& gone) {
+  MoveJobFiles command{.from = gone};
+  if (state.jobs().lookup(jobs_by_file_holder, gone.value()).empty()) return command;
+  std::set<TaskId> seen;  // A task of an earlier job may have had the same id.
+  const TaskHistory& history = state.history();
+  for (auto task = history.rbegin(); task != history.rend(); ++task) {
+    if (!task->job || registry::holder_of(state.find(task->job->job), *task) != gone) continue;
+    if (state.find(task->key) != nullptr || !seen.insert(task->key.task).second) continue;
+    const AgentRecord* own = state.find(task->agent);
+    if (own == nullptr || is_gone_holder(own) || (command.to && command.to != own->id)) continue;
+    const JobSpec& job = state.find(task->job->job)->spec;
+    if (parse_task_id(job, task->key.task.value()) != task->job) continue;
+    command.to = own->id;
+    command.tasks.push_back(task->key.task);
+    if (command.tasks.size() == wire::fetched_tasks_max) break;
+  }
+  return command;
+}
+
 }  // namespace
 
 JobFileMover::JobFileMover(ControllerContext& context) : context_(context) {
   context.follow(documents::job_file_moves.prefix);
   for (const auto& [id, agent] : context.state.agents()) {
-    if (gives_up_job_files(&agent)) context.keys.wake(id.value());
+    if (gives_up_job_files(&agent) || is_gone_holder(&agent)) context.keys.wake(id.value());
   }
 }
 
 void JobFileMover::on_applied(const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
+    if (event.kind == Kind::agent_lost) context_.keys.wake(event.agent.value());
     const bool is_end = event.kind == Kind::task_ended;
     if (!is_end && event.kind != Kind::agent_changed && event.kind != Kind::agent_registered)
       continue;
@@ -86,6 +112,10 @@ void JobFileMover::reconcile(const std::string& key, const ControllerTurn& turn)
   const ClusterState& state = context_.state;
   if (documents::job_file_moves.find(state, key).is_foreign()) return;
   const AgentRecord* source = state.find(AgentId(key));
+  if (is_gone_holder(source) && state.format() >= registry::format_of_job_file_moves) {
+    MoveJobFiles command = return_to_originals(state, source->id);
+    if (command.to) return context_.commit(key, std::move(command));
+  }
   if (!gives_up_job_files(source)) return finish(key);
   const Time later = turn.at.now + fetch_poll_max;
   if (state.format() < registry::format_of_job_file_moves ||
