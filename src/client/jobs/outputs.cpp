@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <stop_token>
 #include <utility>
 
+#include "api/model/job_task_ids.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -103,7 +105,14 @@ Result<void> download_stages(const transfers::OutputAgents& agents, const JobRec
                                      stage.name, kept, count_of(tasks.size(), "task"));
       if (!options.allow_missing) return Error{Errc::not_found, download.problem};
     }
-    const auto count = transfers::download_outputs(agents, job, i, directory, options.by_input);
+    std::vector<std::string> links;
+    const auto count = transfers::download_outputs(agents, job, i, directory, options.by_input,
+                                                   options.allow_missing ? &links : nullptr);
+    if (!links.empty()) {
+      download.problem += fmt::format("{}left out {} to places outside of the outputs, such as {}",
+                                      download.problem.empty() ? "" : "; ",
+                                      count_of(links.size(), "link"), for_terminal(links.front()));
+    }
     if (!count && !options.allow_missing) return count.error();
     if (!count) download.problem = count.error().context;
     if (count && *count > 0) download.directory = directory + "/" + stage.name;
@@ -126,6 +135,34 @@ bool have_outputs_moved(const JobRecord& before, const JobRecord& after) {
          });
 }
 
+// Where a moved copy is on a lost agent, the returned record names the agent with the original.
+Op<JobRecord> with_reachable_outputs(Call call, JobRecord job, wire::AgentRows agents) {
+  std::set<AgentId> reachable;
+  for (const wire::AgentRow& row : agents.rows) {
+    if (row.record.state == AgentRecord::State::registered && row.connected)
+      reachable.insert(row.record.id);
+  }
+  const auto is_lost = [&](const JobTask& task) {
+    return task.output->agent && !reachable.contains(task.output->agent);
+  };
+  const auto has_lost = [&](const JobTasks& tasks) { return std::ranges::any_of(tasks, is_lost); };
+  if (std::ranges::none_of(job.tasks, has_lost)) co_return job;
+  const wire::GetTasks get{.job = job.spec.id, .ended = true, .limit = UINT32_MAX};
+  const auto known = co_await call.ask<wire::TaskRows>(get);
+  if (!known) co_return job;
+  std::set<TaskId> seen;  // A task of an earlier job may have had the same id.
+  for (const wire::TaskRow& row : known->rows) {
+    const auto ref = parse_task_id(job.spec, row.key.task.value());
+    if (!ref || !seen.insert(row.key.task).second || !reachable.contains(row.agent)) continue;
+    const JobTask& task = job.tasks[ref->stage][ref->index];
+    if (task.attempt != ref->attempt || !is_lost(task)) continue;
+    job.tasks[ref->stage].change(ref->index, [&](JobTask& changed) {
+      changed.output = StageOutput{.agent = row.agent, .result = changed.output->result};
+    });
+  }
+  co_return job;
+}
+
 Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
                                                     std::string directory, OutputsOptions options) {
   auto job = co_await find_job_to_read(call, name, options.stage);
@@ -136,8 +173,10 @@ Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
     const wire::GetAgents get{};
     const auto rows = co_await call.ask<wire::AgentRows>(get);
     if (!rows) co_return rows.error();
+    const auto located = co_await with_reachable_outputs(call, *job, *rows);
+    if (!located) co_return located.error();
     const std::function<Result<void>()> download = [&] {
-      return download_stages(output_agents(call, *rows), *job, directory, options, stages);
+      return download_stages(output_agents(call, *rows), *located, directory, options, stages);
     };
     const auto done = co_await call.blocking(download);
     if (auto ended = call.ended()) co_return *ended;

@@ -12,6 +12,7 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/outputs/stage_copies.hpp"
+#include "base/files/file_stream.hpp"
 #include "base/files/own_tree.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/reasons/sentences.hpp"
@@ -21,9 +22,33 @@
 namespace cluster::transfers {
 namespace {
 
+// Somebody might follow these links later. Only the caller can enter `staging`.
+Result<void> remove_outward_links(const std::filesystem::path& staging, const std::string& task,
+                                  std::vector<std::string>& removed) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(staging / task, error), end; at != end;
+       at.increment(error)) {
+    const fs::file_status status = at->symlink_status(error);
+    if (fs::is_directory(status)) {
+      constexpr fs::perms listable = fs::perms::owner_read | fs::perms::owner_exec;
+      fs::permissions(at->path(), status.permissions() | listable, error);
+    } else if (fs::is_symlink(status) &&
+               !agentlib::stays_inside(fs::read_symlink(at->path(), error).string(),
+                                       static_cast<unsigned>(at.depth()))) {
+      at.disable_recursion_pending();
+      removed.push_back(at->path().lexically_relative(staging).string());
+      fs::remove(at->path(), error);
+    }
+    if (error) break;
+  }
+  if (error) return agentlib::system_error("remove the links that leave " + task, error.value());
+  return {};
+}
+
 Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& job,
-                                 std::uint32_t number, const std::string& directory,
-                                 bool by_input) {
+                                 std::uint32_t number, const std::string& directory, bool by_input,
+                                 std::vector<std::string>* omitted_links) {
   const StageSpec& stage = job.spec.stages[number];
   const JobTasks& tasks = job.tasks[number];
   const auto names =
@@ -33,28 +58,31 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
     const AgentId& agent = tasks[i].output->agent;
     if (!agent) continue;
     const auto endpoint = agents.endpoints.find(agent);
-    const agentlib::StageCopyOptions options{
+    agentlib::StageCopyOptions options{
         .ask =
             [&](const std::optional<admin::AgentTarget>& at, wire::AdminBody request,
                 std::function<void(Result<wire::AdminBody>)> on_answer) {
               agents.ask({agent, at->endpoint}, std::move(request)).then(std::move(on_answer));
             },
         .patience = agents.patience};
+    // The copy then takes all links, like that of an agent.
+    if (omitted_links != nullptr) options.has_outputs = [](const TaskKey&) { return false; };
     const std::string name = i < names.size() ? names[i] : std::to_string(i);
     const StageFiles from{
         .task = task_id_of(job.spec, {job.spec.id, number, i, tasks[i].attempt}).value(),
         .agent = endpoint == agents.endpoints.end() ? "" : to_string(endpoint->second),
         .path = tasks.size() > 1 || is_array(stage) ? fmt::format("{}/{}", stage.name, name)
                                                     : stage.name};
-    const auto copied =
-        from.agent.empty()
-            ? Result<void>(
-                  Error{Errc::not_found,
-                        fmt::format("the outputs of task {} were on agent {}, which is gone",
-                                    from.task, agent.value())})
-            : agentlib::copy_stage_files(
-                  options, {.task = {jobs_framework(), TaskId()}, .sandbox = directory}, from,
-                  {.cancel = agents.cancel});
+    auto copied = from.agent.empty()
+                      ? Result<void>(Error{
+                            Errc::not_found,
+                            fmt::format("the outputs of task {} were on agent {}, which is gone",
+                                        from.task, agent.value())})
+                      : agentlib::copy_stage_files(
+                            options, {.task = {jobs_framework(), TaskId()}, .sandbox = directory},
+                            from, {.cancel = agents.cancel});
+    if (copied && omitted_links != nullptr)
+      copied = remove_outward_links(directory, from.path, *omitted_links);
     ++count;
     if (copied) continue;
     Error error = copied.error();
@@ -83,8 +111,8 @@ bool is_plain_in_file_name(std::string_view character, bool is_first) {
 }  // namespace
 
 Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord& job,
-                                     std::size_t stage, const std::string& directory,
-                                     bool by_input) {
+                                     std::size_t stage, const std::string& directory, bool by_input,
+                                     std::vector<std::string>* omitted_links) {
   if (std::ranges::all_of(job.tasks[stage],
                           [](const JobTask& task) { return task.output->agent.empty(); }))
     return std::size_t{0};
@@ -98,7 +126,8 @@ Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord
   std::string staging = directory + "/.partial-XXXXXX";
   if (::mkdtemp(staging.data()) == nullptr)
     return agentlib::system_error("write to " + directory, errno);
-  auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging, by_input);
+  auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging, by_input,
+                            omitted_links);
   if (count) std::filesystem::rename(staging + "/" + name, target, error);
   agentlib::remove_own_tree(staging);
   if (error) return agentlib::system_error("create " + target, error.value());
