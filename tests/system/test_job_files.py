@@ -209,6 +209,7 @@ shell = "test $CLUSTER_ATTEMPT = 2 && sha256sum data > $CLUSTER_RESULT"
         self.assertIn(needed, self.cluster("agents", "drain", made["agent"], check=True).stderr)
         until(lambda: self.ok("agents").count("drained") == 2, 20, "the agents are drained")
         self.refused(needed, "agents", "drain", "--wait", "100ms", made["agent"])
+        self.refused("keep its machine running", "agents", "drain", "--wait", "100ms", made["agent"])
         self.assertIn(needed, " ".join(self.cluster("doctor").stdout.split()))
 
         self.cluster.kill(self.sandbox(f"{job}.make.0.1").parents[3].name)

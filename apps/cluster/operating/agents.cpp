@@ -146,7 +146,10 @@ int report_drain(const Client& client, const std::string& agent,
                     "stops before they have copied them, these are computed again",
                     status->needed_outputs));
   }
-  return waits && !status->is_complete ? 1 : 0;
+  if (!waits || status->is_complete) return 0;
+  complain(fmt::format("the drain of agent {} is not complete after {}; keep its machine running",
+                       agent, to_text(options.wait)));
+  return 1;
 }
 
 void warn_of_staying_volumes(const Client& client, const std::string& agent) {
