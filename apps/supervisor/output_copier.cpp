@@ -1,6 +1,7 @@
 #include "output_copier.hpp"
 
 #include <fcntl.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +19,26 @@ constexpr int large_pipe_size = 1 << 20;
 
 char buffer[1 << 16];  // As large as a pipe. Shared by both outputs, because this process has one
                        // thread.
+
+// Brings back the open `file` if the task has removed it, as with `rm *`. Holes stay holes.
+void restore_removed_output(int file, const std::string& path) {
+  struct stat info {};
+  if (::fstat(file, &info) != 0 || info.st_nlink > 0 || !S_ISREG(info.st_mode)) return;
+  const int from = ::open(("/proc/self/fd/" + std::to_string(file)).c_str(), O_RDONLY | O_CLOEXEC);
+  if (from < 0) return;
+  const int to = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  if (to >= 0) {
+    for (off_t at = ::lseek(from, 0, SEEK_DATA); at >= 0; at = ::lseek(from, at, SEEK_DATA)) {
+      const off_t size = ::lseek(from, at, SEEK_HOLE) - at;
+      if (size <= 0 || ::lseek(to, at, SEEK_SET) < 0) break;
+      if (::sendfile(to, from, &at, static_cast<std::size_t>(size)) <= 0) break;
+    }
+    // Readers take what the disk has refused for a gap.
+    [[maybe_unused]] int ignored = ::ftruncate(to, info.st_size);
+    ::close(to);
+  }
+  ::close(from);
+}
 
 }  // namespace
 
@@ -86,8 +107,11 @@ void OutputCopier::finish() {
   while (copy()) {
   }
   struct stat info {};
-  if (file_ < 0 || ::fstat(file_, &info) != 0 || info.st_size >= length_) return;
-  [[maybe_unused]] int ignored = ::ftruncate(file_, length_);
+  if (file_ < 0 || ::fstat(file_, &info) != 0) return;
+  if (info.st_size < length_) {
+    [[maybe_unused]] int ignored = ::ftruncate(file_, length_);
+  }
+  restore_removed_output(file_, sandbox_ + "/" + name_);
 }
 
 void OutputCopier::write(const char* data, std::size_t size) {

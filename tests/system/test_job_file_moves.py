@@ -86,6 +86,53 @@ class JobFileMoves(unittest.TestCase):
         self.ok("retry", "--wait", job, env=self.ann)
         self.assertEqual(self.ok("logs", f"{job}.use.0.2"), MADE)
 
+    def test_the_originals_serve_again_when_their_copies_are_lost(self):
+        agents = self.start(2)
+        first, second = agents["agent-1"], agents["agent-2"]
+        self.ok("agents", "deactivate", second)
+        job = self.fail_pipeline()
+        self.ok("agents", "drain", "--wait=30s", first)
+
+        self.cluster.kill("agent-2")
+        until(lambda: {"disconnected", "unreachable"} & {row["state"] for row in self.cluster.json("agents")}, 30,
+              "the loss is noticed")
+        self.ok("outputs", job, "--to", str(Path(self.cluster.base, "early")), env=self.ann)
+        self.ok("agents", "gone", second)
+        until(lambda: job in self.get(f"agents/{first}/drain-status", self.ann), 30, "the originals count")
+
+        self.check_files(job)
+        self.ok("agents", "reactivate", first)
+        self.assertIn(f"{job} would be lost", self.ok("plan", "--drain", first))
+        self.ok("retry", "--wait", job, env=self.ann)
+        self.assertEqual(self.ok("logs", f"{job}.use.0.2"), MADE)
+
+    def test_a_download_omits_only_the_links_that_leave_the_outputs(self):
+        self.start(1)
+        self.ok("run", "--name", "links", "--output", "o", "--", "sh", "-c",
+                "mkdir o; cd o; echo d > d; ln -s ../o/d in; ln -s $PWD absolute; ln -s ../.. up")
+
+        done = self.cluster("outputs", "links", "--to", self.cluster.base)
+
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("left out 2 links", done.stderr)
+        got = {file.name: file.read_text() for file in Path(self.cluster.base, "main/o").iterdir()}
+        self.assertEqual(got, {"d": "d\n", "in": "d\n"})
+
+    def test_a_task_that_removes_its_log_still_shows_it(self):
+        self.start(1)
+
+        done = self.cluster("run", "--", "sh", "-c", "echo early; rm stdout stderr; echo cause; exit 3")
+
+        self.assertEqual((done.returncode, done.stdout), (3, "early\ncause\n"))
+
+    def test_a_log_that_is_no_file_is_not_awaited(self):
+        self.start(1)
+
+        done = self.cluster("run", "--", "sh", "-c", "rm stdout; mkfifo stdout; exit 3")
+
+        self.assertIn("not a plain file", done.stderr)
+        self.assertNotIn("trying again", done.stderr)
+
     def test_a_pool_shrinks_to_zero_and_its_files_stay(self):
         self.ok("agents", "deactivate", self.start(1)["agent-1"])
         self.ok("pools", "set", "--wait", "-", input="""name = "p"

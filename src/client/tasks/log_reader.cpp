@@ -319,7 +319,8 @@ void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, c
   const bool may_restart = options_.follow && !task.has_ended && !is_refused;
   const bool is_late =
       failing - (may_restart ? agent_restart_max : Duration()) > options_.agent_timeout;
-  if (is_late || task.is_lost || (task.has_ended && error.code == Errc::not_found)) {
+  const bool is_final = task.has_ended && (is_refused || error.code == Errc::not_found);
+  if (is_late || task.is_lost || is_final) {
     const bool is_silent = error.code == Errc::unreachable || error.code == Errc::timed_out;
     if (is_late && is_silent && !options_.follow) silent_agents_.insert(task.agent.id);
     // `timed_out` would tell the user that the stream can be read further.
