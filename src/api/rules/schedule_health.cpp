@@ -5,6 +5,15 @@
 #include <algorithm>
 
 namespace cluster::schedules {
+namespace {
+
+bool awaits_first_launch(const JobRecord* run) {
+  return run->state == JobState::active &&
+         std::ranges::all_of(run->stages,
+                             [](const StageRecord& stage) { return stage.began_at == WallTime(); });
+}
+
+}  // namespace
 
 ScheduleHealth health_with_runs(const ScheduleRecord& record,
                                 const std::vector<const JobRecord*>& runs) {
@@ -22,10 +31,16 @@ ScheduleHealth health_with_runs(const ScheduleRecord& record,
   const bool is_blocked =
       !health.active_run.empty() && record.settings.overlap != RunOverlap::replace;
   health.overdue = health.skipped + (is_blocked ? record.waiting.size() : 0);
+  // Runs that may overlap wait as jobs. One is late when its successor is there.
+  if (record.settings.overlap == RunOverlap::allow && !runs.empty()) {
+    health.overdue += static_cast<std::uint64_t>(
+        std::count_if(runs.begin(), runs.end() - 1, awaits_first_launch));
+  }
   if (health.overdue == 0) return health;
   const char* fate = health.skipped == 0                ? "delayed"
                      : health.skipped == health.overdue ? "skipped"
                                                         : "skipped or delayed";
+  if (record.settings.overlap == RunOverlap::replace) fate = "replaced or skipped";
   const std::string cause =
       health.active_run.empty() ? record.message : "run " + health.active_run + " has not ended";
   health.problem =

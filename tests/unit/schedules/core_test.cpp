@@ -358,7 +358,7 @@ TEST_CASE("a hung run is reported until its schedule recovers", "[schedules]") {
   CHECK(world.metric("overdue_times") == 0);
 }
 
-TEST_CASE("delayed and missed runs are reported, and replacements are not", "[schedules]") {
+TEST_CASE("delayed, missed and replaced runs are reported", "[schedules]") {
   ScheduleWorld world(12);
   SECTION("all wait") {
     world.create("* * * * *", MissedRuns::all, RunOverlap::wait);
@@ -385,8 +385,22 @@ TEST_CASE("delayed and missed runs are reported, and replacements are not", "[sc
   SECTION("each replaces the last") {
     world.create("* * * * *", MissedRuns::latest, RunOverlap::replace);
     world.run(minutes(3));
-    CHECK(world.problem().empty());
+    CHECK_THAT(world.problem(), Contains("2 runs were replaced"));
+    CHECK(world.metric("overdue_times") == 2);
+    CHECK(world.count_events("schedule_skipped", "replaced") == 2);
     CHECK(world.count_events("schedule_delayed", "overlap") == 0);
+    world.run(seconds(10));
+    world.finish_run(TaskState::finished);
+    CHECK(world.problem().empty());
+    world.run(minutes(1));
+    CHECK(world.problem().empty());
+  }
+  SECTION("they may overlap, but none finds an agent") {
+    world.create("* * * * *", MissedRuns::latest, RunOverlap::allow);
+    world.run(minutes(1));
+    CHECK(world.problem().empty());
+    world.run(minutes(2));
+    CHECK_THAT(world.problem(), Contains("2 runs were delayed"));
   }
 }
 

@@ -28,6 +28,15 @@ void pause_if_orphaned(const ClusterState& state, ScheduleRecord& record) {
   }
 }
 
+// Returns the latest run if it was stopped while the next one waited to replace it.
+const JobRecord* replaced_run_of(const ClusterState& state, const ScheduleRecord& stored) {
+  if (stored.settings.overlap != RunOverlap::replace || stored.waiting.empty() ||
+      stored.runs.empty())
+    return nullptr;
+  const JobRecord* run = state.find(JobId(stored.runs.back()));
+  return run != nullptr && run->is_stopped ? run : nullptr;
+}
+
 }  // namespace
 
 ScheduleCore::ScheduleCore(const ClusterState& state, master::KeyQueue& keys, Logger logger,
@@ -129,6 +138,7 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
   const RunOverlap overlap = record.settings.overlap;
   const std::size_t most = overlap == RunOverlap::allow ? runs_max : 1;
   if (!record.waiting.empty() && going_on.size() < most) {
+    const std::uint64_t skipped = record.skipped;
     auto begun = begin_run(state_, record, record.waiting.front());
     if (!begun && begun.error().code != Errc::permission) {
       logger_.error("a run can't begin", "schedule", name, "why", begun.error().context);
@@ -137,6 +147,7 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
     if (begun) {
       jobs = *std::move(begun);
       ++started_;
+      if (const JobRecord* run = replaced_run_of(state_, *stored)) lateness.replace(*run, skipped);
     } else {
       leave_out(name, record.waiting.front(), {"refused", begun.error().context}, lateness);
     }

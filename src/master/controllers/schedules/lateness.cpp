@@ -19,6 +19,17 @@ void Lateness::skip(WallTime time, const SkipCause& cause) {
   record_.skipped_at = now_;
 }
 
+void Lateness::replace(const JobRecord& run, std::uint64_t earlier) {
+  if (state_.format() < registry::format_of_schedule_health) return;
+  const std::string& id = run.spec.id.value();
+  const std::string message = "run " + id + " was replaced before its end";
+  if (events_.empty()) record_.message = message;  // A time without a run matters more.
+  note(trouble::schedule_skipped, "replaced", time_of_run(record_.name, id).value_or(now_),
+       message);
+  record_.skipped = earlier + 1;
+  record_.skipped_at = now_;
+}
+
 void Lateness::delay(WallTime time) {
   note(trouble::schedule_delayed, "overlap", time,
        "the run of " + iso_time(time) + " waits for the end of the one before it");

@@ -1,6 +1,7 @@
 // Records the times of a schedule that are skipped or delayed, in its record and as events.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -26,6 +27,8 @@ class Lateness {
       : state_(state), record_(record), going_on_(going_on), now_(now) {}
 
   void skip(WallTime time, const SkipCause&);
+  // Counts a run that was stopped for its successor, after `earlier` lost times in a row.
+  void replace(const JobRecord& run, std::uint64_t earlier);
   void delay(WallTime time);
   const std::vector<EventFacts>& events() const { return events_; }
 
