@@ -71,6 +71,19 @@ class FollowingJobs(ClusterTest):
             for text in self.cluster("wait", job).stderr, self.cluster("why", job).stdout:
                 self.assertRegex(text, r"main.0.1 was killed .*\n  \| stuck\n")
 
+    def test_why_advises_no_agent_during_a_retry_delay(self):
+        job = self.detach("later", "false", "--cpus", "1.1", "--attempts", "2", "--set", "retry_delay=5m")
+        self.addCleanup(self.cluster, "kill", job)
+        until(lambda: "starts again in" in self.cluster("why", job).stdout, 30, "the delay")
+        other = self.detach("wide", "exec sleep 600", "--cpus", "1.1")
+        self.addCleanup(self.cluster, "kill", "--wait", other)
+        until(lambda: "and 1 run" in self.cluster("why", other).stdout, 30, "a full agent")
+        self.assertEqual(self.cluster.json("why", job)["changes"], [])
+
+    def test_why_knows_a_schedule_before_its_first_run(self):
+        self.cluster("submit", "-", input='name = "leap"\nschedule = "0 0 29 2 *"\nshell = "true"', check=True)
+        self.assertIn("has no run yet", self.cluster("why", "leap", check=True).stdout)
+
     def test_logs_has_the_failed_task_before_its_hook(self):
         job = self.cluster("submit", "--wait", "-", input='shell = "echo cause; false"\non_failure = "echo hook"').stdout.strip()
         self.assertEqual(self.cluster("logs", job, check=True).stdout, f"[{job}.main.0.1] cause\n[{job}.on-failure.0.1] hook\n")

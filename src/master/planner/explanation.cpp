@@ -10,6 +10,7 @@
 #include "api/model/importance.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/restart_policy.hpp"
+#include "api/model/schedule.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/reasons/sentences.hpp"
 #include "base/task/framework_names.hpp"
@@ -62,6 +63,12 @@ std::size_t count_waiting(const JobSpec& job, const JobTasks& tasks) {
   return waiting;
 }
 
+// True if more room would not start a task that waits for this reason.
+bool is_paused_batch(const JobRecord& job, const std::string& reason) {
+  return job.spec.kind == JobKind::batch &&
+         (reason == reasons::job_held.name || reason == reasons::restart_delay.name);
+}
+
 void add_ended_instances(const JobRecord& job, Explanation& answer) {
   for (const JobTask& task : job.tasks.front()) {
     if (!is_wanted(task) || effective_state(job.spec, task) == task.state) continue;
@@ -97,6 +104,14 @@ class Explainer {
     if (const auto service = find_service(name)) return of_service(*service);
     if (const JobRecord* job = find_job(name)) return of_job(*job);
     if (auto task = of_task(name)) return *std::move(task);
+    const auto schedule = documents::schedules.find(facts_.state, name);
+    if (schedule && facts_.rights.allows(Right::view, registry::object_of(*schedule))) {
+      return Explanation{
+          .summary = "schedule " + name + " has no run yet",
+          .reasons = {schedule->is_paused ? "it is paused"
+                                          : "its times are: " + schedule->settings.times},
+          .changes = {}};
+    }
     const std::string meant = nearest(name, known_names());
     return reasons::not_found("job", name,
                               "there is no task, job or service " + name +
@@ -360,7 +375,7 @@ class Explainer {
           job.spec.stages.size() == 1 ? "" : " of stage " + job.spec.stages[stage].name;
       answer.reasons.push_back(count_text(count, "task") + name +
                                (count == 1 ? " waits: " : " wait: ") + why);
-      if (kind == reasons::job_held.name) continue;
+      if (is_paused_batch(job, kind)) continue;
       if (kind == reasons::quota_exceeded.name) {
         add_once(answer.changes, "see what each role has and uses: `cluster quota show`");
       }
@@ -564,7 +579,8 @@ class Explainer {
       note_cause(Cause::waiting, answer);
       for (const auto& [id, job] : facts_.state.jobs) {
         if (id != row.job->job || add_home(job, row.job->index, answer)) continue;
-        add_agents(job, row.job->stage, answer);
+        if (!is_paused_batch(job, wire::typed_reason_of(row).name))
+          add_agents(job, row.job->stage, answer);
       }
       return answer;
     }
