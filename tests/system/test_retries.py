@@ -75,6 +75,27 @@ class RetriesTest(team_cluster.TeamTest):
         self.admin("retry", job, "--mem", "64")
         self.assertEqual(self.ended(job)["stages"][0]["settings"], before["stages"][0]["settings"])
 
+    def test_a_file_replaces_no_parameter_or_size_unnoticed(self):
+        spec = {"name": "daily", "inputs": ["x"], "parameters": {"the-day": "today"}, "shell": "false"}
+        job = self.alice("submit", self.write("job.json", spec | {"mem": 48, "running_max": 1}), "-p", "the-day=monday").stdout.strip()
+        self.ended(job)
+        file = self.write("job.json", spec | {"shell": "echo {{the-day}} > $CLUSTER_RESULT"})
+        self.assertIn("=monday, but the file's default is today", self.alice.refused("retry", job, file))
+        self.assertIn("every parameter", self.alice.http(f"/cluster/v1/jobs/{job}/retry", {"file": json.dumps(spec)})[1])
+        notes = self.alice("retry", job, file, "-p", "the-day=friday", "--wait").stderr
+        self.assertRegex(notes, "mem:32.* instead of .*mem:48")
+        self.assertIn("running_max 0 instead of 1", notes)
+        self.assertEqual(self.results(job), {"x": "friday"})
+
+    def test_a_retry_after_a_clean_up_warns_unless_it_repeats_the_set_up(self):
+        stages = [{"name": "lock", "shell": "true"}, {"name": "work", "after": ["lock"], "shell": "false"},
+                  {"name": "unlock", "after": ["work"], "when": "ended", "shell": "true"}]
+        job = self.submit(json.dumps({"name": "locked", "stage": [SMALL | stage for stage in stages]}))
+        self.ended(job)
+        self.assertIn("the clean-up unlock has run, and the stages up to lock", self.alice("retry", job).stderr)
+        self.ended(job)
+        self.assertNotIn("clean-up", self.alice("retry", job, "--stage", "lock").stderr)
+
     def test_a_batch_is_held_throttled_and_resumed(self):
         job = self.submit({"name": "paced", "array": "1-4", "running_max": 1, "shell": "exec sleep 600"})
         self.addCleanup(self.alice, "kill", "--wait", job)

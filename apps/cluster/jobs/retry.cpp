@@ -1,6 +1,12 @@
 // `cluster retry`: runs again what has not succeeded of a batch, with corrections.
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cctype>
 #include <memory>
+#include <set>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "cli.hpp"
@@ -98,6 +104,76 @@ Result<JobHandle> retry_if_needed(const Client& client, const RetryOptions& opti
   return client.rerun_job(options.job, rerun, options.change).get();
 }
 
+// The default of a parameter must not replace the value that the job was given.
+Result<void> check_kept_parameters(const JobSpec& stored, const JobSpec& file,
+                                   const JobFileOptions& given) {
+  constexpr std::string_view prefix = "CLUSTER_PARAM_";
+  const auto folded = [](std::string name) {
+    for (char& c : name)
+      c = c == '-' ? '_' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    return name;
+  };
+  const auto& before = stored.stages.front().command.environment;
+  for (const auto& [variable, value] : file.stages.front().command.environment) {
+    const auto was = before.find(variable);
+    if (!variable.starts_with(prefix) || was == before.end() || was->second == value) continue;
+    const std::string name = folded(variable.substr(prefix.size()));
+    if (std::ranges::any_of(given.parameters,
+                            [&](const auto& one) { return folded(one.first) == name; }))
+      continue;
+    return Error{Errc::invalid_argument,
+                 fmt::format("the job has the parameter {}={}, but the file's default is {}; "
+                             "choose the value with -p",
+                             name, shell_word(was->second), shell_word(value))};
+  }
+  return {};
+}
+
+// A file also replaces what `retry --mem` and `jobs throttle` have set.
+void note_changed_sizes(const JobSpec& before, const JobSpec& now) {
+  for (std::size_t i = 0; i < now.stages.size(); ++i) {
+    const StageSpec &was = before.stages[i], &is = now.stages[i];
+    if (is.resources != was.resources) {
+      complain(fmt::format("stage {} now has {} instead of {}", is.name, is.resources.to_string(),
+                           was.resources.to_string()));
+    }
+    if (is.settings.running_max != was.settings.running_max) {
+      complain(fmt::format("stage {} now has running_max {} instead of {}", is.name,
+                           is.settings.running_max, was.settings.running_max));
+    }
+  }
+}
+
+// Warns if work runs again without an earlier stage, whose effect a clean-up may have undone.
+void warn_of_past_cleanup(const JobInfo& before, const JobInfo& now, const JobSpec& spec) {
+  std::string cleanup;
+  std::set<std::string> kept, needed;
+  for (std::size_t i = 0; i < now.stages.size(); ++i) {
+    const StageSpec& stage = spec.stages[i];
+    const StageInfo& was = before.stages[i];
+    if (now.stages[i].ended_at == was.ended_at) {
+      if (was.outcome == StageOutcome::succeeded) kept.insert(stage.name);
+    } else if (stage.settings.when == StageCondition::ended) {
+      if (was.began_at != WallTime()) cleanup = stage.name;
+    } else if (stage.settings.when != StageCondition::failed) {
+      needed.insert(stage.after.begin(), stage.after.end());
+    }
+  }
+  const auto setup = std::ranges::find_first_of(kept, needed);
+  if (cleanup.empty() || setup == kept.end()) return;
+  complain(
+      fmt::format("warning: the clean-up {} has run, and the stages up to {} do not run again; if "
+                  "it has undone one of them, kill the job and name that one with `retry --stage`",
+                  cleanup, *setup));
+}
+
+void note_effects_of_retry(const Client& client, const JobInfo& before, bool has_file) {
+  const auto now = client.job(before.id).get();
+  if (!now || !now->spec || !before.spec || now->stages.size() != before.stages.size()) return;
+  if (has_file) note_changed_sizes(*before.spec, *now->spec);
+  warn_of_past_cleanup(before, *now, *now->spec);
+}
+
 void offer_followers(const Client& client, const JobHandle& job) {
   const auto skipped = client.skipped_followers(job.id).get();
   if (!skipped || skipped->empty()) return;
@@ -123,8 +199,19 @@ int cmd_retry(const RetryOptions& options) {
   if (!rerun) return fail(rerun.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  const auto before = (*client)->job(options.job).get();
+  // A repetition has its first result, even if the name no longer finds the job.
+  const bool may_go_on = before || (!options.change.idempotency_key.empty() &&
+                                    (!rerun->spec || before.error().code == Errc::not_found));
+  if (!may_go_on) return fail(before.error());
+  if (before && before->spec && rerun->spec) {
+    const auto kept = check_kept_parameters(*before->spec, *rerun->spec, options.parameters);
+    if (!kept) return fail(kept.error());
+  }
   const auto job = retry_if_needed(**client, options, *rerun);
   if (!job) return fail(job.error());
+  if (before && before->id == job->id)
+    note_effects_of_retry(**client, *before, rerun->spec.has_value());
   if (!options.followers) offer_followers(**client, *job);
   const int code = options.followers ? revive_followers(**client, *job) : 0;
   return std::max(code, report_job(**client, *job, options.wait, options.json));

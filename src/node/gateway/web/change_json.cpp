@@ -195,6 +195,14 @@ Result<WebChange> retry_of_job(const WebCall& call) {
       return Error{Errc::too_large, "a job file has at most 4 MiB"};
     auto spec = JobSpec::parse(*body->file, {.parameters = body->parameters, .file_name = "file"});
     if (!spec) return std::move(spec).error();
+    const auto declared = std::ranges::count_if(
+        spec->stages.front().command.environment,
+        [](const auto& one) { return one.first.starts_with("CLUSTER_PARAM_"); });
+    if (declared > std::ssize(body->parameters)) {
+      return invalid(
+          "parameters: give every parameter of the file, so that no default replaces a value of "
+          "the job");
+    }
     rerun.spec = *std::move(spec);
   } else if (!body->parameters.empty()) {
     return invalid("parameters are for a job file; send its text as `file`");
