@@ -80,6 +80,13 @@ class FollowingJobs(ClusterTest):
         until(lambda: "and 1 run" in self.cluster("why", other).stdout, 30, "a full agent")
         self.assertEqual(self.cluster.json("why", job)["changes"], [])
 
+    def test_why_advises_no_agent_at_the_limit_of_a_role(self):
+        self.cluster("quota", "set", "few", "--limit", "cpus:1.5", check=True)
+        job = self.detach("limited", "exec sleep 600", "-n", "2", "--cpus", "1.1", "--role", "few")
+        self.addCleanup(self.cluster, "kill", "--wait", job)
+        until(lambda: "would exceed" in self.cluster("why", job).stdout, 30, "the limit")
+        self.assertNotIn("add an agent", self.cluster("why", job).stdout)
+
     def test_why_knows_a_schedule_before_its_first_run(self):
         self.cluster("submit", "-", input='name = "leap"\nschedule = "0 0 29 2 *"\nshell = "true"', check=True)
         self.assertIn("has no run yet", self.cluster("why", "leap", check=True).stdout)
@@ -115,6 +122,21 @@ class FollowingJobs(ClusterTest):
         self.assertIn(first, self.terminal("jobs", "--name", "many").read_until("1 earlier job"))
         self.terminal("jobs", "--name", "many", "--all").read_until(others[0])
         self.assertIn("the states are active", self.cluster("jobs", "--state", "done").stderr)
+
+
+class ForgottenJobs(ClusterTest):
+    up = ("--masters", "1", "--agents", "1")
+
+    def test_a_service_has_no_failure_of_an_earlier_one_with_its_name(self):
+        self.cluster.kill("master-1")
+        self.addClassCleanup(self.cluster.start("master-1", "--job-history", "1").wait)
+        self.assertIn("| broken", self.cluster("deploy", "--wait", "-", input=SERVICE % ("1m", "echo broken; false")).stderr)
+        self.cluster("kill", "--wait", "shop", check=True)
+        self.cluster("run", "--", "true", check=True)
+        until(lambda: not self.cluster.json("jobs", "--name", "shop"), 30, "it is forgotten")
+        self.cluster("deploy", "--wait", "-", input=SERVICE % ("0s", "exec sleep 600"), check=True)
+        for name in "shop", "shop.1":
+            self.assertNotIn("fail", self.cluster("why", name, check=True).stdout)
 
 
 if __name__ == "__main__":

@@ -56,6 +56,10 @@ FailedRows failed_attempts_of(const JobRecord& job, const FailedRows& rows, Wall
     const JobRef& ref = *row.job;
     if (ref.stage >= job.tasks.size() || ref.index >= job.tasks[ref.stage].size()) continue;
     const JobTask& task = job.tasks[ref.stage][ref.index];
+    // The history may have tasks of a forgotten job with the same id.
+    if (ref.attempt > task.attempt ||
+        (ref.attempt == task.attempt && task.state == JobTask::State::launched))
+      continue;
     const bool is_interrupted = row.status.state == TaskState::killed &&
                                 timed_out.contains(ref.stage) && row.launched_at >= job.retried_at;
     const bool is_final =

@@ -66,7 +66,18 @@ std::size_t count_waiting(const JobSpec& job, const JobTasks& tasks) {
 // True if more room would not start a task that waits for this reason.
 bool is_paused_batch(const JobRecord& job, const std::string& reason) {
   return job.spec.kind == JobKind::batch &&
-         (reason == reasons::job_held.name || reason == reasons::restart_delay.name);
+         (reason == reasons::job_held.name || reason == reasons::restart_delay.name ||
+          reason == reasons::quota_exceeded.name);
+}
+
+// The history may also have tasks of a forgotten job with the same id.
+bool is_past_attempt_of(const JobRecord& job, const JobRef& ref) {
+  if (ref.job != job.spec.id || ref.stage >= job.tasks.size() ||
+      ref.index >= job.tasks[ref.stage].size())
+    return false;
+  const JobTask& task = job.tasks[ref.stage][ref.index];
+  return ref.attempt < task.attempt ||
+         (ref.attempt == task.attempt && task.state != JobTask::State::launched);
 }
 
 void add_ended_instances(const JobRecord& job, Explanation& answer) {
@@ -313,8 +324,9 @@ class Explainer {
     }
     const TaskHistory& history = facts_.state.history;
     const auto last = std::find_if(history.rbegin(), history.rend(), [&](const TaskRecord& task) {
-      return task.job && task.job->job == job.spec.id && task.status.state != TaskState::killed &&
-             task.status.state != TaskState::finished && task.status.reason != "evicted";
+      return task.job && is_past_attempt_of(job, *task.job) &&
+             task.status.state != TaskState::killed && task.status.state != TaskState::finished &&
+             task.status.reason != "evicted";
     });
     const bool says_more = last != history.rend() && !last->status.message.empty();
     if (says_more) {
@@ -375,10 +387,10 @@ class Explainer {
           job.spec.stages.size() == 1 ? "" : " of stage " + job.spec.stages[stage].name;
       answer.reasons.push_back(count_text(count, "task") + name +
                                (count == 1 ? " waits: " : " wait: ") + why);
-      if (is_paused_batch(job, kind)) continue;
       if (kind == reasons::quota_exceeded.name) {
         add_once(answer.changes, "see what each role has and uses: `cluster quota show`");
       }
+      if (is_paused_batch(job, kind)) continue;
       if (kind == reasons::gang_too_large.name) {
         add_once(answer.changes, "add agents, or submit it with fewer or smaller members");
         continue;
