@@ -43,6 +43,10 @@ class Teams(TeamTest):
 
         self.assertIn("an invitation names it", self.admin.refused("projects", "remove", "--volumes", "brief"))
 
+    def test_the_removal_of_a_team_says_what_its_role_keeps(self):
+        self.admin("projects", "create", "past", "--role", "past")
+        self.assertIn("role past keeps its grants, and the ended jobs", self.admin("projects", "remove", "--volumes", "past").stderr)
+
     def test_one_command_creates_a_team_and_another_call_adds_members(self):
         first = self.admin.json("teams", "create", "wiki", "--limit", "cpus:1;mem:256",
                                 "--default-resources", "mem:48", "--member", "gil")

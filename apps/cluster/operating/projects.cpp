@@ -81,6 +81,13 @@ void report_kept_reservations(const Client& client, const std::string& role) {
   }
 }
 
+void report_kept_by_role(const std::string& project, const std::string& role) {
+  if (role == "*") return;
+  complain("role " + role + " keeps its grants, and the ended jobs of " + project +
+           " with their logs and outputs until they expire; give a different team another name and "
+           "role");
+}
+
 void report_kept_backups(const Client& client, const std::string& project) {
   const auto list = client.volume_protection().get();
   if (!list) return;
@@ -102,6 +109,7 @@ int cmd_remove_project(const Client& client, const ProjectCommandOptions& option
                         .get();
   if (!done) return fail(done.error());
   if (before) report_kept_reservations(client, before->role);
+  if (before && options.removal.volumes) report_kept_by_role(name, before->role);
   if (options.removal.volumes) report_kept_backups(client, name);
   if (options.json) return print_removed_name(name);
   std::printf("removed project %s\n", name.c_str());
