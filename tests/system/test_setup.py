@@ -88,15 +88,32 @@ class Setup(unittest.TestCase):
               "the agent is gone")
         self.assertFalse(self.json("leave", "--dir", directory)["changed"])
 
+    def test_a_machine_leaves_only_after_its_outputs(self):
+        maker = self.start("maker", "join", self.token())[1]["name"]
+        self.call("run", "--name", "kept", "--output", "o", "--", "touch", "o", check=True)
+        self.refused("the outputs of 1 job", "leave", "--dir", self.base / "maker")
+
+        heir = self.start("heir", "join", self.token())[1]["name"]
+        self.call("agents", "drain", "--wait=30s", maker, check=True)
+        self.call("leave", "--dir", self.base / "maker", check=True)
+        self.call("outputs", "kept", "--to", self.base / "kept", check=True)
+
+        self.refused("the outputs of 1 job", "leave", "--force", "--dir", self.base / "heir")
+        self.call("identities", "remove", heir, check=True)
+        until(lambda: self.call("leave", "--dir", self.base / "heir").returncode == 0, 30, "a revoked machine leaves")
+
     def test_the_founder_can_leave_and_the_context_follows(self):
         self.addCleanup(self.call, "context", "use", "default")
         tokens = self.start("old", "create")[1]["tokens"]
         self.refused("choose another name", "login", tokens["user"])
         self.call("login", "--context", "other", variables={"CLUSTER_JOIN_TOKEN": tokens["user"]}, check=True)
+        self.call("run", "--output", "o", "--", "touch", "o", check=True)
         self.start("new", "join", "--as", "master", tokens["master"])
         self.assertEqual(len(self.json("members")), 2)
         self.assertEqual(len(self.json("members", "--context", "default")), 1)
 
+        self.refused("the outputs of", "leave", "--dir", self.base / "old")
+        self.call("agents", "drain", "--wait=30s", "old", check=True)
         self.call("leave", "--dir", self.base / "old", check=True)
         self.assertEqual(self.json("status", "--wait", "60s")["leader"], 2)
         self.refused("only master", "leave", "--dir", self.base / "new")

@@ -8,6 +8,7 @@
 #include "agentlib/network/proxy/network/task_network.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "api/pki/holder/folder.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
 
@@ -49,6 +50,11 @@ Result<void> store_endpoints(const std::string& master_directory, const std::vec
 
 // The marks in a copied directory name supervisors of the original cluster, so a supervisor must
 // also work in the directory that contains its mark.
+std::string stored_agent_of(const std::string& node_directory) {
+  const auto state = pki::Folder(node_directory).load();
+  return state ? state->agent : "";
+}
+
 std::vector<Process> supervisors_of(const std::string& agent_directory, bool is_copied) {
   std::vector<Process> found;
   for (const std::string& run : task_runs_in(agent_directory)) {

@@ -17,6 +17,8 @@ Endpoint stored_endpoint_of(const LocalCluster&, const LocalDaemon& master);
 // Writes new addresses of members to a master's directory.
 Result<void> store_endpoints(const std::string& master_directory, const std::vector<Peer>& moved);
 
+// Returns the id of the agent of an enrolled node, or "" if it has none.
+std::string stored_agent_of(const std::string& node_directory);
 // Returns the running supervisors of this agent's tasks.
 std::vector<Process> supervisors_of(const std::string& agent_directory, bool is_copied);
 // Tells a supervisor to kill its task and exit.

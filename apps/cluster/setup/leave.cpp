@@ -53,6 +53,34 @@ Result<bool> remove_own_member(const Credentials& credentials) {
   return true;
 }
 
+Error masters_needed_error(const std::string& why, bool is_master) {
+  return {Errc::failed, fmt::format("{}; nothing was deleted. --force{} leaves without the masters",
+                                    why, is_master ? " --yes" : "")};
+}
+
+// Only the masters know whether the files in the directory have a copy elsewhere.
+Result<void> check_no_job_files(const Credentials& credentials, const std::string& agent,
+                                bool is_forced) {
+  if (agent.empty() || credentials.identity().is_revoked) return {};
+  const auto client = CliClient::open(
+      {.masters = credentials.masters(), .security = credentials.tls()}, leave_request_timeout);
+  if (!client) return client.error();
+  const auto status = (*client)->drain_status(agent).get();
+  if (status) {
+    if (status->job_files.empty()) return {};
+    return Error{Errc::failed, fmt::format("this would delete {}; move them with `cluster agents "
+                                           "drain --wait 10m {}`, or confirm with --yes",
+                                           status->job_files, agent)};
+  }
+  // Masters of version 1.0 refuse the question, and all refuse a revoked machine.
+  const Errc code = status.error().code;
+  if (is_forced || code == Errc::permission || code == Errc::not_found) return {};
+  if (const auto fresh = credentials.refresh(); !fresh && fresh.error().code == Errc::permission)
+    return {};
+  return masters_needed_error(sentence_of(status.error()),
+                              credentials.identity().kind == IdentityKind::master);
+}
+
 // Returns true if the cluster has revoked this machine.
 Result<bool> tell_masters(const MachineDirectory& directory, LeaveChoices choices) {
   const auto credentials = Credentials::open(directory.path());
@@ -61,8 +89,13 @@ Result<bool> tell_masters(const MachineDirectory& directory, LeaveChoices choice
     return Error{credentials.error().code,
                  credentials.error().context + "; --force --yes deletes the node anyway"};
   const bool is_master = credentials->identity().kind == IdentityKind::master;
-  const bool is_stopped_alone = is_master && !directory.running_node() &&
-                                credentials->masters() == std::vector{credentials->endpoint()};
+  const bool is_alone = is_master && credentials->masters() == std::vector{credentials->endpoint()};
+  if (!choices.deletes_data && !is_alone) {
+    const auto checked =
+        check_no_job_files(*credentials, stored_agent_of(directory.path()), choices.is_forced);
+    if (!checked) return checked.error();
+  }
+  const bool is_stopped_alone = is_alone && !directory.running_node();
   const auto removed =
       is_master && !is_stopped_alone ? remove_own_member(*credentials) : Result<bool>(!is_master);
   if (removed && !*removed) {
@@ -76,11 +109,8 @@ Result<bool> tell_masters(const MachineDirectory& directory, LeaveChoices choice
   if (revoked) return true;
   const std::string why = sentence_of(removed ? revoked.error() : removed.error());
   // Without a quorum, this master may have the only copy of the state.
-  if (!choices.is_forced || (is_master && !choices.deletes_data)) {
-    return Error{Errc::failed,
-                 fmt::format("{}; nothing was deleted. --force{} leaves without the masters", why,
-                             is_master ? " --yes" : "")};
-  }
+  if (!choices.is_forced || (is_master && !choices.deletes_data))
+    return masters_needed_error(why, is_master);
   complain(fmt::format("the masters were not told ({}); run `cluster {} remove {}` elsewhere", why,
                        is_master ? "members" : "identities", credentials->identity().name));
   return false;
@@ -174,7 +204,7 @@ void add_leave(CliCommand program) {
                   [options] { return cmd_leave(*options); });
   add_machine_directory(command, options->directory);
   command.flag("--yes", options->choices.deletes_data,
-               "Also delete volumes, or the cluster's only master");
+               "Also delete volumes, the files of jobs, or the cluster's only master");
   command.flag("--force", options->choices.is_forced, "Even if the masters are unreachable");
   command.json(options->json);
   command.footer(

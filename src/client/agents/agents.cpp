@@ -161,8 +161,24 @@ Op<VolumeProtectionList> backups_for_drain(Call call) {
 }
 
 // Without `is_exhaustive`, it returns as soon as it knows that the drain is incomplete.
+// An agent's certificate may ask only for the files of jobs on that agent. Others get `denial`.
+Op<DrainStatus> get_own_drain_status(Call call, std::string id, Error denial) {
+  const wire::GetJobFiles query{id};
+  const auto is_known = co_await masters_know(call, query);
+  if (is_known ? !*is_known : is_known.error().code == Errc::permission) co_return denial;
+  const auto files = co_await call.ask<wire::JobFileHolders>(query);
+  if (!files && files.error().code == Errc::permission) co_return denial;
+  if (!files) co_return files.error();
+  DrainStatus status;
+  status.agent.id = AgentId(id);
+  if (!files->rows.empty()) status.job_files = files->rows[0].files;
+  co_return status;
+}
+
 Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive) {
   auto agent = co_await get_agent(call, name);
+  if (!agent && is_exhaustive && agent.error().code == Errc::permission)
+    co_return co_await get_own_drain_status(call, name, agent.error());
   if (!agent) co_return std::move(agent).error();
   DrainStatus status{.agent = *std::move(agent)};
   status.is_complete = status.agent.state == AgentPresence::gone;

@@ -158,6 +158,12 @@ wire::JobFileHolders list_job_files(const View& view, const wire::GetJobFiles& q
   return {master::job_file_holders(view.state, view.live, leaving, rights)};
 }
 
+// A machine asks this about itself before it leaves. It learns only the number of jobs.
+RequestNeeds needs_for(const Context& context, const wire::GetJobFiles& query) {
+  if (!query.agent.empty() && may_be_agent(context.request.caller, query.agent)) return {};
+  return needs_some("list the files of jobs", Right::view);
+}
+
 RequestNeeds needs_for(const Context& context, const wire::LocateImages&) {
   if (is_agent(context.request.caller)) return {};
   return needs_some("store images", Right::run);
@@ -177,7 +183,7 @@ RequestKind handle_with(Handler<wire::ReadTaskInput> handler) {
   return handler.needs<needs_for>().performs<read_task_input>();
 }
 RequestKind handle_with(Handler<wire::GetJobFiles> handler) {
-  return handler.answers<list_job_files>();
+  return handler.needs<needs_for>().answers<list_job_files>();
 }
 RequestKind handle_with(Handler<wire::LocateImages> handler) {
   return handler.needs<needs_for>().answers<image_locations>();
