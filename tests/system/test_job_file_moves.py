@@ -106,6 +106,23 @@ class JobFileMoves(unittest.TestCase):
         self.ok("retry", "--wait", job, env=self.ann)
         self.assertEqual(self.ok("logs", f"{job}.use.0.2"), MADE)
 
+    def test_a_download_delivers_what_is_left_and_names_the_rest(self):
+        gone = self.start(2)["agent-1"]
+        self.ok("agents", "deactivate", "agent-2")
+        self.ok("run", "--name", "part", "-n", "3", "--cpus", "0.1", "--output", "o", "--", "touch", "o")
+        self.ok("agents", "reactivate", "agent-2")
+        self.cluster.kill("agent-1")
+        self.ok("agents", "gone", gone)
+        self.ok("retry", "--wait", "part", "--stage", "main", "--index", "1")
+
+        done = self.cluster("outputs", "part", "--to", self.cluster.base)
+
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(os.listdir(Path(self.cluster.base, "main")), ["1"])
+        self.assertIn("--index 0 --index 2`", done.stderr)
+        self.ok(*done.stderr.split("`")[1].split()[1:], "--wait")
+        self.ok("outputs", "part", "--to", str(Path(self.cluster.base, "all")))
+
     def test_a_download_omits_only_the_links_that_leave_the_outputs(self):
         self.start(1)
         self.ok("run", "--name", "links", "--output", "o", "--", "sh", "-c",

@@ -13,6 +13,7 @@
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/files/own_tree.hpp"
 #include "base/reasons/sentences.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
@@ -93,8 +94,11 @@ Result<void> download_stages(const transfers::OutputAgents& agents, const JobRec
     if (!is_wanted || stage.settings.outputs.empty()) continue;
     const auto known = std::ranges::find(earlier, stage.name, &StageDownload::stage);
     if (known != earlier.end() && !known->directory.empty()) {
-      done.push_back(*known);
-      continue;
+      if (known->problem.empty()) {
+        done.push_back(*known);
+        continue;
+      }
+      agentlib::remove_own_tree(known->directory);  // That call has created it.
     }
     const JobTasks& tasks = job.tasks[i];
     const auto kept = std::ranges::count_if(
@@ -105,10 +109,12 @@ Result<void> download_stages(const transfers::OutputAgents& agents, const JobRec
                                      stage.name, kept, count_of(tasks.size(), "task"));
       if (!options.allow_missing) return Error{Errc::not_found, download.problem};
     }
-    std::vector<std::string> links;
+    transfers::OmittedOutputs omitted;
     const auto count = transfers::download_outputs(agents, job, i, directory, options.by_input,
-                                                   options.allow_missing ? &links : nullptr);
-    if (!links.empty()) {
+                                                   options.allow_missing ? &omitted : nullptr);
+    if (!omitted.loss.empty())
+      download.problem += (download.problem.empty() ? "" : "; ") + omitted.loss;
+    if (const auto& links = omitted.links; !links.empty()) {
       download.problem += fmt::format("{}left out {} to places outside of the outputs, such as {}",
                                       download.problem.empty() ? "" : "; ",
                                       count_of(links.size(), "link"), for_terminal(links.front()));
@@ -180,7 +186,7 @@ Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
     };
     const auto done = co_await call.blocking(download);
     if (auto ended = call.ended()) co_return *ended;
-    const auto is_missing = [](const StageDownload& one) { return one.directory.empty(); };
+    const auto is_missing = [](const StageDownload& one) { return !one.problem.empty(); };
     if (done && std::ranges::none_of(stages, is_missing)) co_return stages;
     // An agent may have left during the download.
     auto latest = co_await find_whole_job(call, job->spec.id.value());

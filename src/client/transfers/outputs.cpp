@@ -1,11 +1,13 @@
 #include "client/transfers/outputs.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -46,17 +48,37 @@ Result<void> remove_outward_links(const std::filesystem::path& staging, const st
   return {};
 }
 
+// A retry of the whole stage would also discard the outputs that are left.
+std::string advice_for_lost_outputs(const JobRecord& job, std::uint32_t number,
+                                    const std::vector<std::uint32_t>& lost) {
+  const StageSpec& stage = job.spec.stages[number];
+  const bool is_part = lost.size() < job.tasks[number].size();
+  return fmt::format("{}; `cluster retry {} --stage {}{}` computes them again",
+                     lost.size() > 1 ? fmt::format("; those of {} tasks are missing", lost.size())
+                                     : input_note(stage, lost.front()),
+                     job.spec.id.value(), stage.name,
+                     is_part ? fmt::format(" --index {}", fmt::join(lost, " --index ")) : "");
+}
+
 Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& job,
                                  std::uint32_t number, const std::string& directory, bool by_input,
-                                 std::vector<std::string>* omitted_links) {
+                                 OmittedOutputs* omitted) {
   const StageSpec& stage = job.spec.stages[number];
   const JobTasks& tasks = job.tasks[number];
   const auto names =
       directories_of_inputs(by_input ? inputs_of_stage(stage) : std::vector<std::string>());
   std::size_t count = 0;
+  std::set<AgentId> away;
+  std::vector<std::uint32_t> lost;
+  std::optional<Error> loss;
+  bool delivers_rest = true;
   for (std::uint32_t i = 0; i < tasks.size(); ++i) {
     const AgentId& agent = tasks[i].output->agent;
     if (!agent) continue;
+    if (away.contains(agent)) {
+      lost.push_back(i);
+      continue;
+    }
     const auto endpoint = agents.endpoints.find(agent);
     agentlib::StageCopyOptions options{
         .ask =
@@ -66,7 +88,7 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
             },
         .patience = agents.patience};
     // The copy then takes all links, like that of an agent.
-    if (omitted_links != nullptr) options.has_outputs = [](const TaskKey&) { return false; };
+    if (omitted != nullptr) options.has_outputs = [](const TaskKey&) { return false; };
     const std::string name = i < names.size() ? names[i] : std::to_string(i);
     const StageFiles from{
         .task = task_id_of(job.spec, {job.spec.id, number, i, tasks[i].attempt}).value(),
@@ -81,22 +103,26 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
                       : agentlib::copy_stage_files(
                             options, {.task = {jobs_framework(), TaskId()}, .sandbox = directory},
                             from, {.cancel = agents.cancel});
-    if (copied && omitted_links != nullptr)
-      copied = remove_outward_links(directory, from.path, *omitted_links);
-    ++count;
-    if (copied) continue;
+    if (copied && omitted != nullptr)
+      copied = remove_outward_links(directory, from.path, omitted->links);
+    if (copied) {
+      ++count;
+      continue;
+    }
     Error error = copied.error();
     error.reason = reasons::of_error(error);
-    if (from.agent.empty() || error.code == Errc::unreachable ||
-        error.reason == reasons::outputs_removed) {
-      error.context += fmt::format("; `cluster retry {} --stage {}` computes them again",
-                                   job.spec.id.value(), stage.name);
-      if (tasks.size() > 1)
-        error.context +=
-            fmt::format(", or with `--index {}` only this task{}", i, input_note(stage, i));
-    }
-    return error;
+    const bool is_away = from.agent.empty() || error.code == Errc::unreachable;
+    if (!is_away && error.reason != reasons::outputs_removed) return error;
+    if (is_away) away.insert(agent);
+    if (lost.empty()) loss = std::move(error);
+    lost.push_back(i);
+    if (omitted == nullptr) break;
+    if (!from.agent.empty()) delivers_rest = false;
   }
+  if (!loss) return count;
+  loss->context += advice_for_lost_outputs(job, number, lost);
+  if (omitted == nullptr || !delivers_rest || count == 0) return *loss;
+  omitted->loss = loss->context;
   return count;
 }
 
@@ -112,7 +138,7 @@ bool is_plain_in_file_name(std::string_view character, bool is_first) {
 
 Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord& job,
                                      std::size_t stage, const std::string& directory, bool by_input,
-                                     std::vector<std::string>* omitted_links) {
+                                     OmittedOutputs* omitted) {
   if (std::ranges::all_of(job.tasks[stage],
                           [](const JobTask& task) { return task.output->agent.empty(); }))
     return std::size_t{0};
@@ -126,8 +152,8 @@ Result<std::size_t> download_outputs(const OutputAgents& agents, const JobRecord
   std::string staging = directory + "/.partial-XXXXXX";
   if (::mkdtemp(staging.data()) == nullptr)
     return agentlib::system_error("write to " + directory, errno);
-  auto count = copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging, by_input,
-                            omitted_links);
+  auto count =
+      copy_outputs(agents, job, static_cast<std::uint32_t>(stage), staging, by_input, omitted);
   if (count) std::filesystem::rename(staging + "/" + name, target, error);
   agentlib::remove_own_tree(staging);
   if (error) return agentlib::system_error("create " + target, error.value());

@@ -23,13 +23,18 @@ struct OutputAgents {
   std::stop_token cancel{};
 };
 
+struct OmittedOutputs {
+  std::vector<std::string> links{};
+  std::string loss{};  // Names the tasks whose agents are gone.
+};
+
 // Copies the outputs of the stage's successful tasks to `directory`/STAGE, which must not exist:
 // below 0, 1 and so on if the stage is an array or has several tasks. That directory appears only
 // when it is complete. Returns the number of these tasks; without any, nothing is created.
-// A link that leads out of a task's outputs is an error, unless `omitted_links` collects its path.
+// Gone agents and links that lead outside are errors, unless `omitted` collects them.
 Result<std::size_t> download_outputs(const OutputAgents&, const JobRecord&, std::size_t stage,
                                      const std::string& directory, bool by_input = false,
-                                     std::vector<std::string>* omitted_links = nullptr);
+                                     OmittedOutputs* omitted = nullptr);
 
 // Returns a different file name for each input, which `by_input` uses instead of the index. Special
 // characters are percent-encoded, and "~INDEX" ends a name that is empty, cut or taken.
