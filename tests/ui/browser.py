@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.error
@@ -186,3 +187,16 @@ class Browser:
         os.killpg(self.driver.pid, signal.SIGKILL)
         self.driver.wait()
         shutil.rmtree(self.profile, ignore_errors=True)
+
+
+def enter_own_network() -> None:
+    """Starts this program again in a network namespace, if the user may create one.
+
+    Chromium aborts its requests whenever a network interface appears, as those of other tests do.
+    """
+    unshare = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "-"]
+    if "CLUSTER_TEST_OWN_NETWORK" in os.environ:
+        return
+    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode == 0:
+        os.environ["CLUSTER_TEST_OWN_NETWORK"] = "1"
+        os.execvp("unshare", [*unshare, sys.executable, *sys.argv])

@@ -160,4 +160,5 @@ class Causes(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    browser.enter_own_network()
     unittest.main()

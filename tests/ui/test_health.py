@@ -165,4 +165,5 @@ class Health(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    browser.enter_own_network()
     unittest.main()

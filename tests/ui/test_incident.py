@@ -208,4 +208,5 @@ class Incident(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    browser.enter_own_network()
     unittest.main()

@@ -244,4 +244,5 @@ class Failover(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    browser.enter_own_network()
     unittest.main()

@@ -293,4 +293,5 @@ class Pages(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    browser.enter_own_network()
     unittest.main()
