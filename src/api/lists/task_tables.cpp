@@ -126,7 +126,7 @@ const FieldTable<wire::TaskRow>& task_row_table() {
        {"updated",
         [](const Row& row) { return null_unless(row.status.at != WallTime(), row.status.at); }},
        {"reason", [](const Row& row) { return row.status.reason; }},
-       {"input", &Row::input, omit_empty, SchemaType{"string|null"},
+       {"input", [](const Row& row) { return null_unless(!row.input.empty(), row.input); },
         HeadingIfAny("INPUT", [](const Row& row) { return !row.input.empty(); })},
        {"why", why_of_task, "WHY"},
        {"healthy", [](const Row& row) { return row.status.healthy; }},
