@@ -68,8 +68,8 @@ class TeamsTest(FilesTest):
         of_bob = re.sub(r'role = "a"', 'role = "b"', self.ok("job", "trip", "--file", env=self.bob))
         self.refused("not stored for this job's role", "submit", "-", input=of_bob, env=self.bob)
         shutil.rmtree(self.sandbox("trip-*.1.1"))
-        self.refused("--stage main", "outputs", "trip", "--to", "again")
-        self.assertEqual(list((self.here / "again").iterdir()), [])
+        self.refused("--stage main --index 1`", "outputs", "trip", "--to", "again")
+        self.assertEqual(list(self.here.glob("again/*/*")), [self.here / "again/main/0"])
 
     def test_limits_and_mistakes_are_named(self):
         self.refused("cannot read absent", "run", "--upload", "absent", "--", "true")

@@ -71,7 +71,6 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
   std::set<AgentId> away;
   std::vector<std::uint32_t> lost;
   std::optional<Error> loss;
-  bool delivers_rest = true;
   for (std::uint32_t i = 0; i < tasks.size(); ++i) {
     const AgentId& agent = tasks[i].output->agent;
     if (!agent) continue;
@@ -117,11 +116,11 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
     if (lost.empty()) loss = std::move(error);
     lost.push_back(i);
     if (omitted == nullptr) break;
-    if (!from.agent.empty()) delivers_rest = false;
+    agentlib::remove_own_tree(directory + "/" + from.path);
   }
   if (!loss) return count;
   loss->context += advice_for_lost_outputs(job, number, lost);
-  if (omitted == nullptr || !delivers_rest || count == 0) return *loss;
+  if (omitted == nullptr || count == 0) return *loss;
   omitted->loss = loss->context;
   return count;
 }

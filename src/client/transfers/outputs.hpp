@@ -25,13 +25,13 @@ struct OutputAgents {
 
 struct OmittedOutputs {
   std::vector<std::string> links{};
-  std::string loss{};  // Names the tasks whose agents are gone.
+  std::string loss{};  // Names the tasks whose outputs are lost or unreachable.
 };
 
 // Copies the outputs of the stage's successful tasks to `directory`/STAGE, which must not exist:
 // below 0, 1 and so on if the stage is an array or has several tasks. That directory appears only
 // when it is complete. Returns the number of these tasks; without any, nothing is created.
-// Gone agents and links that lead outside are errors, unless `omitted` collects them.
+// Lost outputs and links that lead outside are errors, unless `omitted` collects them.
 Result<std::size_t> download_outputs(const OutputAgents&, const JobRecord&, std::size_t stage,
                                      const std::string& directory, bool by_input = false,
                                      OmittedOutputs* omitted = nullptr);
