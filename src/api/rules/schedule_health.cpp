@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 
 namespace cluster::schedules {
 namespace {
@@ -11,6 +12,21 @@ bool awaits_first_launch(const JobRecord* run) {
   return run->state == JobState::active &&
          std::ranges::all_of(run->stages,
                              [](const StageRecord& stage) { return stage.began_at == WallTime(); });
+}
+
+// Long runs that overlap succeed at the rate at which they begin, and hung ones pile up.
+constexpr std::uint64_t piled_up_runs_min = 3;
+
+// Runs that catch up on missed times begin together, and count as one.
+std::uint64_t piled_up_runs(const std::vector<const JobRecord*>& runs, WallTime success) {
+  std::uint64_t count = 0;
+  WallTime previous{};
+  for (const JobRecord* run : runs) {
+    if (is_terminal(run->state) || run->submitted_at <= success) continue;
+    if (run->submitted_at - previous > std::chrono::milliseconds(500)) ++count;
+    previous = run->submitted_at;
+  }
+  return count;
 }
 
 }  // namespace
@@ -35,6 +51,13 @@ ScheduleHealth health_with_runs(const ScheduleRecord& record,
   if (record.settings.overlap == RunOverlap::allow && !runs.empty()) {
     health.overdue += static_cast<std::uint64_t>(
         std::count_if(runs.begin(), runs.end() - 1, awaits_first_launch));
+    if (const auto piled = piled_up_runs(runs, health.succeeded_at);
+        health.overdue == 0 && piled >= piled_up_runs_min) {
+      health.overdue = piled;
+      health.problem = fmt::format("{} runs have begun without a success; run {} has not ended",
+                                   piled, health.active_run);
+      return health;
+    }
   }
   if (health.overdue == 0) return health;
   const char* fate = health.skipped == 0                ? "delayed"

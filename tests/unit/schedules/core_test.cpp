@@ -401,7 +401,29 @@ TEST_CASE("delayed, missed and replaced runs are reported", "[schedules]") {
     CHECK(world.problem().empty());
     world.run(minutes(2));
     CHECK_THAT(world.problem(), Contains("2 runs were delayed"));
+    CHECK(world.count_events("schedule_delayed", "overlap") == 1);
   }
+}
+
+TEST_CASE("overlapping runs that pile up are hung, unless others succeed", "[schedules]") {
+  const WallTime start(hours(100));
+  ScheduleRecord record;
+  record.settings.overlap = RunOverlap::allow;
+  std::vector<JobRecord> jobs(3);
+  std::vector<const JobRecord*> runs;
+  for (JobRecord& job : jobs) {
+    CHECK(health_with_runs(record, runs).overdue == 0);
+    job.spec.id = JobId("report." + std::to_string(runs.size()));
+    job.submitted_at = start + minutes(runs.size());
+    job.stages.emplace_back().began_at = job.submitted_at;
+    runs.push_back(&job);
+  }
+  CHECK(health_with_runs(record, runs).problem ==
+        "3 runs have begun without a success; run report.0 has not ended");
+
+  SECTION("an earlier one succeeds") { record.succeeded_at = start + seconds(90); }
+  SECTION("they catch up together") { jobs[1].submitted_at = start; }
+  CHECK(health_with_runs(record, runs).overdue == 0);
 }
 
 TEST_CASE("the last success outlasts later runs, leaders and job files", "[schedules]") {

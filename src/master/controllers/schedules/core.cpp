@@ -148,6 +148,8 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
       jobs = *std::move(begun);
       ++started_;
       if (const JobRecord* run = replaced_run_of(state_, *stored)) lateness.replace(*run, skipped);
+      if (overlap == RunOverlap::allow && record.waiting != stored->waiting)
+        lateness.overlap(record.waiting.front());
     } else {
       leave_out(name, record.waiting.front(), {"refused", begun.error().context}, lateness);
     }

@@ -35,6 +35,14 @@ void Lateness::delay(WallTime time) {
        "the run of " + iso_time(time) + " waits for the end of the one before it");
 }
 
+void Lateness::overlap(WallTime time) {
+  if (state_.format() < registry::format_of_schedule_health) return;
+  ScheduleRecord begun = record_;
+  begun.waiting.clear();
+  const std::string problem = health_of(begun, state_.jobs()).problem;
+  if (!problem.empty()) note(trouble::schedule_delayed, "overlap", time, problem);
+}
+
 void Lateness::note(const char* kind, const char* reason, WallTime time,
                     const std::string& message) {
   if (state_.format() < registry::format_of_events) return;

@@ -30,6 +30,8 @@ class Lateness {
   // Counts a run that was stopped for its successor, after `earlier` lost times in a row.
   void replace(const JobRecord& run, std::uint64_t earlier);
   void delay(WallTime time);
+  // Reports earlier runs that are overdue when the run of `time` begins beside them.
+  void overlap(WallTime time);
   const std::vector<EventFacts>& events() const { return events_; }
 
  private:
