@@ -86,7 +86,7 @@ void TaskFaults::begin() {
   times_.repeat(plan_.gone, [this] { take_out(any_agent(), true); });
   times_.repeat(plan_.drain, [this] { take_out(any_agent(), false); });
   times_.repeat(plan_.strike, [this] { strike(); });
-  times_.repeat(plan_.outage, [this] { outage(); });
+  times_.repeat(plan_.outage, [this] { outage(50); });
   times_.repeat(plan_.clock, [this] {
     coverage_.count("a wall clock jumped");
     world_.random().chance(2, 3) ? turn_clock(any_master()) : turn_clock(any_agent());
@@ -260,11 +260,26 @@ void TaskFaults::isolate(const SimAgent& agent, Duration least, Duration most) {
   });
 }
 
-void TaskFaults::outage() {
+SimAgent* TaskFaults::agent_with_framework_task() {
+  const SimMaster* leader = cluster_.leader();
+  if (leader == nullptr) return nullptr;
+  const auto is_of_framework = [](const TaskKey& key) { return key.framework != jobs_framework(); };
+  for (SimAgent& agent : cluster_.agents()) {
+    const TasksOfAgent* tasks = leader->registry->state().tasks_of(agent.disk.identity.agent);
+    if (tasks != nullptr && std::ranges::any_of(tasks->keys, is_of_framework)) return &agent;
+  }
+  return nullptr;
+}
+
+void TaskFaults::outage(int tries) {
   // If most agents were cut off at a time, none would become unreachable.
-  if (world_.now() < next_outage_) return;
+  if (world_.now() < next_outage_ || !times_.is_on()) return;
+  // The tasks of frameworks are short, so a random moment would seldom find one.
+  SimAgent* busy = agent_with_framework_task();
+  if (busy == nullptr && frameworks_ != nullptr && tries > 1)
+    return after(milliseconds(20), milliseconds(60), [this, tries] { outage(tries - 1); });
   next_outage_ = world_.now() + seconds(3) * plan_.pace;
-  SimAgent& agent = any_agent();
+  SimAgent& agent = busy != nullptr ? *busy : any_agent();
   isolate(agent, seconds(2), seconds(5));
   after(milliseconds(1800), milliseconds(2600), [this, &agent] {
     const SimMaster* leader = cluster_.leader();

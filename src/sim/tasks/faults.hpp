@@ -80,7 +80,8 @@ class TaskFaults {
   void take_out(SimAgent&, bool for_ever);
   void strike();
   void isolate(const SimAgent&, Duration least, Duration most);  // Cuts it off from all masters.
-  void outage();
+  SimAgent* agent_with_framework_task();
+  void outage(int tries);
   template <class Machine>
   void turn_clock(Machine&);
   void limit_snapshots(SimMaster&);
