@@ -65,11 +65,13 @@ class GangsTest(ClusterTest):
         job = self.submit(SLEEP + 'role = "students"\ngang = true\ninstances = 2\ncpus = 1\n')
         self.expect_why(job, "role students has a limit of 1 cpus, and the gang needs 2")
 
-    def test_why_counts_all_inputs_and_suggests_a_class(self):
+    def test_why_counts_all_inputs_and_needs_no_class_to_hold_room(self):
         urls = [f"https://data.example.org/images/part-{number:09}.png" for number in range(20_000)]
         job = self.submit(SLEEP + f"cpus = 0.5\ninputs = {urls}\n")
         self.expect_why(job, "19996 tasks wait")
-        self.expect_why(self.submit(SLEEP + 'role = "other"\ncpus = 1\n'), 'class = "batch"')
+        large = self.submit(SLEEP + 'role = "other"\ncpus = 1\n')
+        self.expect_why(large, "would help")
+        self.assertNotIn('class = "batch"', self.cluster("why", large).stdout)
 
     def test_inputs_may_be_numbers(self):
         job = self.submit('shell = "echo $CLUSTER_INPUT"\ninputs = [0.1, -3, "x"]\n')

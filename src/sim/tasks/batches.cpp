@@ -83,8 +83,9 @@ bool comes_after_handler(const JobSpec& job, const StageSpec& stage) {
 }
 
 // Checks a stage of an ended batch that was interrupted or skipped. No simulated user skips a
-// clean-up.
-std::string problem_of_interruption(const JobRecord& job, std::size_t number) {
+// clean-up, but a schedule ends one that `has_outlived_stop` and still blocks the next run.
+std::string problem_of_interruption(const JobRecord& job, std::size_t number,
+                                    bool has_outlived_stop) {
   const StageRecord& stage = job.stages[number];
   const StageSpec& spec = job.spec.stages[number];
   if (stage.outcome == Outcome::open && job.is_stopped) return " has not";
@@ -94,7 +95,10 @@ std::string problem_of_interruption(const JobRecord& job, std::size_t number) {
   if (stage.outcome != (has_run ? Outcome::failed : Outcome::skipped))
     return has_run ? " was skipped although it began" : " has failed although it never began";
   if (!spec.settings.run_if.empty()) return {};
-  if (spec.settings.when == StageCondition::ended && std::ranges::any_of(job.stages, has_begun))
+  const bool is_replaced = has_outlived_stop && stage.cause == StageRecord::Cause::stop &&
+                           job.message == "replaced by the next run";
+  if (spec.settings.when == StageCondition::ended && !is_replaced &&
+      std::ranges::any_of(job.stages, has_begun))
     return " has not cleaned up";
   const bool is_for_failure =
       spec.settings.when == StageCondition::failed || comes_after_handler(job.spec, spec);
@@ -182,6 +186,9 @@ std::string BatchRules::problem_of(const std::vector<ClusterEvent>& events,
       problem = problem_of_end(*job, *task);
     } else if (event.kind == Kind::job_changed) {
       if (is_by_hand && job->state != JobState::active) batches_[event.job].is_stopped = true;
+      for (std::size_t i = 0; job->is_stopped && i < job->stages.size(); ++i) {
+        if (job->stages[i].outcome == Outcome::open) batches_[event.job].cleaning.insert(i);
+      }
       if (is_terminal(job->state)) problem = problem_of_ended(*job);
     }
     if (!problem.empty()) return problem;
@@ -249,7 +256,8 @@ std::string BatchRules::problem_of_ended(const JobRecord& job) const {
     if (job.stages[i].outcome == Outcome::open && !is_stopped) {
       return name + " has ended" + stage + " has not";
     }
-    if (const std::string problem = problem_of_interruption(job, i); !problem.empty())
+    const bool was_cleaning = known != batches_.end() && known->second.cleaning.contains(i);
+    if (const std::string problem = problem_of_interruption(job, i, was_cleaning); !problem.empty())
       return name + " has ended" + stage + problem;
     const StageRecord::Cause cause = job.stages[i].cause;
     // A retry may repair the failure, and leave out a stage that it had prevented.
@@ -265,6 +273,7 @@ std::string BatchRules::problem_of_ended(const JobRecord& job) const {
 void BatchRules::on_retry(const JobRecord& job, const std::string& stage) {
   Batch& batch = batches_[job.spec.id];
   batch.is_stopped = false;
+  batch.cleaning.clear();
   std::set<std::size_t> again;  // At least some of their tasks.
   for (std::size_t i = 0; i < job.stages.size(); ++i) {
     const Outcome outcome = job.stages[i].outcome;

@@ -43,7 +43,8 @@ class BatchRules {
     std::set<std::size_t> repeated;  // Stages that run again as a whole after a retry.
     // Stages that an operator wants to run again, so their conditions do not matter.
     std::set<std::size_t> named;
-    bool is_stopped = false;  // By an operator, or by its schedule.
+    std::set<std::size_t> cleaning;  // Stages that were still open after a stop.
+    bool is_stopped = false;         // By an operator, or by its schedule.
   };
 
   std::string problem_of_launch(const JobRecord&, const JobRef&);

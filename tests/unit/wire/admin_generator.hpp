@@ -16,15 +16,15 @@ class AdminGenerator : public RandomValues {
 
   // In the order of `AdminBody`.
   std::vector<wire::AdminMessage> admin_messages() {
-    using JsonBodies =
-        JoinedTypes<wire::ServiceRequests, wire::ServiceAnswers, wire::ScheduleRequests,
-                    wire::ScheduleAnswers, wire::EventRequests, wire::EventAnswers,
-                    wire::ProjectRequests, wire::ProjectAnswers, wire::PoolRequests,
-                    wire::PoolAnswers, wire::MigrationRequests, wire::MigrationAnswers,
-                    wire::ProtectionRequests, wire::ProtectionAnswers, wire::MaintenanceRequests,
-                    NamedTypes<Named<"getBookings", wire::GetBookings>,
-                               Named<"changeBooking", wire::ChangeBookingRequest>,
-                               Named<"bookings", wire::BookingRows>>>;
+    using JsonBodies = JoinedTypes<
+        wire::ServiceRequests, wire::ServiceAnswers, wire::ScheduleRequests, wire::ScheduleAnswers,
+        wire::EventRequests, wire::EventAnswers, wire::ProjectRequests, wire::ProjectAnswers,
+        wire::PoolRequests, wire::PoolAnswers, wire::MigrationRequests, wire::MigrationAnswers,
+        wire::ProtectionRequests, wire::ProtectionAnswers, wire::MaintenanceRequests,
+        wire::JobFileRequests, wire::JobFileQueries, wire::JobFileAnswers,
+        NamedTypes<Named<"searchJobs", wire::SearchJobs>, Named<"getBookings", wire::GetBookings>,
+                   Named<"changeBooking", wire::ChangeBookingRequest>,
+                   Named<"bookings", wire::BookingRows>>>;
     const Shape& bodies = shape_of<wire::AdminBody>();
     std::vector<wire::AdminMessage> messages;
     for (std::size_t i = 0; i < bodies.members.size(); ++i) {
