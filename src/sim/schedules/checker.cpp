@@ -112,6 +112,9 @@ void ScheduleChecker::on_job(const JobId& id, const ClusterState& state) {
   const auto known = schedules_.find(text.substr(0, std::min(text.rfind('.'), text.size())));
   if (known == schedules_.end()) return;
   Schedule& schedule = known->second;
+  if (schedule.cleaning.erase(id) > 0) schedule.cleaned_at = world_.now();
+  if (job != nullptr && job->is_stopped && job->state == JobState::active)
+    schedule.cleaning[id] = std::ranges::max(job->stages, {}, &StageRecord::ended_at).ended_at;
   if (job == nullptr || is_terminal(job->state)) {
     const bool has_ended = schedule.runs.erase(id) + schedule.retried.erase(id) > 0;
     if (has_ended) schedule.idle_since = world_.now();
@@ -281,7 +284,14 @@ std::string ScheduleChecker::check(WallTime now) const {
     const bool is_replacement = record.settings.overlap == RunOverlap::replace &&
                                 record.settings.missed != MissedRuns::all && calm_since_ &&
                                 first > *calm_since_ + catch_up_max;
-    if (is_idle || (is_replacement && now - first > replacement_max)) {
+    // The replacement waits for a clean-up, but for no step that has outlasted a whole interval.
+    const auto has_time_left = [&](const auto& run) {
+      return times_between(record.settings, run.second, now - replacement_max).size() < 2;
+    };
+    const bool is_late = is_replacement && now - first > replacement_max &&
+                         world_.now() - schedule.cleaned_at > replacement_max &&
+                         std::ranges::none_of(schedule.cleaning, has_time_left);
+    if (is_idle || is_late) {
       return "schedule " + name + " never begins the run of " + time_text(first);
     }
   }

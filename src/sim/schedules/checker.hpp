@@ -44,6 +44,8 @@ class ScheduleChecker {
     std::set<JobId> runs;  // They go on.
     // These go on again, because an operator wanted that, or are those of a removed schedule.
     std::set<JobId> retried;
+    std::map<JobId, WallTime> cleaning;  // Stopped runs, and when their current step began.
+    Time cleaned_at{};
     Time idle_since{};  // If `runs` is empty.
     // Runs went on after the last change of the record, so the leader may have seen them when it
     // proposed the next one.
