@@ -278,6 +278,7 @@ interface ServiceVersion {
   settings: ServiceSettings;
 }
 interface Service {
+  revision?: number;
   problem?: string;
   restarts?: number;
   name: string;

@@ -85,6 +85,23 @@ class Causes(unittest.TestCase):
         page.until(lambda: bool(page.run("return !document.querySelector('.callout.bad')")), "healthy service", 30)
         self.assertEqual([(row["version"], row["ready"]) for row in self.cluster.json("services")], [(1, 1)])
 
+    def test_an_open_dialog_does_not_undo_a_later_deployment(self) -> None:
+        def deploy(seconds: int) -> None:
+            file = SHOP.replace("shop", "till") % (f"exec sleep {seconds}", "true")
+            self.cluster("deploy", "--wait", "-", input=file, check=True)
+
+        deploy(1001)
+        self.addCleanup(self.cluster, "kill", "--wait", "till")
+        self.addCleanup(self.page.open, "about:blank")
+        deploy(1002)
+        self.page.open(self.url + "services/till")
+        self.page.click_text("Roll back")
+        deploy(1003)
+        self.page.click("dialog .primary")
+        self.page.find("//dialog[contains(., 'revision')]")
+        self.assertEqual([error for error in self.page.errors() if "412" not in error], [])
+        self.assertEqual([row["version"] for row in self.cluster.json("services")], [3])
+
     def test_a_pending_service_says_why_without_a_click(self) -> None:
         self.cluster("deploy", "--force", "-", input='name = "huge"\nkind = "service"\nshell = "true"\ncpus = 5000', check=True)
         self.addCleanup(self.cluster, "kill", "--wait", "huge")

@@ -36,11 +36,11 @@ export function urlOf(where) {
 
 /**
  * @param {string} where
- * @param {{method?: string, body?: string, type?: string, etag?: string, signal?: AbortSignal}} options
+ * @param {{method?: string, body?: string, type?: string, etag?: string, revision?: number, signal?: AbortSignal}} options
  * @returns {Promise<{data: any, etag: string, cost: number}>} `data` is undefined if the answer still
  *   has this `etag`. `cost` is the time that the master worked for it, in milliseconds.
  */
-async function request(where, { method = "GET", body, type, etag, signal } = {}) {
+async function request(where, { method = "GET", body, type, etag, revision, signal } = {}) {
   const abort = new AbortController();
   const stop = () => abort.abort();
   const timer = setTimeout(stop, TIMEOUT);
@@ -50,6 +50,7 @@ async function request(where, { method = "GET", body, type, etag, signal } = {})
   if (method !== "GET") headers["X-Cluster-Request"] = "1";
   if (body !== undefined) headers["Content-Type"] = type ?? "application/json";
   if (etag) headers["If-None-Match"] = etag;
+  if (revision) headers["If-Match"] = String(revision);
   try {
     const response = await fetch(urlOf(where), {
       method,
@@ -126,10 +127,11 @@ export async function get(where, signal) {
 
 /**
  * Changes something. `body` is JSON, unless `type` says otherwise.
- * @param {string} where @param {string} [body] @param {string} [type] @returns {Promise<any>}
+ * @param {string} where @param {string} [body] @param {string} [type]
+ * @param {number} [revision] It fails if the object has another one. @returns {Promise<any>}
  */
-export async function post(where, body, type) {
-  return (await request(where, { method: "POST", body, type })).data;
+export async function post(where, body, type, revision) {
+  return (await request(where, { method: "POST", body, type, revision })).data;
 }
 
 /**

@@ -19,6 +19,7 @@ import { notify } from "./notice.js";
  * @property {{rights?: string[]} | null} [object] To what the right must apply.
  * @property {import("./dialog.js").Input & {name: string}} [input] A value that the user chooses.
  * @property {object} [body] The fields of the request, apart from `input`.
+ * @property {number} [revision] The object must still be as the dialog describes it.
  * @property {() => Promise<Content>} [preview] Says more about the effect.
  */
 
@@ -46,7 +47,7 @@ function begin(action, page) {
     const body = input
       ? { ...action.body, [input.name]: input.type === "number" ? Number(value) : value }
       : action.body;
-    await post(action.path, body && JSON.stringify(body));
+    await post(action.path, body && JSON.stringify(body), undefined, action.revision);
     notify(action.done);
     page.refresh();
   };

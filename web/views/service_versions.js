@@ -17,7 +17,8 @@ export const activeDeployment = ({ deployment }) =>
  * A deployment that fails without a rollback leaves its instances beside those of the current version.
  * @param {Service} service @param {Page} page
  */
-function undoButton({ name, version, deployment, is_stopping: isStopping }, page, isQuiet = false) {
+function undoButton(service, page, isQuiet = false) {
+  const { name, version, revision, deployment, is_stopping: isStopping } = service;
   if (deployment?.state !== "failed" || version === 0 || isStopping) return null;
   return actionButton(
     {
@@ -29,6 +30,7 @@ function undoButton({ name, version, deployment, is_stopping: isStopping }, page
       done: `${name} rolls back to version ${version}.`,
       isQuiet,
       body: { version },
+      revision,
       preview: () => versionChanges(name, deployment.to, version),
     },
     page,
@@ -125,6 +127,7 @@ export function versionsOf(service, page) {
                 done: `${service.name} rolls back to version ${one.version}.`,
                 isQuiet: true,
                 body: { version: one.version },
+                revision: service.revision,
                 preview: () => versionChanges(service.name, service.version, one.version),
               },
               page,
