@@ -67,7 +67,7 @@ class Causes(unittest.TestCase):
         self.cluster("deploy", "--wait", "-", input=SHOP % ("exec sleep 1000", "true"), check=True)
         self.addCleanup(self.cluster, "kill", "--wait", "shop")
         self.addCleanup(page.open, "about:blank")
-        self.assertEqual(self.cluster("deploy", "--wait", "-", input=SHOP % ("echo no database; exit 3", "false")).returncode, 1)
+        self.assertEqual(self.cluster("deploy", "--wait", "-", input=SHOP % ("echo no database; echo deprecated >&2; exit 3", "false")).returncode, 1)
         page.open(self.url)
         page.find("//ul[@class='failures'][count(li[a='shop'])=1]/li[a='shop'][contains(span, 'failures')]")
         page.type("#finder input", "shop")
@@ -75,7 +75,7 @@ class Causes(unittest.TestCase):
         self.inspect("overview")
         page.open(self.url + "services/shop")
         banner = "//*[@class='callout bad'][strong='The deployment of version 2 failed']"
-        page.find(banner + "[pre='no database']")
+        page.find(banner + "[normalize-space(pre)='no database deprecated']")
         page.click_text("What would help?")
         page.find("//ul[@class='points']//a[starts-with(@href, '/ui/tasks/jobs/shop.2.')]")
         self.assertNotIn("cluster logs", page.text())

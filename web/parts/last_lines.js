@@ -34,18 +34,17 @@ export class LastLines {
 
   /** @param {{framework: string, id: string}} task @param {string} name */
   async #read({ framework, id }, name) {
-    for (const file of ["stderr", "stdout"]) {
+    const texts = [];
+    for (const file of ["stdout", "stderr"]) {
       /** @type {Output | null} */
       const output = await get(
         path`tasks/${framework}/${id}/output?file=${file}&offset=${String(-BYTES)}`,
       ).catch(() => null);
       if (this.#task !== name) return;
-      const text = linesOf(output?.data ?? "");
-      if (text === "" && file === "stderr") continue;
-      this.#text = text;
-      this.#page.redraw();
-      return;
+      texts.push(linesOf(output?.data ?? ""));
     }
+    this.#text = texts.filter(Boolean).join("\n");
+    this.#page.redraw();
   }
 }
 
