@@ -179,6 +179,7 @@ struct JobTask {
   retiredAt @8 :Int64;         # Since format 8; 0: it is wanted.
   agent @9 :Text;              # This and the next since format 9.
   result @10 :Data;
+  earlier @11 :List(Text);     # Since format 12: agents that still have copies.
 
   enum State {
     waiting @0;
@@ -242,6 +243,7 @@ struct JobRecord {
   struct Failure {
     task @0 :Text;
     agent @1 :Text;
+    earlier @2 :List(Text);
   }
 
   struct Stage {

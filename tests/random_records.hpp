@@ -196,7 +196,8 @@ class RandomRecords {
             .ended_at = wall_time(),
             .lost_runs = small_number(),
             .retired_at = wall_time(),
-            .output = coin() ? StageOutput() : StageOutput{id<AgentId>(), bytes()}};
+            .output =
+                coin() ? StageOutput() : StageOutput{id<AgentId>(), bytes(), {AgentId("earlier")}}};
   }
   JobRecord job_record() {
     JobRecord job{.spec = job_spec(),

@@ -17,6 +17,7 @@ struct HeldJobFiles {
   std::vector<const JobRecord*> jobs;
   bool has_outputs = false;
   bool has_logs = false;
+  AgentId absent{};  // Some of the files have moved to this agent, which is not connected.
 
   HeldJobFiles& add(const JobRecord& job) {
     if (jobs.empty() || jobs.back() != &job) jobs.push_back(&job);
@@ -40,6 +41,28 @@ struct HeldJobFiles {
   }
 };
 
+// Adds the earlier copies on leaving agents, where no connected agent would keep another one.
+void add_last_copies(const JobRecord& job, const LiveView& live, const std::set<AgentId>& leaving,
+                     std::map<AgentId, HeldJobFiles>& held) {
+  const auto add = [&](const auto& files, bool HeldJobFiles::*kind) {
+    const auto keeps_them = [&](const AgentId& id) {
+      return std::ranges::binary_search(live.agents, id) &&
+             (id == files.agent || !leaving.contains(id));
+    };
+    for (const AgentId& id : files.earlier) {
+      if (!leaving.contains(id) || usable_holder(files, keeps_them)) continue;
+      held[id].add(job).*kind = true;
+      held[id].absent = files.agent;
+    }
+  };
+  for (const FailedAttempt& failure : job.failures) add(failure, &HeldJobFiles::has_logs);
+  for (const JobTasks& tasks : job.tasks) {
+    tasks.for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      add(*task.output, &HeldJobFiles::has_outputs);
+    });
+  }
+}
+
 }  // namespace
 
 bool may_move_job_files(const LiveView& live, const AgentId& agent) {
@@ -56,6 +79,7 @@ std::vector<wire::JobFileHolder> job_file_holders(const ClusterView& view, const
     for (const AgentId& agent : registry::holders_of_outputs(job))
       held[agent].add(job).has_outputs = true;
     for (const FailedAttempt& failure : job.failures) held[failure.agent].add(job).has_logs = true;
+    if (!leaving.empty()) add_last_copies(job, live, leaving, held);
   }
   std::set<AgentId> places;
   for (const auto& [id, agent] : view.agents) {
@@ -73,6 +97,11 @@ std::vector<wire::JobFileHolder> job_file_holders(const ClusterView& view, const
     wire::JobFileHolder& row = rows.back();
     if (agent->state == AgentRecord::State::unreachable) {
       row.problem = "the agent is unreachable";
+    } else if (files.absent) {
+      row.is_awaited =
+          !is_evacuated(*agent) || agent->labels.at(evacuation_label) != evacuated_by_force;
+      row.problem = "they were copied to agent " + files.absent.value() +
+                    ", which is not connected; start it, or declare it gone";
     } else if (view.format < registry::format_of_job_file_moves) {
       row.problem = "not all masters are upgraded";
     } else if (!may_move_job_files(live, id)) {

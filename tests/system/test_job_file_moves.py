@@ -97,12 +97,34 @@ class JobFileMoves(unittest.TestCase):
         until(lambda: {"disconnected", "unreachable"} & {row["state"] for row in self.cluster.json("agents")}, 30,
               "the loss is noticed")
         self.ok("outputs", job, "--to", str(Path(self.cluster.base, "early")), env=self.ann)
+        self.assertIn(f"{job} would be lost", self.ok("plan", "--drain", first))
+        self.assertEqual(self.cluster("agents", "drain", "--wait=300ms", first).returncode, 1)
         self.ok("agents", "gone", second)
-        until(lambda: job in self.get(f"agents/{first}/drain-status", self.ann), 30, "the originals count")
+        until(lambda: "no other agent" in self.get(f"agents/{first}/drain-status", self.ann), 30, "the originals count")
 
         self.check_files(job)
         self.ok("agents", "reactivate", first)
         self.assertIn(f"{job} would be lost", self.ok("plan", "--drain", first))
+        self.ok("retry", "--wait", job, env=self.ann)
+        self.assertEqual(self.ok("logs", f"{job}.use.0.2"), MADE)
+
+    def test_an_earlier_copy_serves_when_the_original_and_the_latest_are_lost(self):
+        agents = self.start(3)
+        first, second, third = (agents[f"agent-{i}"] for i in (1, 2, 3))
+        for agent in (second, third):
+            self.ok("agents", "drain", "--wait=30s", agent)
+        job = self.fail_pipeline()
+        for source, target in ((first, second), (second, third)):
+            self.ok("agents", "reactivate", target)
+            self.ok("agents", "drain", "--wait=30s", source)
+
+        for name in ("agent-1", "agent-3"):
+            self.cluster.kill(name)
+            self.ok("agents", "gone", agents[name])
+        until(lambda: "no other agent" in self.get(f"agents/{second}/drain-status", self.ann), 30, "its copies count")
+
+        self.check_files(job)
+        self.ok("agents", "reactivate", second)
         self.ok("retry", "--wait", job, env=self.ann)
         self.assertEqual(self.ok("logs", f"{job}.use.0.2"), MADE)
 

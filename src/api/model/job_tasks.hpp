@@ -21,9 +21,21 @@ namespace cluster {
 struct StageOutput {
   AgentId agent;  // It has the files of `TaskSettings::outputs`.
   Bytes result;   // The task wrote this to the file CLUSTER_RESULT.
+  // The files have moved from these agents, which keep their copies. The latest is first.
+  std::vector<AgentId> earlier{};  // Since format 12.
 
   friend bool operator==(const StageOutput&, const StageOutput&) = default;
 };
+
+// Returns the latest usable agent with a copy of an output or a failure's log, or an empty id.
+template <class Files, class Predicate>
+AgentId usable_holder(const Files& files, Predicate is_usable) {
+  if (files.agent && is_usable(files.agent)) return files.agent;
+  for (const AgentId& agent : files.earlier) {
+    if (is_usable(agent)) return agent;
+  }
+  return {};
+}
 
 // The progress of one task of a job.
 struct JobTask {

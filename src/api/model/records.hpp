@@ -232,9 +232,10 @@ inline bool is_unneeded(const StageRecord& stage) {
 // A failed attempt of a batch. Its record and its log are kept as long as its job lists it.
 struct FailedAttempt {
   TaskId task;
-  AgentId agent;  // It has the log.
+  AgentId agent;                   // It has the log.
+  std::vector<AgentId> earlier{};  // See `StageOutput`.
 
-  CLUSTER_FIELDS(task, agent)
+  CLUSTER_FIELDS(task, agent, earlier)
   friend bool operator==(const FailedAttempt&, const FailedAttempt&) = default;
 };
 

@@ -21,6 +21,10 @@ void write_job_task(registry::JobTask::Builder out, const JobTask& value) {
   if (!value.output) return;
   out.setAgent(to_text(value.output->agent.value()));
   out.setResult(to_data(value.output->result.view()));
+  if (value.output->earlier.empty()) return;
+  auto earlier = out.initEarlier(list_size(value.output->earlier));
+  for (unsigned i = 0; i < earlier.size(); ++i)
+    earlier.set(i, to_text(value.output->earlier[i].value()));
 }
 
 JobTask read_job_task(Decoding& decoding, registry::JobTask::Reader in) {
@@ -36,8 +40,11 @@ JobTask read_job_task(Decoding& decoding, registry::JobTask::Reader in) {
                .output = {}};
   if (in.hasExit()) task.exit = read(decoding, in.getExit());
   if (in.hasAgent() || in.hasResult()) {
-    task.output = StageOutput{.agent = read_optional_id<AgentId>(decoding, in.getAgent(), "agent"),
-                              .result = from_data(in.getResult())};
+    StageOutput output{.agent = read_optional_id<AgentId>(decoding, in.getAgent(), "agent"),
+                       .result = from_data(in.getResult())};
+    for (auto agent : in.getEarlier())
+      output.earlier.push_back(read_id<AgentId>(decoding, agent, "agent"));
+    task.output = std::move(output);
   }
   return task;
 }

@@ -8,7 +8,6 @@
 #include <stop_token>
 #include <utility>
 
-#include "api/model/job_task_ids.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -141,32 +140,24 @@ bool have_outputs_moved(const JobRecord& before, const JobRecord& after) {
          });
 }
 
-// Where a moved copy is on a lost agent, the returned record names the agent with the original.
-Op<JobRecord> with_reachable_outputs(Call call, JobRecord job, wire::AgentRows agents) {
+// Where a moved copy is on a lost agent, the returned record names an agent with an earlier one.
+JobRecord with_reachable_outputs(JobRecord job, const wire::AgentRows& agents) {
   std::set<AgentId> reachable;
   for (const wire::AgentRow& row : agents.rows) {
     if (row.record.state == AgentRecord::State::registered && row.connected)
       reachable.insert(row.record.id);
   }
-  const auto is_lost = [&](const JobTask& task) {
-    return task.output->agent && !reachable.contains(task.output->agent);
-  };
-  const auto has_lost = [&](const JobTasks& tasks) { return std::ranges::any_of(tasks, is_lost); };
-  if (std::ranges::none_of(job.tasks, has_lost)) co_return job;
-  const wire::GetTasks get{.job = job.spec.id, .ended = true, .limit = UINT32_MAX};
-  const auto known = co_await call.ask<wire::TaskRows>(get);
-  if (!known) co_return job;
-  std::set<TaskId> seen;  // A task of an earlier job may have had the same id.
-  for (const wire::TaskRow& row : known->rows) {
-    const auto ref = parse_task_id(job.spec, row.key.task.value());
-    if (!ref || !seen.insert(row.key.task).second || !reachable.contains(row.agent)) continue;
-    const JobTask& task = job.tasks[ref->stage][ref->index];
-    if (task.attempt != ref->attempt || !is_lost(task)) continue;
-    job.tasks[ref->stage].change(ref->index, [&](JobTask& changed) {
-      changed.output = StageOutput{.agent = row.agent, .result = changed.output->result};
-    });
+  const auto is_reachable = [&](const AgentId& agent) { return reachable.contains(agent); };
+  for (JobTasks& tasks : job.tasks) {
+    for (std::uint32_t i = 0; i < tasks.size(); ++i) {
+      const AgentId holder = usable_holder(*tasks[i].output, is_reachable);
+      if (!holder || holder == tasks[i].output->agent) continue;
+      tasks.change(i, [&](JobTask& task) {
+        task.output = StageOutput{.agent = holder, .result = task.output->result};
+      });
+    }
   }
-  co_return job;
+  return job;
 }
 
 Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
@@ -179,10 +170,9 @@ Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
     const wire::GetAgents get{};
     const auto rows = co_await call.ask<wire::AgentRows>(get);
     if (!rows) co_return rows.error();
-    const auto located = co_await with_reachable_outputs(call, *job, *rows);
-    if (!located) co_return located.error();
+    const JobRecord located = with_reachable_outputs(*job, *rows);
     const std::function<Result<void>()> download = [&] {
-      return download_stages(output_agents(call, *rows), *located, directory, options, stages);
+      return download_stages(output_agents(call, *rows), located, directory, options, stages);
     };
     const auto done = co_await call.blocking(download);
     if (auto ended = call.ended()) co_return *ended;

@@ -1,4 +1,6 @@
 // Records that outputs and the logs of failures have moved to another agent.
+#include <utility>
+
 #include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "master/state/apply.hpp"
@@ -15,20 +17,28 @@ void RegistryApply::on(const MoveJobFiles& command) {
   const AgentRecord* target = state_.find(command.to);
   if (target == nullptr || (!is_last_copy && !registry::takes_job_files(*target)))
     return refuse({.agent = command.to}, "the agent takes no files any more");
+  const auto moved = [&](auto files) {
+    constexpr std::size_t earlier_max = 4;
+    files.earlier.insert(files.earlier.begin(), std::exchange(files.agent, command.to));
+    std::erase_if(files.earlier, [&](const AgentId& id) {
+      return id == command.to || !registry::may_hold_files(state_.find(id));
+    });
+    if (files.earlier.size() > earlier_max) files.earlier.pop_back();
+    return files;
+  };
   for (const TaskId& task : command.tasks) {
     JobRecord* job = tables_.jobs.change(job_of_task_id(task.value()));
     if (job == nullptr) continue;
     for (FailedAttempt& failure : job->failures) {
       if (failure.task == task && failure.agent == command.from)
-        change(*job, [&](JobRecord&) { failure.agent = command.to; });
+        change(*job, [&](JobRecord&) { failure = moved(failure); });
     }
     const auto ref = parse_task_id(job->spec, task.value());
     if (!ref) continue;
     const JobTask& known = job->tasks[ref->stage][ref->index];
     if (known.attempt != ref->attempt || known.output->agent != command.from) continue;
-    change_instance(*job, ref->stage, ref->index, [&](JobTask& instance) {
-      instance.output = StageOutput{.agent = command.to, .result = instance.output->result};
-    });
+    change_instance(*job, ref->stage, ref->index,
+                    [&](JobTask& instance) { instance.output = moved(*instance.output); });
   }
   tell(Kind::agent_changed, command.to);
 }

@@ -7,15 +7,20 @@
 
 namespace cluster::registry {
 
-AgentId holder_of(const JobRecord* job, const TaskRecord& task) {
+std::vector<AgentId> holders_of(const JobRecord* job, const TaskRecord& task) {
+  const auto all_of = [](const auto& files) {
+    std::vector<AgentId> all = files.earlier;
+    all.insert(all.begin(), files.agent);
+    return all;
+  };
   if (job == nullptr || !task.job || !is_terminal(task.status.state)) return {};
   const JobRef& ref = *task.job;
   if (ref.stage < job->tasks.size() && ref.index < job->tasks[ref.stage].size()) {
     const JobTask& instance = job->tasks[ref.stage][ref.index];
-    if (instance.attempt == ref.attempt && instance.output->agent) return instance.output->agent;
+    if (instance.attempt == ref.attempt && instance.output->agent) return all_of(*instance.output);
   }
   const auto failure = std::ranges::find(job->failures, task.key.task, &FailedAttempt::task);
-  return failure == job->failures.end() ? AgentId() : failure->agent;
+  return failure == job->failures.end() ? std::vector<AgentId>() : all_of(*failure);
 }
 
 std::set<AgentId> holders_of_outputs(const JobRecord& job) {
@@ -27,6 +32,10 @@ std::set<AgentId> holders_of_outputs(const JobRecord& job) {
     });
   }
   return holders;
+}
+
+bool may_hold_files(const AgentRecord* agent) {
+  return agent != nullptr && agent->state != AgentRecord::State::gone;
 }
 
 bool is_pool_agent(const AgentRecord& agent) {

@@ -65,23 +65,34 @@ bool is_gone_holder(const AgentRecord* agent) {
   return agent != nullptr && agent->state == AgentRecord::State::gone;
 }
 
-// Returns the next batch of a gone agent's copies whose originals are on one other agent. An
-// unreachable agent stays the holder, because it may return, and the originals may be deleted.
-MoveJobFiles return_to_originals(const ClusterState& state, const AgentId& gone) {
+// Returns the next batch of a gone agent's files that have earlier copies on one other agent. An
+// unreachable agent stays the holder, because it may return, and the copies may be deleted.
+MoveJobFiles return_to_earlier_copies(const ClusterState& state, const AgentId& gone) {
   MoveJobFiles command{.from = gone};
-  if (state.jobs().lookup(jobs_by_file_holder, gone.value()).empty()) return command;
-  std::set<TaskId> seen;  // A task of an earlier job may have had the same id.
-  const TaskHistory& history = state.history();
-  for (auto task = history.rbegin(); task != history.rend(); ++task) {
-    if (!task->job || registry::holder_of(state.find(task->job->job), *task) != gone) continue;
-    if (state.find(task->key) != nullptr || !seen.insert(task->key.task).second) continue;
-    const AgentRecord* own = state.find(task->agent);
-    if (own == nullptr || is_gone_holder(own) || (command.to && command.to != own->id)) continue;
-    const JobSpec& job = state.find(task->job->job)->spec;
-    if (parse_task_id(job, task->key.task.value()) != task->job) continue;
-    command.to = own->id;
-    command.tasks.push_back(task->key.task);
+  const auto is_left = [&](const AgentId& id) { return registry::may_hold_files(state.find(id)); };
+  const auto is_reachable = [&](const AgentId& id) {
+    return is_left(id) && state.find(id)->state == AgentRecord::State::registered;
+  };
+  const auto takes = [&](const auto& files) {
+    if (files.agent != gone || command.tasks.size() == wire::fetched_tasks_max) return false;
+    AgentId holder = usable_holder(files, is_reachable);
+    if (!holder) holder = usable_holder(files, is_left);
+    if (!command.to) command.to = holder;
+    return holder && holder == command.to;
+  };
+  for (const JobRecord* job : state.jobs().lookup(jobs_by_file_holder, gone.value())) {
     if (command.tasks.size() == wire::fetched_tasks_max) break;
+    for (const FailedAttempt& failure : job->failures) {
+      if (takes(failure)) command.tasks.push_back(failure.task);
+    }
+    for (std::uint32_t stage = 0; stage < job->tasks.size(); ++stage) {
+      const JobTasks& tasks = job->tasks[stage];
+      for (std::uint32_t i = 0; i < tasks.size(); ++i) {
+        if (takes(*tasks[i].output))
+          command.tasks.push_back(
+              task_id_of(job->spec, {job->spec.id, stage, i, tasks[i].attempt}));
+      }
+    }
   }
   return command;
 }
@@ -113,7 +124,7 @@ void JobFileMover::reconcile(const std::string& key, const ControllerTurn& turn)
   if (documents::job_file_moves.find(state, key).is_foreign()) return;
   const AgentRecord* source = state.find(AgentId(key));
   if (is_gone_holder(source) && state.format() >= registry::format_of_job_file_moves) {
-    MoveJobFiles command = return_to_originals(state, source->id);
+    MoveJobFiles command = return_to_earlier_copies(state, source->id);
     if (command.to) return context_.commit(key, std::move(command));
   }
   if (!gives_up_job_files(source)) return finish(key);

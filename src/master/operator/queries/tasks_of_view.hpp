@@ -56,7 +56,13 @@ void locate_task_files(const Tables& tables, const TaskRecord& task, wire::TaskR
     return agent == nullptr || agent->state == AgentRecord::State::gone ? nullptr : agent;
   };
   const AgentRecord* own = find(task.agent);
-  const AgentRecord* holder = find(registry::holder_of(tables.jobs.get(task.job->job), task));
+  const AgentRecord* holder = nullptr;
+  for (const AgentId& id : registry::holders_of(tables.jobs.get(task.job->job), task)) {
+    const AgentRecord* next = find(id);
+    const bool is_reachable = next != nullptr && next->state == AgentRecord::State::registered;
+    if (holder == nullptr || is_reachable) holder = next;
+    if (is_reachable) break;
+  }
   row.is_agent_gone = own == nullptr;
   // The task's own agent has kept its copy.
   if (holder == nullptr || (own != nullptr && holder->state != AgentRecord::State::registered))
