@@ -105,7 +105,10 @@ struct WebTransfers::Transfer {
     const auto set_text = [&](CURLoption option, const std::string& value) {
       return value.empty() || set(option, value.c_str());
     };
-    set(CURLOPT_URL, request.url.c_str());
+    // libcurl refuses a space, which browsers encode. It copies the URL.
+    std::string url;
+    for (const char c : request.url) url += c == ' ' ? std::string("%20") : std::string(1, c);
+    set(CURLOPT_URL, url.c_str());
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_QUICK_EXIT, 1L);  // The end does not wait for a silent name server.
     set(CURLOPT_USERAGENT, "libcluster");

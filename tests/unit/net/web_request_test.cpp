@@ -47,6 +47,8 @@ TEST_CASE("a request has its method, headers and credentials, and the answer its
   CHECK(has(last.headers, "authorization: bearer t\r\n"));
   CHECK(send({.url = server.url("/"), .body = "x"}));
   CHECK(last.method == "POST");
+  CHECK(send({.url = server.url("/a b")}));
+  CHECK(last.path == "/a%20b");
 }
 
 TEST_CASE("a redirect is followed only on demand, and credentials stay with the first server",
