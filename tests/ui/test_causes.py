@@ -102,6 +102,15 @@ class Causes(unittest.TestCase):
         self.assertEqual([error for error in self.page.errors() if "412" not in error], [])
         self.assertEqual([row["version"] for row in self.cluster.json("services")], [3])
 
+    def test_the_dialogs_of_an_idle_agent_name_its_files(self) -> None:
+        self.cluster("run", "--output", "o", "--", "touch", "o", check=True)
+        self.addCleanup(self.page.open, "about:blank")
+        for button in "Drain", "Declare gone":
+            self.page.open(self.url + "agents/" + self.cluster.json("agents")[0]["id"])
+            self.page.click_text(button)
+            self.page.find("//dialog[contains(., 'the outputs')]")
+        self.assertEqual(self.page.errors(), [])
+
     def test_a_pending_service_says_why_without_a_click(self) -> None:
         self.cluster("deploy", "--force", "-", input='name = "huge"\nkind = "service"\nshell = "true"\ncpus = 5000', check=True)
         self.addCleanup(self.cluster, "kill", "--wait", "huge")

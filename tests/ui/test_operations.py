@@ -241,6 +241,7 @@ class Failover(unittest.TestCase):
         page.until(lambda: address not in page.run("return location.host"), "another master", 60)
         page.see("There is no job yet.", 60)
         self.assertEqual(page.run("return location.pathname"), "/ui/jobs")
+        self.assertEqual([error for error in page.errors() if "Uncaught" in error], [])
 
 
 if __name__ == "__main__":

@@ -28,6 +28,10 @@ export const masters = {
   remember(origins) {
     if (origins.length > 0) others = origins; // A master that is alone knows no better.
   },
+  /** @param {string} origin Opens this page there. */
+  visit(origin) {
+    location.replace(origin + location.pathname + location.search);
+  },
   /** The own master has answered. */
   heard() {
     clearTimeout(timer);
@@ -52,7 +56,7 @@ async function look() {
     if (timer !== own) return; // The own master has answered another request.
     if (!isThere) continue;
     timer = 0;
-    if (origin !== "" && !masters.hasInput()) location.replace(origin + location.pathname + location.search);
+    if (origin !== "" && !masters.hasInput()) masters.visit(origin);
     return;
   }
   timer = window.setTimeout(look, PAUSE);

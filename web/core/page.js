@@ -110,7 +110,7 @@ export class Page {
               ", also at the other masters: ",
               masters.others.map((origin, i) => [
                 i > 0 ? ", " : "",
-                h("a", { key: origin, href: origin + location.pathname + location.search }, origin),
+                h("button", { key: origin, class: "quiet", onclick: () => masters.visit(origin) }, origin),
               ]),
             ]
           : null,

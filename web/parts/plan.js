@@ -1,5 +1,5 @@
 // Shows what a change would do: the master tries it on a copy of the cluster's state.
-import { ApiError, get, post } from "../core/api.js";
+import { ApiError, get, path, post } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { to } from "../core/router.js";
@@ -91,4 +91,14 @@ export async function planOfDrain(agent) {
     const why = caught instanceof ApiError ? caught.message : String(caught);
     return h("p", { class: "quiet" }, `There is no plan of the moves: ${why}`);
   }
+}
+
+/**
+ * Names the outputs and logs that depend on this agent.
+ * @param {string} agent
+ */
+export async function filesAtRisk(agent) {
+  const status = await get(path`agents/${agent}/drain-status`).catch(() => null);
+  if (!status) return h("p", { class: "quiet" }, "It is unknown whether it has files of jobs.");
+  return status.job_files ? h("p", null, `Unless they have a copy, ${status.job_files} are lost.`) : null;
 }

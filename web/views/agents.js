@@ -6,7 +6,7 @@ import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
 import { badge, callout, facts, heading, since, whenLoaded } from "../parts/basics.js";
 import { eventCard } from "../parts/event_list.js";
-import { planOfDrain } from "../parts/plan.js";
+import { filesAtRisk, planOfDrain } from "../parts/plan.js";
 import { RowList } from "../parts/row_list.js";
 import { UsagePlots } from "../parts/usage_plots.js";
 import { amountOf, utilizationCard, utilizationCell } from "../parts/utilization.js";
@@ -136,7 +136,7 @@ function actionsFor(agent, page) {
             ? "The agent runs no task, and will get none until it is activated again."
             : `The agent gets no new tasks, and those that it runs (${count(agent.tasks)}) end after their grace period. Jobs run theirs elsewhere.`,
           true,
-          agent.tasks === 0 ? undefined : () => planOfDrain(agent.id),
+          () => planOfDrain(agent.id),
         )
       : null,
     action(
@@ -145,6 +145,7 @@ function actionsFor(agent, page) {
       `${name} is permanently removed.`,
       "Its tasks count as lost, and this agent is rejected permanently. This cannot be undone. Only do this if the machine will not return.",
       true,
+      () => filesAtRisk(agent.id),
     ),
   ];
 }
