@@ -92,6 +92,8 @@ std::string nearest(std::string_view word, const std::vector<std::string>& known
 // Makes untrusted text safe for a terminal: replaces control characters except \n and \t by
 // spaces, and escapes characters that change the direction of text.
 std::string for_terminal(std::string text);
+// Also replaces \n and \t, so that a part of the text cannot pass for a line of its own.
+std::string terminal_line(std::string text);
 // Returns `text` as one word of a shell command, quoted if necessary.
 std::string shell_word(std::string_view text);
 // Returns "1 task", "3 tasks", "2 entries", "2 processes".

@@ -1,5 +1,7 @@
 #include "cluster/logger.hpp"
 
+#include "cluster/text.hpp"
+
 namespace cluster {
 
 std::string_view to_string(LogLevel level) {
@@ -18,15 +20,16 @@ std::string to_text(const LogLine& line) {
     text += ' ';
     text += field.name;
     text += '=';
-    if (field.value.empty() || field.value.find_first_of(" \t\n\"=") != std::string::npos) {
+    const std::string value = terminal_line(field.value);
+    if (value.empty() || value.find_first_of(" \"=") != std::string::npos) {
       text += '"';
-      for (char c : field.value) {
+      for (char c : value) {
         if (c == '"' || c == '\\') text += '\\';
-        text += c == '\n' ? ' ' : c;
+        text += c;
       }
       text += '"';
     } else {
-      text += field.value;
+      text += value;
     }
   }
   return text;

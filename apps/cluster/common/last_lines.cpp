@@ -15,7 +15,7 @@ std::string failure_heading(const TaskInfo& task) {
                      task.input.empty() ? "" : " (input " + dump_json(Json(task.input)) + ")",
                      task.state == TaskState::killed ? "was killed" : "failed",
                      age_text(std::max<Duration>(wall_now() - task.updated_at, Duration())),
-                     how.empty() ? "" : ": " + how);
+                     how.empty() ? "" : ": " + terminal_line(how));
 }
 
 void print_failures(const Client& client, const std::string& name, std::FILE* to) {

@@ -73,7 +73,7 @@ void print_job(const JobInfo& job) {
   std::printf("%s (%s) is %s: %s\n", job.id.c_str(),
               job.kind == JobKind::service ? "service" : "batch",
               std::string(state_text(job)).c_str(), progress_text(job).c_str());
-  if (!job.message.empty()) std::printf("%s\n", for_terminal(job.message).c_str());
+  if (!job.message.empty()) std::printf("%s\n", terminal_line(job.message).c_str());
   if (job.kind == JobKind::batch) print_progress(job);
   const Json json = parse_json(to_json(job));
   for (std::size_t i = 0; i < job.spec->stages.size(); ++i) {

@@ -31,7 +31,7 @@ struct PlanArguments {
   bool json = false;
 };
 
-void print_answer(const std::string& line) { std::printf("%s\n", for_terminal(line).c_str()); }
+void print_answer(const std::string& line) { std::printf("%s\n", terminal_line(line).c_str()); }
 
 int cmd_why(const WhyArguments& options) {
   auto client = CliClient::open(options.client);

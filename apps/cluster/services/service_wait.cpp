@@ -19,7 +19,7 @@ int wait_for(const Client& client, const Deployment& deployment, Duration limit)
     if (progress.text != said) std::fprintf(stderr, "%s\n", for_terminal(progress.text).c_str());
     said = progress.text;
     for (const std::string& reason : progress.reasons)
-      std::fprintf(stderr, "  %s\n", for_terminal(reason).c_str());
+      std::fprintf(stderr, "  %s\n", terminal_line(reason).c_str());
     if (progress.outcome != DeploymentOutcome::failed) continue;
     print_failures(limited.client(), deployment.service, stderr);
     return 1;

@@ -43,13 +43,6 @@ operators::Json json_of_cell(const Cell& cell) {
   return nullptr;
 }
 
-// Removes line breaks and control characters, so that a task's message cannot garble a terminal.
-std::string tame(std::string text) {
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c == '\n' || c == '\t'; }, ' ');
-  return for_terminal(std::move(text));
-}
-
 // Counts characters, not bytes.
 std::size_t width_of(const std::string& text) {
   return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) {
@@ -81,7 +74,7 @@ std::string Listing::table() const {
     if (columns_[c].heading.empty()) continue;
     lines[0].push_back(columns_[c].heading);
     for (std::size_t r = 0; r < rows_.size(); ++r)
-      lines[r + 1].push_back(tame(cell_text(rows_[r][c])));
+      lines[r + 1].push_back(terminal_line(cell_text(rows_[r][c])));
   }
   std::vector<std::size_t> widths(lines[0].size());
   for (const auto& line : lines) {

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <cstdio>
 #include <string_view>
+#include <utility>
 
 #include "cluster/text.hpp"
 
@@ -71,6 +72,12 @@ std::string for_terminal(std::string text) {
     }
   }
   return shown;
+}
+
+std::string terminal_line(std::string text) {
+  std::ranges::replace_if(
+      text, [](char c) { return c == '\n' || c == '\t'; }, ' ');
+  return for_terminal(std::move(text));
 }
 
 }  // namespace cluster

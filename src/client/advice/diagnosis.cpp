@@ -121,12 +121,12 @@ std::string findings_text(const std::vector<Finding>& findings) {
   if (findings.empty()) return "Nothing is wrong.\n";
   std::string text;
   for (const Finding& finding : findings) {
-    text += (text.empty() ? "" : "\n") + finding.what + "\n";
+    text += (text.empty() ? "" : "\n") + terminal_line(finding.what) + "\n";
     for (std::size_t i = 0; i < finding.todo.size(); ++i) {
-      text += "  " + std::to_string(i + 1) + ". " + finding.todo[i] + "\n";
+      text += "  " + std::to_string(i + 1) + ". " + terminal_line(finding.todo[i]) + "\n";
     }
   }
-  return for_terminal(std::move(text));
+  return text;
 }
 
 }  // namespace cluster
