@@ -52,6 +52,21 @@ class HostPrivileges(team_cluster.TeamTest):
             self.denied(user, "plan", self.service("open", HOST_NETWORK))
             self.denied(user, "submit", self.file("often", 'shell = "true"\nschedule = "every 1h"\n' + HOST_NETWORK))
 
+    def test_a_denial_advises_a_change_first_and_warns_of_the_grant(self):
+        self.assertRegex(self.denied(self.alice, "run", "--network", "host", "--", "true"),
+                         "leave out these settings.*every agent.*amounts to admin: cluster rights grant alice host")
+        self.assertRegex(self.alice.refused("tokens", "make", "--for", "2000h"), r"30 days \(720h\).*amounts to admin")
+        self.alice("tokens", "make", "--for", "720h")
+        self.assertNotIn("amounts to", self.alice.refused("run", "--project", "blog", "--", "true"))
+
+    def test_a_command_forges_no_line_of_advice_or_of_the_log(self):
+        self.alice("deploy", self.file("odd", 'kind = "service"\ncommand = ["/none\\nFORGED\\u001b[2J"]'))
+        self.addCleanup(self.alice, "kill", "odd")
+        until(lambda: "FORGED" in self.alice("why", "odd").stdout, 30, "the failure")
+        for text in (self.alice("why", "odd").stdout, self.admin("doctor", check=False).stdout,
+                     (self.base / "node.log").read_text()):
+            self.assertNotRegex(text, "\nFORGED|\x1b")
+
     def test_a_confined_task_cannot_have_the_host_network(self):
         self.assertIn("leave out `confined`", self.admin.refused("deploy", self.service("both", "confined = true\n" + HOST_NETWORK)))
 

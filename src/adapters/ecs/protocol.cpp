@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/ecs/definition/shared_settings.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/text/hex.hpp"
 
 namespace cluster::ecs {
@@ -26,7 +27,7 @@ Result<void> check_findings(const Findings& findings) {
 }
 
 ErrorResponse response_of(const Error& error) {
-  const std::string& text = error.context;
+  const std::string text = reasons::with_project_option(error.context, "--cluster");
   const std::string first = text.substr(0, text.find(": "));
   if (error.code == Errc::failed && first != text && first.ends_with("Exception") &&
       is_ecs_name(first))

@@ -21,7 +21,8 @@ AccessObject object_of_secret(const std::string& name);
 struct AccessNeed {
   Right right = Right::view;
   AccessObject object{};
-  std::string cause{};  // A denial begins with this text.
+  std::string cause{};   // A denial begins with this text.
+  std::string advice{};  // It says what the caller can change, and precedes the advice of a grant.
 
   friend bool operator==(const AccessNeed&, const AccessNeed&) = default;
 };

@@ -132,6 +132,13 @@ std::string without_advice(Text denial) {
   return std::string(denial.substr(0, denial.find("; an admin can give it")));
 }
 
+std::string with_project_option(std::string denial, Text option) {
+  constexpr Text own = "which `--project";
+  if (const std::size_t at = denial.find(own); at != Text::npos)
+    denial.replace(at, own.size(), "which `" + std::string(option));
+  return denial;
+}
+
 std::string before_restart(Text message) {
   const std::size_t end = message.rfind("; restart ");
   return std::string(message.substr(0, end == Text::npos ? 0 : end));

@@ -20,6 +20,8 @@ TypedReason of_exec_end(std::string_view problem);
 
 // Returns the text of a denial for the audit log.
 std::string without_advice(std::string_view denial);
+// Rewords a denial for the users of a program that selects projects with another option.
+std::string with_project_option(std::string denial, std::string_view option);
 // Returns why the task was restarted in place; empty if its message counts no restart.
 std::string before_restart(std::string_view message);
 

@@ -63,10 +63,8 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   if (request.caller.is_trusted || (!access.is_enforced() && !request.caller.workload)) return {};
 
   const RequestNeeds all = needs_of(request, state, table);
-  for (const registry::AccessNeed& need : all.needs) {
-    const reasons::Statement refusal = access.denial(request.caller, need.right, need.object);
-    if (refusal.empty()) continue;
-    Error denial = (need.cause + refusal).as(Errc::permission);
+  if (const auto refusal = access.denial(request.caller, all.needs); !refusal.empty()) {
+    Error denial = refusal.as(Errc::permission);
     // No grant would help then.
     if (const std::string problem = problem_of_given_role(request, state, table); !problem.empty())
       denial.context = reasons::without_advice(denial.context) + "; " + problem;

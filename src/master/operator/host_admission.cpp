@@ -60,7 +60,9 @@ void add_host_needs(RequestNeeds& all, const wire::AdminBody& body, const Cluste
     const std::vector<std::string> privileges = host_privileges_of(started.job);
     if (privileges.empty()) return;
     all.needs.push_back(
-        {Right::host, object_to_run(started.job, started.name), host_privileges_text(privileges)});
+        {Right::host, object_to_run(started.job, started.name), host_privileges_text(privileges),
+         started.origin == StartedJob::Origin::given ? "leave out these settings to run it confined"
+                                                     : "ask an operator to do this"});
   });
 }
 

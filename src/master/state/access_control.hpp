@@ -17,6 +17,8 @@
 
 namespace cluster::registry {
 
+struct AccessNeed;
+
 // Decides what one caller may do, with a copy of the grants that concern it. For any thread.
 class CallerRights {
  public:
@@ -64,6 +66,8 @@ class AccessControl {
   // Returns why the caller may not do this, and who can change that; "" if it may. The caller must
   // have been identified, also for the functions below.
   reasons::Statement denial(const Caller&, Right, const AccessObject&) const;
+  // Returns the denial of the first need that is not met.
+  reasons::Statement denial(const Caller&, const std::vector<AccessNeed>&) const;
   // Words a denial that names no object, because the request has none or the caller may not see it.
   reasons::Statement denial_without_object(const Caller&, Right) const;
   // These return only the sentence.
@@ -76,6 +80,7 @@ class AccessControl {
   static bool concerns(const GrantRecord&, const Caller&);
 
  private:
+  reasons::Statement denial_of_need(const Caller&, const AccessNeed&) const;
   // Returns true as soon as `f` does for a grant that concerns the caller.
   template <class F>
   bool any_grant(const Caller&, F f) const;

@@ -1,7 +1,9 @@
-// Builds the denials of `AccessControl`. Each advises the narrowest grant that would help, and
-// reads the same for a hidden object as for one that does not exist.
+// Builds the denials of `AccessControl`. Each says what the caller can change, then the narrowest
+// grant that would help, and reads the same for a hidden object as for one that does not exist.
 #include <string>
+#include <vector>
 
+#include "api/rules/access_needs.hpp"
 #include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/access_control.hpp"
@@ -15,10 +17,22 @@ reasons::Statement denial_of(const Caller& caller, Right right) {
          reasons::missing_right(to_string(right));
 }
 
+// Says why a grant gives much more than the request needs; empty if it does not.
+std::string danger_of_grant(Right right, bool has_scope) {
+  if (right == Right::host) return "gives control of every agent's machine";
+  if (right == Right::permissions) return "can grant every other right";
+  if (right == Right::members) return "controls the masters and their data";
+  if (right == Right::agents && !has_scope) return "reaches the volumes and secrets of all teams";
+  return {};
+}
+
 std::string grant_advice(const Caller& caller, Right right, const std::string& options) {
   const bool is_cluster_wide =
       right == Right::keys || right == Right::members || right == Right::permissions;
-  return "; an admin can give it: cluster rights grant " +
+  const std::string danger = danger_of_grant(right, !options.empty());
+  const std::string warning =
+      danger.empty() ? "" : ", but it " + danger + ", and so amounts to admin";
+  return "; an admin can give it" + warning + ": cluster rights grant " +
          (caller.name.empty() ? "NAME" : caller.name) + " " + std::string(to_string(right)) +
          (is_cluster_wide ? "" : options);
 }
@@ -59,6 +73,21 @@ std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject
 reasons::Statement AccessControl::denial(const Caller& caller, Right right,
                                          const AccessObject& object) const {
   if (allows(caller, right, object)) return {};
+  return denial_of_need(caller, {right, object});
+}
+
+reasons::Statement AccessControl::denial(const Caller& caller,
+                                         const std::vector<AccessNeed>& needs) const {
+  for (const AccessNeed& need : needs) {
+    if (!allows(caller, need.right, need.object)) return need.cause + denial_of_need(caller, need);
+  }
+  return {};
+}
+
+reasons::Statement AccessControl::denial_of_need(const Caller& caller,
+                                                 const AccessNeed& need) const {
+  const Right right = need.right;
+  const AccessObject& object = need.object;
   if (caller.workload) return denial_of_task(state_, caller, right, object);
   AccessObject shown = object;
   if (object.is_job && !allows(caller, Right::view, object)) shown.role.clear();
@@ -76,6 +105,9 @@ reasons::Statement AccessControl::denial(const Caller& caller, Right right,
       if (!hint.empty()) break;
     }
   }
+  if (!need.advice.empty()) text += "; " + need.advice;
+  if (right == Right::run_as)
+    text += "; the default user and the users inside an image need no right";
   const std::string user = shown.user.empty() ? "" : " --user " + shown.user;
   return denial_of(caller, right)
              .with("role", shown.role)

@@ -85,7 +85,14 @@ RequestNeeds needs_for(const Context& context, const wire::MakeTokenRequest& mak
         return std::ranges::find(caller.groups, stored_name(group)) != caller.groups.end();
       });
   if (is_own) return {.what = std::move(what)};
-  return needs(std::move(what), Right::permissions);
+  RequestNeeds all = needs(std::move(what), Right::permissions);
+  static_assert(own_token_lifetime_max == std::chrono::hours(720));
+  all.needs.front().advice =
+      std::string(context.request.token.empty() ? "you"
+                                                : "with your certificate instead of a token, you") +
+      " can make one for yourself and your groups that lasts up to 30 days (720h), or ask an admin "
+      "to make this one";
+  return all;
 }
 
 void make_token(const Call& call, const wire::MakeTokenRequest& make) {
