@@ -157,6 +157,7 @@ struct AccessQuestion {
   entersTask @14 :Bool;
   change @15 :Text;               # Not empty: a report for the audit trail.
   isReported @16 :Bool;
+  onlyReads @17 :Bool;            # The request leaves `storedVolume` as it is.
 }
 
 struct AccessVerdict {

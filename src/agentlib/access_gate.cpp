@@ -25,6 +25,7 @@ std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
   if (question.enters_task) key += " inside";
   if (question.is_reported) key += " reported";
+  if (question.only_reads) key += " reading";
   for (const std::string* part :
        {&question.framework.value(), &question.task.value(), &question.reader.value(),
         &question.volume, &question.job, &question.role, &question.stored_volume,

@@ -45,13 +45,17 @@ Result<std::vector<wire::AccessQuery>> volume_queries(const std::string& directo
     return query.role;
   };
   if (const auto* remove = request.get_if<wire::RemoveVolume>()) add(remove->name, "");
-  if (const auto* change = request.get_if<wire::ChangeVolume>()) add(change->name, "");
+  if (const auto* change = request.get_if<wire::ChangeVolume>()) {
+    add(change->name, "");
+    queries.back().only_reads = change->action == wire::VolumeAction::snapshot;
+  }
   if (const auto* start = request.get_if<wire::StartVolumeOperation>()) {
     if (start->parts.empty() || start->parts.size() > authorised_parts_max)
       return Error{Errc::invalid_argument, "name 1 to 4096 volumes"};
     for (const wire::VolumePart& part : start->parts) {
       const bool is_restore = start->kind == wire::VolumeOperationKind::restore;
       const std::string role = add(part.volume, is_restore ? part.role : "");
+      queries.back().only_reads = !is_restore;
       if (start->kind == wire::VolumeOperationKind::copy)
         add(part.target, part.role.empty() ? role : part.role);
     }

@@ -95,6 +95,30 @@ class HostPrivileges(team_cluster.TeamTest):
         self.denied(self.alice, "rollback", "probe")
         self.alice("kill", "probe")
 
+    def test_a_developer_does_not_change_what_a_privileged_service_reads(self):
+        alice, mount = self.alice, 'volumes = [{kind = "persistent", source = "code", target = "code", shared = true}]\n'
+        alice("secrets", "set", "script", input="true")
+        alice("deploy", "--wait", self.service("writer", mount))
+        inputs = mount + 'secrets = [{name = "script", variable = "SCRIPT"}]\n'
+        self.admin("deploy", "--wait", "--project", "shop", self.service("reader", inputs + HOST_NETWORK))
+
+        alice("volumes", "snapshot", "code", "monday")
+        alice("run", "--volume", "code:code:ro", "--", "true")
+        changes = [("secrets", "set", "script", "--file", self.file("value", "")), ("secrets", "remove", "script"),
+                   ("exec", "writer", "--", "true"), ("run", "--volume", "code:code", "--", "true")]
+        for change in *changes, ("deploy", self.service("reader", inputs)):
+            self.assertIn("shop~reader reads with host privileges", self.denied(alice, *change))
+        alice("services", "remove", "--wait", "reader")
+        for change in changes[:2] + changes[3:]:  # The agent remembers the denial of `exec` for some seconds.
+            alice(*change)
+
+        alice("services", "remove", "--wait", "writer")
+        self.admin("submit", "--project", "shop", self.file("later", f'shell = "true"\nschedule = "0 0 29 2 *"\n{mount}{HOST_NETWORK}'))
+        self.addCleanup(alice, "schedules", "remove", "later")
+        alice("volumes", "backup", "code", "code.tar.zst")
+        for change in ("restore", "code", "code.tar.zst"), ("copy", "--force", "code.monday", "code"), ("remove", "code"):
+            self.denied(alice, "volumes", *change)
+
     def test_a_developer_does_not_repeat_privileged_batches(self):
         self.admin("submit", "--project", "shop", self.file("nightly", 'shell = "true"\nschedule = "0 0 29 2 *"\n' + HOST_NETWORK))
         self.denied(self.alice, "schedules", "run", "nightly")
@@ -149,7 +173,7 @@ class HostPrivileges(team_cluster.TeamTest):
         self.assertIn('"permissions"', self.carol.refused("rights", "enforce", "--off"))
         self.assertEqual(self.admin.http("/cluster/v1/host-privileges", {"enforced": False})[0], 200)
         self.addCleanup(self.admin, "rights", "enforce")
-        path = self.service("earlier")
+        path = self.service("earlier", 'volumes = ["kept:kept"]')
         self.alice("deploy", "--wait", path)
         self.alice("can-i", "host")
         self.assertRegex(self.alice.http("/cluster/v1/access?right=host")[1], r'"is_allowed": ?true')

@@ -156,6 +156,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   body.setVolume(to_text(message.volume));
   if (!message.change.empty()) body.setChange(to_text(message.change));
   body.setIsReported(message.is_reported);
+  body.setOnlyReads(message.only_reads);
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
   auto body = out.initAccessVerdict();
@@ -305,7 +306,8 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .stored_volume = from_text(in.getStoredVolume()),
           .enters_task = in.getEntersTask(),
           .change = from_text(in.getChange()),
-          .is_reported = in.getIsReported()};
+          .is_reported = in.getIsReported(),
+          .only_reads = in.getOnlyReads()};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,

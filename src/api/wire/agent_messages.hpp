@@ -186,6 +186,7 @@ struct AccessQuery {
   // If set, the agent has admitted this change, and only reports it for the audit trail.
   std::string change{};
   bool is_reported = false;  // Such a report covers this request, so only a refusal is audited.
+  bool only_reads = false;   // The request leaves `stored_volume` as it is.
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
 inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.

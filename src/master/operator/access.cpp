@@ -40,7 +40,7 @@ RequestNeeds needs_of(const Request& request, const ClusterState& state,
   RequestNeeds all = declared_needs(request, state, table);
   add_reference_needs(all, request.body, state, table);
   add_project_needs(all, state);
-  add_host_needs(all, request.body, state, table);
+  add_host_needs(all, request, state, table);
   return all;
 }
 

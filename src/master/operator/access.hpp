@@ -21,6 +21,10 @@ struct RequestNeeds {
   std::vector<registry::AccessNeed> needs{};
   // This right is needed for some role or job. The request then concerns only what it allows.
   std::optional<Right> some{};
+
+  void add(const std::vector<registry::AccessNeed>& more) {
+    needs.insert(needs.end(), more.begin(), more.end());
+  }
 };
 
 inline RequestNeeds needs(std::string what, Right right, AccessObject object = {}) {

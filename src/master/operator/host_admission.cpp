@@ -9,6 +9,7 @@
 #include "api/wire/task_messages.hpp"
 #include "master/operator/started_jobs.hpp"
 #include "master/state/host_policy.hpp"
+#include "master/state/privileged_inputs.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -27,6 +28,17 @@ JobSpec job_of_stored_schedule(const ClusterState& state, const std::string& nam
 bool replaces_confined(const ClusterState& state, const std::string& name) {
   return registry::is_confined_service(state, name) ||
          has_confined_stage(job_of_stored_schedule(state, name));
+}
+
+void add_writer_needs(RequestNeeds& all, const Request& request, const StartedJob& started,
+                      const ClusterState& state) {
+  if (started.origin == StartedJob::Origin::active) return;  // It runs no other code than before.
+  // A submitted job replaces nothing, and its volumes have the names that it gives.
+  const bool is_submitted =
+      request.body.is<wire::SubmitJobRequest, wire::RerunJobRequest, wire::RetryJobRequest>();
+  for (const StageSpec& stage : started.job.stages)
+    all.add(registry::host_needs_of_mounts(state, request.caller, stage.settings,
+                                           is_submitted ? "" : started.name));
 }
 
 }  // namespace
@@ -53,12 +65,12 @@ void apply_confinement(JobSpec& job, const Request& request, const ClusterState&
   job.host_network_stages.clear();
 }
 
-void add_host_needs(RequestNeeds& all, const wire::AdminBody& body, const ClusterState& state,
+void add_host_needs(RequestNeeds& all, const Request& request, const ClusterState& state,
                     const RequestTable& table) {
   if (!registry::enforces_host_privileges(state.tables())) return;
-  for_each_started_job(body, state, table, [&](const StartedJob& started) {
+  for_each_started_job(request.body, state, table, [&](const StartedJob& started) {
     const std::vector<std::string> privileges = host_privileges_of(started.job);
-    if (privileges.empty()) return;
+    if (privileges.empty()) return add_writer_needs(all, request, started, state);
     all.needs.push_back(
         {Right::host, object_to_run(started.job, started.name), host_privileges_text(privileges),
          started.origin == StartedJob::Origin::given ? "leave out these settings to run it confined"

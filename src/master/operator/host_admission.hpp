@@ -11,8 +11,8 @@ namespace cluster::operators {
 // The job must have its role. Admitting a request again changes nothing.
 void apply_confinement(JobSpec&, const Request&, const ClusterState&);
 
-// Adds the right `host` if the request starts tasks that have host privileges.
-void add_host_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&,
-                    const RequestTable&);
+// Adds the right `host` if the request starts tasks that have host privileges, or that can write
+// the volumes of such tasks.
+void add_host_needs(RequestNeeds&, const Request&, const ClusterState&, const RequestTable&);
 
 }  // namespace cluster::operators

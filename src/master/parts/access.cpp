@@ -18,6 +18,7 @@
 #include "master/state/access_objects.hpp"
 #include "master/state/backup_holders.hpp"
 #include "master/state/host_policy.hpp"
+#include "master/state/privileged_inputs.hpp"
 #include "master/state/task_callers.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/state/volume_access.hpp"
@@ -90,7 +91,8 @@ std::string refusal_for_volume(const ClusterState& state, const Caller& caller,
     const std::string refusal = access.refusal(caller, need.right, need.object);
     if (!refusal.empty()) return "to manage the volume " + volume + ", " + refusal;
   }
-  return "";
+  if (question.only_reads) return "";
+  return access.denial(caller, registry::host_needs_of_volume(state, caller, volume)).text;
 }
 
 AccessObject object_in_question(const ClusterState& state, const wire::AccessQuery& question) {
@@ -115,7 +117,10 @@ std::string refusal_of_entry(const ClusterState& state, const Caller& caller,
   std::string refusal = registry::AccessControl(state).refusal(caller, Right::host, object);
   if (refusal.empty() || question.task.empty()) return refusal;
   const auto privileges = registry::host_privileges_of_task(state, task);
-  return privileges.empty() ? "" : host_privileges_text(privileges) + refusal;
+  if (!privileges.empty()) return host_privileges_text(privileges) + refusal;
+  if (question.right != Right::exec) return "";
+  const auto needs = registry::host_needs_of_writer(state, caller, task);
+  return registry::AccessControl(state).denial(caller, needs).text;
 }
 
 // True if the caller is the agent of a living task that is to get the files of `question.task`.

@@ -10,6 +10,7 @@
 #include "master/state/access_objects.hpp"
 #include "master/state/framework_teams.hpp"
 #include "master/state/host_policy.hpp"
+#include "master/state/privileged_inputs.hpp"
 
 namespace cluster::master {
 namespace {
@@ -99,7 +100,10 @@ std::string Frameworks::refusal_of_launch(const FrameworkId& id,
   const auto privileges = parts_.state.find(executor) != nullptr
                               ? registry::host_privileges_of_task(parts_.state, executor)
                               : host_privileges_of(settings);
-  if (privileges.empty()) return "";
+  if (privileges.empty()) {
+    const auto of_mounts = registry::host_needs_of_mounts(parts_.state, caller_of(id), settings);
+    return access.denial(caller_of(id), of_mounts).text;
+  }
   return host_privileges_text(privileges) +
          access.refusal(caller_of(id), Right::host, registry::object_of(parts_.state, id));
 }

@@ -67,7 +67,8 @@ class Generator : public AdminGenerator {
                               .reader = optional_id<TaskId>(),
                               .volume = text(),
                               .change = text(),
-                              .is_reported = below(2) == 0},
+                              .is_reported = below(2) == 0,
+                              .only_reads = coin()},
             wire::AccessVerdict{
                 .id = number(), .is_enforced = coin(), .refusal = text(), .masters = list([&] {
                                                                             return endpoint();

@@ -11,6 +11,7 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/privileged_inputs.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -48,8 +49,19 @@ RequestNeeds needs_for_secret(const Context& context, const std::string& verb,
   return needs(what, Right::secrets, registry::object_of_secret(name));
 }
 
+// Ingresses renew their certificates whoever reads them.
+RequestNeeds needs_to_change_secret(const Context& context, const std::string& verb,
+                                    const std::string& name) {
+  RequestNeeds all = needs_for_secret(context, verb, name);
+  if (all.needs.front().right != Right::ingress)
+    all.add(registry::host_needs_of_secret(context.state, context.request.caller, name));
+  return all;
+}
+
+// With `keeps_equal`, only the action knows whether the secret changes.
 RequestNeeds needs_for(const Context& context, const wire::SetSecretRequest& set) {
-  return needs_for_secret(context, "set", set.name);
+  return set.keeps_equal ? needs_for_secret(context, "set", set.name)
+                         : needs_to_change_secret(context, "set", set.name);
 }
 
 void set_secret(const Call& call, const wire::SetSecretRequest& set) {
@@ -65,6 +77,13 @@ void set_secret(const Call& call, const wire::SetSecretRequest& set) {
   if (const SecretRecord* known = set.keeps_equal ? call.state.secrets().get(set.name) : nullptr) {
     const auto present = call.secrets->open(set.name, known->value);
     if (present && present->view() == set.value.view()) return call.reply(wire::Done{});
+  }
+  if (set.keeps_equal) {
+    const Caller& caller = call.request.caller;
+    const auto denial =
+        registry::AccessControl(call.state)
+            .denial(caller, registry::host_needs_of_secret(call.state, caller, set.name));
+    if (!denial.empty()) return call.fail(denial.as(Errc::permission));
   }
   auto value = call.secrets->seal(set.name, set.value.view());
   if (!value) return call.reply(wire::Failure{std::move(value).error()});
@@ -100,7 +119,7 @@ void reseal_secret(const Call& call, const wire::ResealSecretRequest& reseal) {
 }
 
 RequestNeeds needs_for(const Context& context, const wire::RemoveSecretRequest& remove) {
-  return needs_for_secret(context, "remove", remove.name);
+  return needs_to_change_secret(context, "remove", remove.name);
 }
 
 void remove_secret(const Call& call, const wire::RemoveSecretRequest& remove) {

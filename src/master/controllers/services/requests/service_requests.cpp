@@ -16,6 +16,7 @@
 #include "master/service_rules/capacity_check.hpp"
 #include "master/service_rules/changes.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/privileged_inputs.hpp"
 #include "master/state/quota_rules.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/state/volume_access.hpp"
@@ -169,8 +170,14 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest&
   if (services::changes_volumes(change.action)) {
     ServiceVolumes left = registry::find_service_volumes(context.state, change.name);
     left.service = change.name;
-    return needs(audit_text(change), Right::run,
-                 registry::object_of_volumes(context.state.tables(), left));
+    RequestNeeds own = needs(audit_text(change), Right::run,
+                             registry::object_of_volumes(context.state.tables(), left));
+    // A move keeps the files, but these choose another copy.
+    if (change.action == wire::ServiceAction::use_volume ||
+        change.action == wire::ServiceAction::forget_volume)
+      own.add(registry::host_needs_of_volume(context.state, context.request.caller,
+                                             change.volume.volume));
+    return own;
   }
   RequestNeeds all = needs(audit_text(change), Right::run,
                            registry::object_of_service(context.state, change.name));

@@ -19,6 +19,7 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/parts/disk_quotas.hpp"
 #include "master/state/backup_holders.hpp"
+#include "master/state/privileged_inputs.hpp"
 #include "master/state/revisions.hpp"
 #include "master/state/volume_access.hpp"
 
@@ -35,7 +36,14 @@ std::vector<registry::AccessNeed> needs_of_recovery(const ClusterState& state, c
                       std::back_inserter(all));
   };
   for (const VolumeRecovery& part : registry::parts_of_recovery(recovery)) {
-    for (const RecoveredVolume& one : part.volumes) add(one.volume, one.identity.role);
+    std::vector<std::string> changed = part.emptied;
+    for (const RecoveredVolume& one : part.volumes) {
+      add(one.volume, one.identity.role);
+      changed.push_back(one.volume);
+    }
+    for (const std::string& volume : changed)
+      std::ranges::copy(registry::host_needs_of_volume(state, caller, volume),
+                        std::back_inserter(all));
     for (const RecoveredInstance& one : part.instances) {
       ServiceVolumes volumes = documents::volumes.find(state, one.service).or_empty();
       volumes.service = one.service;
@@ -207,10 +215,9 @@ void plan_or_recover(const Call& call, const wire::RecoverVolumeRequest& request
   const auto plan = protection::plan_recovery(facts.get(), request);
   if (!plan) return call.fail(plan.error());
   const registry::AccessControl access(call.state);
-  for (const auto& need : needs_of_recovery(call.state, call.request.caller, *plan)) {
-    if (auto why = access.refusal(call.request.caller, need.right, need.object); !why.empty())
-      return call.fail(Errc::permission, std::move(why));
-  }
+  const auto denial =
+      access.denial(call.request.caller, needs_of_recovery(call.state, call.request.caller, *plan));
+  if (!denial.empty()) return call.fail(denial.as(Errc::permission));
   if (auto fits = check_restore_quota(call, *plan); !fits) return call.fail(fits.error());
   VolumeRestoreInfo info = restore_info(call, registry::key_of_recovery(*plan), *plan);
   if (!begins) {
