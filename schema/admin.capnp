@@ -837,6 +837,9 @@ struct AdminMessage {
     getJobFiles @190 :Text;
     jobFileHolders @191 :Text;
     abortJob @192 :Text;
+    getTeams @193 :Text;
+    changeTeam @194 :Text;
+    teams @195 :Text;
   }
 }
 

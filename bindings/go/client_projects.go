@@ -29,6 +29,27 @@ func (c *Client) CreateTeam(
 	return invoke[TeamInfo](ctx, c, "create_team", given)
 }
 
+// Teams lists the teams by name, including removed ones that have kept data.
+func (c *Client) Teams(ctx context.Context) ([]TeamStatus, error) {
+	given := arguments{}
+	return invoke[[]TeamStatus](ctx, c, "teams", given)
+}
+
+// Team describes a team, or fails with `not_found`.
+func (c *Client) Team(ctx context.Context, name string) (TeamStatus, error) {
+	given := arguments{"name": name}
+	return invoke[TeamStatus](ctx, c, "team", given)
+}
+
+// RemoveTeam ends the team's grants, invitations and tokens, stops its work, waits for its end, and
+// removes its quota. Its data stays by default. An interrupted call can be repeated. It needs the
+// rights of "admin".
+func (c *Client) RemoveTeam(ctx context.Context, name string, options ...RemoveTeamOptions) error {
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, c, "remove_team", given)
+	return err
+}
+
 // Projects lists the projects by name, including "default" and removed ones that have kept data.
 func (c *Client) Projects(ctx context.Context) ([]ProjectInfo, error) {
 	given := arguments{}

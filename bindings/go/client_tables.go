@@ -5,6 +5,9 @@ package cluster
 var methods = map[string]methodTraits{
 	"create_project":                {kind: keyedMethod},
 	"create_team":                   {kind: onceMethod},
+	"teams":                         {kind: readMethod},
+	"team":                          {kind: readMethod},
+	"remove_team":                   {kind: onceMethod},
 	"projects":                      {kind: readMethod},
 	"project":                       {kind: readMethod},
 	"change_project":                {kind: keyedMethod},

@@ -58,3 +58,24 @@ func (g ProjectAPI) Change(
 func (g ProjectAPI) Remove(ctx context.Context, name string, options ...RemoveProjectOption) error {
 	return g.client.RemoveProject(ctx, name, options...)
 }
+
+// ListTeams lists the teams by name, including removed ones that have kept data.
+func (g ProjectAPI) ListTeams(ctx context.Context) ([]TeamStatus, error) {
+	return g.client.Teams(ctx)
+}
+
+// GetTeam describes a team, or fails with `not_found`.
+func (g ProjectAPI) GetTeam(ctx context.Context, name string) (TeamStatus, error) {
+	return g.client.Team(ctx, name)
+}
+
+// RemoveTeam ends the team's grants, invitations and tokens, stops its work, waits for its end, and
+// removes its quota. Its data stays by default. An interrupted call can be repeated. It needs the
+// rights of "admin".
+func (g ProjectAPI) RemoveTeam(
+	ctx context.Context,
+	name string,
+	options ...RemoveTeamOptions,
+) error {
+	return g.client.RemoveTeam(ctx, name, options...)
+}

@@ -36,6 +36,8 @@ type ProjectInfo struct {
 	// See `ProjectOptions`.
 	DefaultResources string             `json:"default_resources"`
 	Backup           VolumeBackupPolicy `json:"backup"`
+	// The name of its team, if it has one.
+	Team string `json:"team"`
 }
 
 type ProjectOptions struct {

@@ -20,9 +20,10 @@ type TeamInfo struct {
 	Members []TeamMember `json:"members"`
 }
 
-// A quota without a value stays as it is, and an empty map removes it.
+// The amounts of a quota that are not named stay as they are, and an empty map removes all.
 type TeamOptions struct {
-	// Default: the role of the existing project, or else the team's name.
+	// Default: the role of the existing project, or else the team's name. A number follows it if an
+	// earlier team had that role: "shop.2".
 	Role string `json:"role"`
 	// The role may use this much.
 	Limit *map[string]float64 `json:"limit"`
@@ -38,4 +39,46 @@ type TeamOptions struct {
 	Lifetime *time.Duration `json:"lifetime"`
 	// See `JoinTokenOptions`.
 	Addresses []string `json:"addresses"`
+	// See `QuotaChange`.
+	ClassMax *TaskClass `json:"class_max"`
+	// Its classes and priorities count against other teams.
+	OutranksOthers *bool `json:"outranks_others"`
+}
+
+type TeamState string
+
+const (
+	TeamStateActive TeamState = "active"
+	// It has no members, and some of its work may not have ended.
+	TeamStateRemoving TeamState = "removing"
+	// Only its data is left. Its name stays reserved.
+	TeamStateRemoved TeamState = "removed"
+	// Like `removing`, and its data is being deleted.
+	TeamStateDeleting TeamState = "deleting"
+	// Its name is free. Lists omit it.
+	TeamStateDeleted TeamState = "deleted"
+)
+
+type TeamStatus struct {
+	Name string `json:"name"`
+	// It tells the team from others that had its name.
+	ID string `json:"id"`
+	// The team owns this role and those below it. No later team gets it.
+	Role     string    `json:"role"`
+	State    TeamState `json:"state"`
+	Projects []string  `json:"projects"`
+	// Without the right "permissions": only the caller's grants.
+	Members []GrantRecord `json:"members"`
+	// It includes the highest class and the usage.
+	Quota          RoleInfo `json:"quota"`
+	OutranksOthers bool     `json:"outranks_others"`
+}
+
+type RemoveTeamOptions struct {
+	// Also deletes its volumes, secrets and ended jobs, and releases its name.
+	Volumes bool `json:"volumes"`
+	// `volumes` needs this if there are scheduled backups, and deletes them.
+	Backups bool `json:"backups"`
+	// If it is set, a team with another id is left alone, with `conflict`.
+	ID string `json:"id"`
 }

@@ -99,6 +99,15 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // change the amounts. It needs the rights of "admin".
   Op<TeamInfo> create_team(std::string name,
                            TeamOptions settings = defaults_of<TeamOptions>()) const;
+  // Lists the teams by name, including removed ones that have kept data.
+  Op<std::vector<TeamStatus>> teams() const;
+  // Describes a team, or fails with `not_found`.
+  Op<TeamStatus> team(std::string name) const;
+  // Ends the team's grants, invitations and tokens, stops its work, waits for its end, and removes
+  // its quota. Its data stays by default. An interrupted call can be repeated. It needs the rights
+  // of "admin".
+  Op<void> remove_team(std::string name,
+                       RemoveTeamOptions removal = defaults_of<RemoveTeamOptions>()) const;
   // Lists the projects by name, including "default" and removed ones that have kept data.
   Op<std::vector<ProjectInfo>> projects() const;
   // Yields one of the `projects`, or fails with `not_found`.

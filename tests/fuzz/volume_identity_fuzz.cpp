@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/model/project.hpp"
+#include "api/model/team.hpp"
 #include "api/model/volume_identity.hpp"
 #include "api/model/volume_set.hpp"
 #include "base/check.hpp"
@@ -24,6 +25,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto project = parse_project_record(text); project && problem_of(*project).empty()) {
     CLUSTER_CHECK(parse_project_record(to_json(*project)).has_value(), "it is read again");
+  }
+  if (const auto team = parse_team_record(text); team && team->newer.empty()) {
+    CLUSTER_CHECK(parse_team_record(to_json(*team)).value() == *team, "it is read again");
   }
   if (const auto record = parse_evacuation_record(text); record && record->newer.empty()) {
     CLUSTER_CHECK(parse_evacuation_record(to_json(*record)).value() == *record, "it is read again");

@@ -102,7 +102,6 @@ class CommandLine(ClusterTest):
 
     def test_hints_for_verbs_and_checks(self):
         for words, text, hint in (("jobs stop x", "", "`cluster kill`"), ("jobs logs x", "", "`cluster logs`"),
-                                  ("teams list", "", "`cluster projects`"),
                                   ("services scale x 2", "", "`cluster scale`"), ("services rm x", "", "the subcommands are list"),
                                   ("deploy --dry-run -", "", "--check"), ("deploy --check -", 'shell = "true"', "cluster submit"),
                                   ("deploy --check -", 'kind = "service"\nshell = "true"', "needs a `name`")):

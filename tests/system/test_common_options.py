@@ -56,14 +56,14 @@ REJECTING = commands("""
     members replace, members transfer, migrate, pools pause, pools remove, pools remove-machine, pools resume,
     pools set, projects create, projects remove, projects set, projects show, quota remove, quota set,
     reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
-    replace-machine, tokens make, tokens remove""")
+    teams remove, teams show, replace-machine, tokens make, tokens remove""")
 # Released scripts pass the option to these, whose result is the same for all projects.
 WARNING = commands("""
     agents, apis, apis enable, audit, backup-schedule, build, ca, ca show, demand, dns, doctor, elect, frameworks,
     identities, ingress, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
     kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
     identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
-    tokens show, kv show, kv leases show, kv namespaces show, migrations show""")
+    teams, tokens show, kv show, kv leases show, kv namespaces show, migrations show""")
 # Their result or their error names an object of the project.
 NAMING = commands("""
     attach, cancel, cp, deploy, exec, job, jobs remove, kill, logs, outputs, pause, promote, restart, result, resume,

@@ -184,6 +184,16 @@ class MarathonTeams(team_cluster.TeamTest):
         self.assertEqual({path.lstrip("/") for path, _ in server.events}, {ADDRESS}, "the master's loopback is closed to members")
         self.assertEqual(self.call(self.alice, "GET", "/v2/eventSubscriptions"), {"callbackUrls": []})
 
+    def test_a_new_team_inherits_no_callback(self):
+        path = "/projects/lab/v2/eventSubscriptions"
+        self.admin("teams", "create", "lab")
+        self.call(self.admin, "POST", f"{path}?callbackUrl=http://{ADDRESS}:9/lab")
+
+        self.admin("teams", "remove", "lab", "--volumes")
+        self.admin("teams", "create", "lab")
+
+        self.assertEqual(self.call(self.admin, "GET", path), {"callbackUrls": []})
+
     def test_the_project_is_no_field_of_the_info(self):
         self.assertNotIn("project", self.call(self.bob, "GET", "/v2/info"), "python3-marathon rejects unknown fields")
 

@@ -74,6 +74,8 @@ STEPS = [
     ("create_project", "", {"name": "p-@"}, "projects create p-@"),
     ("change_project", "p-@", {"allow": ["shop"]}, "projects set p-@ --allow shop"),
     ("remove_project", "p-@", {}, "projects remove p-@"),
+    "teams create t-@",
+    ("remove_team", "t-@", {"volumes": True}, "teams remove t-@ --volumes"),
     ("set_weight", "r-@", {"weight": 2}, "roles r-@ --weight 2"),
     ("set_quota", "r-@", {"limit": "cpus:3"}, "quota set r-@ --limit cpus:3"),
     ("remove_quota", "r-@", {}, "quota remove r-@"),

@@ -65,6 +65,58 @@ class Teams(TeamTest):
         self.admin("rights", "remove", "gil", "--project", "wiki")
         gil.refused("can-i", "run", "--project", "wiki")
 
+    def found(self, team, member):
+        return self.log_in(member, self.admin("teams", "create", team, "--member", member, "--limit", "cpus:2").stdout.split()[-1])
+
+    def test_a_team_is_shown_to_its_members_and_to_no_others(self):
+        team = self.alice.json("teams", "show", "shop")
+        self.assertEqual((team["role"], team["projects"], team["members"][0]["principal"]), ("team-a", ["shop"], "alice"))
+        self.assertIn("alice", self.admin("teams", "show", "shop").stdout)
+        self.assertEqual([row["name"] for row in self.bob.json("teams")], ["blog"])
+        self.assertIn("no team", self.bob.refused("teams", "show", "shop"))
+        self.assertIn("lacks the right", self.alice.refused("teams", "remove", "shop"))
+
+    def test_a_new_team_inherits_nothing_from_a_removed_one(self):
+        old = self.found("lab", "olga")
+        unused = [self.admin("teams", "create", "lab", "--member", "otto").stdout.split()[-1],
+                  self.invitation("owen", "--project", "lab")]
+        old("secrets", "set", "private", input="x")
+        old("run", "--name", "private", "--output", "o", "--volume", "data:data", "--", "sh", "-c", "echo private | tee o data/private")
+        self.assertEqual(old.http("/cluster/v1/jobs")[0], 200)
+        first = self.admin.json("teams", "show", "lab")
+
+        self.admin("teams", "remove", "lab", "--volumes")
+        new = self.found("lab", "nina")
+        guest = self.log_in("nils", self.invitation("nils", "--project", "lab"))  # This grant has no role.
+
+        second = self.admin.json("teams", "show", "lab")
+        self.assertNotEqual(second["id"], first["id"])
+        self.assertEqual({grant["principal"] for grant in second["members"]}, {"nina", "nils"})
+        self.assertEqual(old.http("/cluster/v1/jobs")[0], 401)
+        old.refused("can-i", "view", "--project", "lab")
+        for invitation in unused:
+            User(self.base, invitation[-8:]).refused("login", invitation)
+        for user in new, guest:
+            for line in "jobs", "tasks", "events", "secrets", "logs --grep priv", "logs private", "outputs private":
+                self.assertNotIn("private", user(*line.split(), check=False).stdout, line)
+        self.assertNotIn("private", new("run", "--volume", "data:data", "--", "ls", "data").stdout)
+        self.assertIn("has the role lab.2", self.admin.refused("quota", "set", "lab", "--limit", "cpus:1"))
+
+    def test_the_removal_of_its_project_does_not_hand_a_team_to_others(self):
+        self.found("mill", "mia")
+        self.assertIn("teams remove mill", self.admin("projects", "remove", "mill", "--volumes").stderr)
+
+        self.assertIn("teams remove mill --volumes", self.admin.refused("teams", "create", "mill", "--member", "max"))
+
+        self.admin("teams", "remove", "mill", "--volumes")
+        self.assertEqual(self.admin.json("teams", "create", "mill")["role"], "mill.2")
+
+    def test_a_removal_spares_other_people_who_share_the_role(self):
+        self.admin("teams", "create", "east", "--role", "sales", "--member", "eli")
+        self.admin("teams", "create", "west", "--role", "sales", "--member", "wes")
+
+        self.assertIn("other member wes", self.admin.refused("teams", "remove", "east", "--volumes"))
+
     def test_a_team_that_failed_halfway_has_no_members_until_it_is_completed(self):
         create = ("teams", "create", "mail", "--member", "ida")
 

@@ -37,6 +37,7 @@ from shard_mutants import MUTANTS as SHARD_MUTANTS
 from state_mutants import MUTANTS as STATE_MUTANTS
 from step_mutants import MUTANTS as STEP_MUTANTS
 from task_mutants import MUTANTS as TASK_MUTANTS
+from team_mutants import MUTANTS as TEAM_MUTANTS
 from trouble_mutants import MUTANTS as TROUBLE_MUTANTS
 
 JOURNAL = ("journal_crash_test", "journal_store_test", "store_test")

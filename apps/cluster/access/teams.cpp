@@ -1,14 +1,20 @@
-// `cluster teams create`: sets up a project with its quota and its members.
+// `cluster teams`: lists, shows, creates and removes teams.
 #include <fmt/format.h>
 
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
+#include "cluster/client/listings.hpp"
+#include "listing.hpp"
 #include "operating/amounts.hpp"
+#include "operating/change_output.hpp"
+#include "operating/kept_reservations.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -20,13 +26,23 @@ struct TeamCommand : ListOptions {
   std::optional<std::string> limit;
   std::optional<std::string> guarantee;
   std::string addresses;
+  std::optional<std::string> class_max;
+  std::optional<std::string> outranks_others;
+  RemoveTeamOptions removal;
+  WaitOption wait;
 };
 
 Result<TeamOptions> team_options_of(const TeamCommand& options) {
   TeamOptions team = options.team;
   auto read = read_amounts(options.limit, "--limit", team.limit);
   if (read) read = read_amounts(options.guarantee, "--guarantee", team.guarantee);
+  if (read) read = read_class_max(options.class_max, team.class_max);
   if (!read) return read.error();
+  if (const auto& word = options.outranks_others) {
+    if (*word != "true" && *word != "false")
+      return Error{Errc::invalid_argument, "--outrank-others: write true or false, not " + *word};
+    team.outranks_others = *word == "true";
+  }
   if (options.addresses.empty()) return team;
   const auto addresses = parse_endpoints(options.addresses);
   if (!addresses) return addresses.error();
@@ -45,7 +61,13 @@ int cmd_create_team(const TeamCommand& options) {
     std::puts(record_to_json(*team, 2).c_str());
     return 0;
   }
-  fmt::print("team {0} has the project {0} and the role {1}\n", team->project, team->role);
+  const auto project = (*client)->project(team->project).get();
+  fmt::print("team {} has the project {} and the role {}\n",
+             project && !project->team.empty() ? project->team : team->project, team->project,
+             team->role);
+  if (settings->limit || settings->guarantee || settings->class_max) {
+    if (const auto role = (*client)->role(team->role).get()) print(quotas_of({*role}), false);
+  }
   for (const TeamMember& member : team->members) {
     if (member.invitation.empty()) {
       const bool is_user = member.name.find_first_of(":@") == std::string::npos;
@@ -62,13 +84,60 @@ int cmd_create_team(const TeamCommand& options) {
   return 0;
 }
 
-}  // namespace
+void report_team_state(const TeamStatus& team) {
+  const std::string remove = "`cluster teams remove " + team.name;
+  if (team.state == TeamState::removed) {
+    complain("team " + team.name + " keeps its data and its name; " + remove +
+             " --volumes` deletes them");
+  } else if (team.state != TeamState::active) {
+    complain("the removal of team " + team.name + " is not complete; " + remove +
+             (team.state == TeamState::deleting ? " --volumes" : "") + "` continues it");
+  }
+}
 
-void add_teams(CliCommand program) {
-  const auto options = std::make_shared<TeamCommand>();
-  const CliCommand teams = program.add("teams", "Set up a team: project, quota and invitations");
-  teams.explain_extra_argument(
-      "; `cluster projects`, `cluster quota` and `cluster rights` list and remove a team's parts");
+int cmd_teams(const Client& client, const TeamCommand& options) {
+  const auto teams = client.teams().get();
+  if (!teams) return fail(teams.error());
+  if (options.json) {
+    std::puts(record_to_json(*teams, 2).c_str());
+  } else {
+    print(list_of(*teams), false);
+  }
+  return 0;
+}
+
+int cmd_show_team(const Client& client, const TeamCommand& options) {
+  const auto team = client.team(options.name).get();
+  if (!team) return fail(team.error());
+  if (options.json) {
+    std::puts(record_to_json(*team, 2).c_str());
+    return 0;
+  }
+  print(list_of(std::vector{*team}), false);
+  std::puts("");
+  print(quotas_of({team->quota}), false);
+  if (team->outranks_others) std::puts("its classes and priorities count against other teams");
+  std::puts("");
+  print(list_of(team->members, wall_now()), false);
+  std::fflush(stdout);
+  report_team_state(*team);
+  return 0;
+}
+
+int cmd_remove_team(const Client& client, const TeamCommand& options) {
+  const auto before = client.team(options.name).get();
+  if (!before) return fail(before.error());
+  const auto done =
+      client.with({.timeout = options.wait.limit}).remove_team(options.name, options.removal).get();
+  if (!done) return fail(done.error());
+  report_kept_reservations(client, before->role);
+  if (const auto left = client.team(options.name).get()) report_team_state(*left);
+  if (options.json) return print_removed_name(before->name);
+  fmt::print("removed team {}\n", before->name);
+  return 0;
+}
+
+void add_team_creation(const CliCommand& teams, const std::shared_ptr<TeamCommand>& options) {
   const CliCommand create = teams.add("create", "Create a team, add members, or change its quota",
                                       [options] { return cmd_create_team(*options); });
   TeamOptions& team = options->team;
@@ -80,6 +149,16 @@ void add_teams(CliCommand program) {
               "The role's limit: 'cpus:8;mem:16GiB;disk:100GiB', or none")
       .not_empty();
   create.option("--guarantee", options->guarantee, "The role's guarantee, or none").not_empty();
+  create
+      .option("--class-max", options->class_max,
+              "The highest class of its jobs: best-effort, batch, production, or none")
+      .suggests({"production", "batch", "best-effort", "none"})
+      .not_empty();
+  create
+      .option("--outrank-others", options->outranks_others,
+              "true: its classes and priorities also count against other teams")
+      .suggests({"true", "false"})
+      .not_empty();
   create
       .option("--default-resources", team.default_resources,
               "For tasks that request none: 'cpus:0.5;mem:256MiB', or none")
@@ -102,12 +181,46 @@ void add_teams(CliCommand program) {
       .needs(member);
   create.json(options->json);
   add_client(create, options->client);
+}
+
+}  // namespace
+
+void add_teams(CliCommand program) {
+  const auto options = std::make_shared<TeamCommand>();
+  const auto run = [options](decltype(&cmd_teams) command) {
+    return [options, command] {
+      auto client = CliClient::open(options->client);
+      return client ? command(**client, *options) : fail(client.error());
+    };
+  };
+  const auto describe = [options](CliCommand command) {
+    command.json(options->json);
+    add_client(command, options->client);
+  };
+  const CliCommand teams = program.add_kind(
+      "teams", "List teams: members who share projects and a quota", run(cmd_teams), describe);
+  const CliCommand show =
+      teams.add("show", "Show a team's projects, quota, usage and members", run(cmd_show_team));
+  add_team_creation(teams, options);
+  const CliCommand remove = teams.add(
+      "remove", "End a team's access and its work, and keep its data", run(cmd_remove_team));
+  remove.flag("--volumes", options->removal.volumes,
+              "Also delete its volumes, secrets and ended jobs, and free its name");
+  remove.flag("--backups", options->removal.backups,
+              "With --volumes: also delete their scheduled backups");
+  remove.option("--id", options->removal.id, "Remove it only if it has this id").not_empty();
+  remove.wait(options->wait, "It always waits for its tasks to end; a duration limits that");
+  for (const CliCommand& command : {show, remove}) {
+    command.option("name", options->name, "The team's name").not_empty().required();
+    describe(command);
+  }
   teams.footer(
       "Examples:\n"
       "  cluster teams create shop --limit 'cpus:8;mem:16GiB;disk:100GiB' --member alice\n"
       "  cluster teams create shop --member bob     # adds a member\n"
-      "  cluster rights --project shop              # lists the members\n"
-      "  cluster rights remove bob --project shop");
+      "  cluster teams show shop\n"
+      "  cluster rights remove bob --project shop   # removes a member\n"
+      "  cluster teams remove shop --volumes");
 }
 
 }  // namespace cluster::app

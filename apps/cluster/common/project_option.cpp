@@ -35,11 +35,11 @@ ProjectUse project_use_of(std::string_view command) {
                  "join-tokens create"}))
     return ProjectUse::scope;
   if (is_one_of({"projects create", "projects show", "projects set", "projects remove",
-                 "teams create", "migrate", "export"}))
+                 "teams create", "teams show", "teams remove", "migrate", "export"}))
     return ProjectUse::argument;
   if (is_one_of({"agents", "apis", "audit", "backup-schedule", "ca", "ca show", "demand", "doctor",
                  "frameworks", "identities", "masters", "members", "metrics", "pools", "pools show",
-                 "tokens"}) ||
+                 "teams", "tokens"}) ||
       is_one_of({"apis enable", "build", "dns", "ingress", "ui"}) ||
       is_one_of({"kv", "kv del", "kv get", "kv leases", "kv namespaces", "kv put", "kv range",
                  "kv remove", "kv txn", "kv watch", "lock", "elect"}))

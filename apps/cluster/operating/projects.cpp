@@ -8,9 +8,9 @@
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/project_names.hpp"
-#include "cluster/rules.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
+#include "operating/kept_reservations.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -66,26 +66,13 @@ int cmd_set_project(const Client& client, const ProjectCommandOptions& options) 
                        options.json);
 }
 
-// Reservations belong to the role, which other projects may share.
-void report_kept_reservations(const Client& client, const std::string& role) {
-  if (role == "*") return;
-  const auto agents = client.agents().get();
-  if (!agents) return;
-  for (const AgentInfo& agent : *agents) {
-    for (const Reservation& one : agent.reservations) {
-      if (one.holders.back().is_static || !rules::is_role_within(one.holders.back().role, role))
-        continue;
-      complain("role " + role + " keeps " + one.resources.to_string() + " reserved on " +
-               agent.hostname + "; Mesos' /unreserve frees that");
-    }
-  }
-}
-
-void report_kept_by_role(const std::string& project, const std::string& role) {
-  if (role == "*") return;
-  complain("role " + role + " keeps its grants, and the ended jobs of " + project +
-           " with their logs and outputs until they expire; give a different team another name and "
-           "role");
+void report_kept_by_role(const ProjectInfo& project) {
+  if (project.role == "*") return;
+  complain("role " + project.role + " keeps its grants, and the ended jobs of " + project.name +
+           " with their logs and outputs until they expire" +
+           (project.team.empty()
+                ? ""
+                : "; `cluster teams remove " + project.team + "` ends the whole team"));
 }
 
 void report_kept_backups(const Client& client, const std::string& project) {
@@ -109,7 +96,7 @@ int cmd_remove_project(const Client& client, const ProjectCommandOptions& option
                         .get();
   if (!done) return fail(done.error());
   if (before) report_kept_reservations(client, before->role);
-  if (before && options.removal.volumes) report_kept_by_role(name, before->role);
+  if (before && options.removal.volumes) report_kept_by_role(*before);
   if (options.removal.volumes) report_kept_backups(client, name);
   if (options.json) return print_removed_name(name);
   std::printf("removed project %s\n", name.c_str());

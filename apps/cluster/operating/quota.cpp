@@ -49,17 +49,7 @@ int cmd_show_quota(const QuotaOptions& options) {
 
 Result<QuotaChange> quota_change_of(const QuotaOptions& options) {
   QuotaChange quota{.remove_priority_max = options.priority_max == "none"};
-  if (options.class_max) {
-    const auto& words = Words<TaskClass>::all;
-    const auto word = std::ranges::find(words, *options.class_max);
-    const bool is_none = *options.class_max == "none";
-    if (!is_none && (word == words.end() || word == words.begin())) {
-      return Error{Errc::invalid_argument,
-                   "--class-max: write best-effort, batch, production or none, not \"" +
-                       *options.class_max + "\""};
-    }
-    quota.class_max = is_none ? TaskClass::standard : static_cast<TaskClass>(word - words.begin());
-  }
+  if (auto known = read_class_max(options.class_max, quota.class_max); !known) return known.error();
   if (options.priority_max && !quota.remove_priority_max) {
     const auto priority = parse_whole_number(*options.priority_max, 0, 1'000'000);
     if (!priority)

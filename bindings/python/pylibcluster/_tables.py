@@ -35,6 +35,9 @@ ERROR_CODES = {
 METHOD_KINDS = {
     "create_project": "keyed",
     "create_team": "once",
+    "teams": "read",
+    "team": "read",
+    "remove_team": "once",
     "projects": "read",
     "project": "read",
     "change_project": "keyed",

@@ -15,6 +15,7 @@ namespace cluster {
 Listing list_of(const std::vector<JobInfo>&, WallTime now);  // The newest first.
 Listing list_of(const std::vector<JobFailure>&);
 Listing list_of(const std::vector<ProjectInfo>&);
+Listing list_of(const std::vector<TeamStatus>&);
 Listing list_of(const std::vector<ScheduleInfo>&, WallTime now);
 Listing list_of(const std::vector<ServiceInfo>&, WallTime now);
 Listing versions_of(const ServiceInfo&, WallTime now);

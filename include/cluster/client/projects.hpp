@@ -40,8 +40,9 @@ struct ProjectInfo {
   std::uint64_t revision = 0;
   std::string default_resources{};  // See `ProjectOptions`.
   VolumeBackupPolicy backup{};
+  std::string team{};  // The name of its team, if it has one.
   CLUSTER_FIELDS(name, role, allow_from, notes, state, services, jobs, schedules, secrets, revision,
-                 default_resources, backup)
+                 default_resources, backup, team)
   friend bool operator==(const ProjectInfo&, const ProjectInfo&) = default;
 };
 

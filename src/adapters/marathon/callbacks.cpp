@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/project.hpp"
 #include "master/state/revoked_users.hpp"
 
 namespace cluster::marathon {
@@ -18,6 +19,9 @@ constexpr Duration rest_max = std::chrono::minutes(1);
 std::vector<Callback> active_callbacks(const ClusterState& state, WallTime now) {
   std::vector<Callback> all = documents::marathon_callbacks.find(state).or_empty();
   std::erase_if(all, [&](const Callback& one) {
+    if (!one.project_id.empty() &&
+        documents::projects.find(state, one.project).or_empty().id != one.project_id)
+      return true;
     const Caller subscriber{.name = one.principal, .groups = one.groups};
     if (!registry::AccessControl(state).rights_of(subscriber).allows_some(Right::run)) return true;
     if (one.token.empty())

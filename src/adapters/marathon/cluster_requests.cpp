@@ -5,6 +5,7 @@
 #include "adapters/marathon/api.hpp"
 #include "adapters/marathon/document_changes.hpp"
 #include "api/lists/text.hpp"
+#include "api/model/project.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
@@ -48,11 +49,13 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
   const auto parameter = request.parameters.find("callbackUrl");
   const Caller sender = gateway::caller_of(request);
   const auto token = registry::parse_token(sender.token);
+  const auto project = documents::projects.find(parts_.registry.state(), call->scope.project);
   const Callback callback{.url = parameter == request.parameters.end() ? "" : parameter->second,
                           .principal = call->caller.name,
                           .groups = call->caller.groups,
                           .token = std::string(token ? token->id : ""),
-                          .project = call->scope.project};
+                          .project = call->scope.project,
+                          .project_id = project.or_empty().id};
   auto on_done = lifeline_.guard([this, call, callback, is_new](const Result<void>& result) {
     if (!result) return call->reply->respond(refusal(result.error(), call->caller));
     const AppEvent event{

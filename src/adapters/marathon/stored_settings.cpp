@@ -91,11 +91,13 @@ std::vector<Callback> read_callbacks(std::string_view text) {
     const Json principal = owner.value("principal", Json());
     const Json token = owner.value("token", Json());
     const Json project = owner.value("project", Json());
+    const Json id = owner.value("project_id", Json());
     callbacks.push_back({.url = url,
                          .principal = principal.is_string() ? principal.get<std::string>() : "",
                          .groups = texts_in(owner.value("groups", Json())),
                          .token = token.is_string() ? token.get<std::string>() : "",
-                         .project = project.is_string() ? project.get<std::string>() : ""});
+                         .project = project.is_string() ? project.get<std::string>() : "",
+                         .project_id = id.is_string() ? id.get<std::string>() : ""});
   }
   return callbacks;
 }
@@ -106,6 +108,7 @@ std::string callbacks_text(const std::vector<Callback>& callbacks) {
     all[one.url] = {{"principal", one.principal}, {"groups", one.groups}};
     if (!one.token.empty()) all[one.url]["token"] = one.token;
     if (!one.project.empty()) all[one.url]["project"] = one.project;
+    if (!one.project_id.empty()) all[one.url]["project_id"] = one.project_id;
   }
   return printed(all);
 }

@@ -40,8 +40,9 @@ struct Callback {
   std::string url{};
   std::string principal{};  // Empty: somebody who has not logged in.
   std::vector<std::string> groups{};
-  std::string token{};    // The id of the access token that has subscribed, if any.
-  std::string project{};  // It gets the events of this `TeamScope::project`.
+  std::string token{};       // The id of the access token that has subscribed, if any.
+  std::string project{};     // It gets the events of this `TeamScope::project`.
+  std::string project_id{};  // A later project of that name does not inherit the URL.
   friend bool operator==(const Callback&, const Callback&) = default;
 };
 std::vector<Callback> read_callbacks(std::string_view text);

@@ -41,6 +41,7 @@
 //      agents have `fence_after`
 //      ended jobs expire by age, share their room fairly, and keep the records of their failures
 //      stages and jobs that never began are skipped; a stopped batch runs its clean-up
+//      the document of a removed team ends its grants, tokens, quota and history
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/concepts/key-value-store.md, "Formats".

@@ -26,6 +26,7 @@
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "api/wire/team_messages.hpp"
 #include "api/wire/volume_messages.hpp"
 
 namespace cluster::wire {
@@ -37,13 +38,14 @@ using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests,
                 ProtectionRequests, ProjectRequests, PoolRequests, MigrationRequests, ImageQueries,
-                EventRequests, ReceiptRequests, MaintenanceRequests, JobFileQueries>::List;
+                EventRequests, ReceiptRequests, MaintenanceRequests, JobFileQueries,
+                TeamRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
                 ScheduleAnswers, IdentityAnswers, BackupAnswers, ProtectionAnswers, ProjectAnswers,
                 PoolAnswers, MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
-                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers>::List;
+                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers, TeamAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -15,6 +15,7 @@ const FieldTable<ProjectInfo>& project_table() {
   static const auto& table = *new FieldTable<Row>{
       {"name", &Row::name, "PROJECT"},
       {"role", &Row::role, "ROLE"},
+      {"team", &Row::team},
       {"state", &Row::state, "STATE"},
       {"services", &Row::services, "SERVICES"},
       {"jobs", &Row::jobs, "JOBS"},

@@ -33,22 +33,6 @@ namespace {
 
 constexpr Duration project_poll_interval = std::chrono::milliseconds(250);
 
-// Tries all requests, and again those that have failed while others succeed: a schedule can only
-// be removed after its followers.
-Result<void> send_removals(const Call& call, std::vector<wire::AdminBody> requests) {
-  Result<void> failure;
-  const auto is_done = [&](const wire::AdminBody& request) {
-    const auto done = call.change<void>(request, {}).get();
-    if (done || done.error().code == Errc::not_found) return true;
-    failure = done;
-    return false;
-  };
-  while (!requests.empty()) {
-    if (std::erase_if(requests, is_done) == 0) return failure;
-  }
-  return {};
-}
-
 struct ProjectClosure {
   // The log position at which the project was closed. Older masters do not tell it.
   std::optional<std::uint64_t> position{};

@@ -43,6 +43,20 @@ Op<ProjectInfo> change_project(Call call, wire::ChangeProjectRequest request,
   co_return project;
 }
 
+Result<void> send_removals(const Call& call, std::vector<wire::AdminBody> requests) {
+  Result<void> failure;
+  const auto is_done = [&](const wire::AdminBody& request) {
+    const auto done = call.change<void>(request, {}).get();
+    if (done || done.error().code == Errc::not_found) return true;
+    failure = done;
+    return false;
+  };
+  while (!requests.empty()) {
+    if (std::erase_if(requests, is_done) == 0) return failure;
+  }
+  return {};
+}
+
 }  // namespace cluster::calls
 
 namespace cluster {

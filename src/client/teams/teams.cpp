@@ -9,6 +9,7 @@
 #include "api/model/project.hpp"
 #include "api/pki/token.hpp"
 #include "api/wire/access_messages.hpp"
+#include "api/wire/team_messages.hpp"
 #include "base/reasons/sentences.hpp"
 #include "client/steps/on_thread.hpp"
 
@@ -43,9 +44,55 @@ Result<void> check_team_founder(const Client& client) {
                "grant YOUR-NAME admin`"};
 }
 
+// Only a caller who names its role gets a team that was removed, or has lost its project.
+Result<std::string> choose_team_role(const Call& call, const std::string& name,
+                                     const std::string& asked) {
+  const auto found = call.ask<wire::TeamRows>(wire::GetTeams{.name = name}).get();
+  if (!found) return found.error();
+  if (found->rows.empty() || found->rows.front().name != name)
+    return asked.empty() ? found->free_role : asked;
+  const wire::TeamRow& team = found->rows.front();
+  const bool has_project = std::ranges::any_of(team.projects, [&](const ProjectInfo& one) {
+    return one.name == name && one.state != ProjectState::removed &&
+           one.state != ProjectState::removing;
+  });
+  const bool is_active = team.state == TeamState::active;
+  if (is_active && (has_project || asked == team.role)) return asked.empty() ? team.role : asked;
+  if (team.state == TeamState::removed && asked == team.role) {
+    const wire::ChangeTeamRequest restore{
+        .name = name, .role = asked, .action = wire::TeamAction::restore};
+    const auto restored = call.change<void>(restore, {}).get();
+    return restored ? Result<std::string>(asked) : restored.error();
+  }
+  const bool can_return = is_active || team.state == TeamState::removed;
+  return Error{
+      Errc::already_exists,
+      fmt::format("team {0} {1}; `cluster teams remove {0} --volumes` deletes its data and frees "
+                  "the name{2}",
+                  name,
+                  is_active    ? "has lost its project, but still has its members and its history"
+                  : can_return ? "was removed, and keeps its data"
+                               : "is not completely removed",
+                  can_return ? ", and `--role " + team.role + "` continues that team" : "")};
+}
+
+Result<void> store_team_record(const Call& call, const ProjectInfo& project,
+                               const TeamOptions& team) {
+  wire::ChangeTeamRequest request{.name = project.name, .role = project.role};
+  auto stored = call.change<void>(request, {}).get();
+  if (!stored || !team.outranks_others.has_value()) return stored;
+  request.action = wire::TeamAction::change;
+  request.outranks_others = *team.outranks_others;
+  return call.change<void>(request, {}).get();
+}
+
+bool sets_team_quota(const TeamOptions& team) {
+  return team.limit || team.guarantee || team.class_max;
+}
+
 Result<ProjectInfo> provide_team_project(const Client& client, const std::string& name,
-                                         const TeamOptions& team) {
-  ProjectOptions settings{.role = team.role.empty() ? name : team.role};
+                                         const std::string& role, const TeamOptions& team) {
+  ProjectOptions settings{.role = role};
   settings.default_resources = team.default_resources;
   auto created = client.create_project(name, settings).get();
   if (created || created.error().code != Errc::already_exists) return created;
@@ -56,7 +103,7 @@ Result<ProjectInfo> provide_team_project(const Client& client, const std::string
     return Error{Errc::conflict, fmt::format("project {} belongs to role {}, not to {}", name,
                                              project->role, team.role)};
   }
-  if (project->role == "*" && (team.limit || team.guarantee)) {
+  if (project->role == "*" && sets_team_quota(team)) {
     return Error{Errc::conflict,
                  "project " + name +
                      " has no role of its own, so it cannot have a quota; choose another name"};
@@ -100,15 +147,27 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
   if (std::string problem = problem_of_team(name, team); !problem.empty())
     return Error{Errc::invalid_argument, std::move(problem)};
   if (auto checked = check_team_founder(client); !checked) return checked.error();
-  const auto project = provide_team_project(client, name, team);
+  const auto has_records = masters_know(call, wire::GetTeams()).get();
+  if (!has_records) return has_records.error();
+  Result<std::string> role = team.role.empty() ? name : team.role;
+  // Older masters cannot store `outranks_others`, so asking them fails before any change.
+  if (*has_records || team.outranks_others.has_value())
+    role = choose_team_role(call, name, team.role);
+  if (!role) return role.error();
+  const auto project = provide_team_project(client, name, *role, team);
   if (!project) return project.error();
   const auto incomplete = [&](const Error& error) {
     return Error{error.code,
                  error.context + "; team " + name + " is incomplete until you create it again",
                  Outcome::maybe, error.reason};
   };
-  if (team.limit || team.guarantee) {
-    const QuotaChange quota{.guarantee = team.guarantee, .limit = team.limit};
+  if ((*has_records && project->role != "*") || team.outranks_others.has_value()) {
+    if (const auto stored = store_team_record(call, *project, team); !stored)
+      return incomplete(stored.error());
+  }
+  if (sets_team_quota(team)) {
+    const QuotaChange quota{
+        .guarantee = team.guarantee, .limit = team.limit, .class_max = team.class_max};
     if (const auto set = client.set_quota(project->role, quota).get(); !set)
       return incomplete(set.error());
   }

@@ -11,6 +11,7 @@
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/framework_volumes.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
@@ -21,6 +22,7 @@
 #include "master/state/privileged_inputs.hpp"
 #include "master/state/task_callers.hpp"
 #include "master/state/task_volumes.hpp"
+#include "master/state/teams.hpp"
 #include "master/state/volume_access.hpp"
 #include "master/state/volume_sets.hpp"
 
@@ -95,7 +97,23 @@ std::string refusal_for_volume(const ClusterState& state, const Caller& caller,
   return access.denial(caller, registry::host_needs_of_volume(state, caller, volume)).text;
 }
 
-AccessObject object_in_question(const ClusterState& state, const wire::AccessQuery& question) {
+// Agents store no owner with the tasks of frameworks, and an earlier team may have used these ids.
+bool may_be_of_earlier_team(const ClusterState& state, const AgentId& agent, const TaskKey& key) {
+  if (project_of_framework(key.framework.value()).empty()) return false;
+  const auto is_there = [&](const TaskRecord& task) {
+    return task.key == key && task.agent == agent;
+  };
+  const TaskRecord* open = state.find(key);
+  return (open == nullptr || !is_there(*open)) &&
+         std::none_of(state.history().rbegin(), state.history().rend(), is_there);
+}
+
+AccessObject object_in_question(const ClusterState& state, const AgentId& agent,
+                                const wire::AccessQuery& question) {
+  // A grant that names only the project must not reach the files of a removed team.
+  if (registry::is_of_removed_team(state.tables(), question.role) ||
+      may_be_of_earlier_team(state, agent, {question.framework, question.task}))
+    return {};
   const bool has_job = !question.job.empty() && question.job != wire::any_job;
   if (has_job && !question.role.empty()) {
     return {.role = question.role == "*" ? "" : question.role, .job = question.job, .is_job = true};
@@ -218,7 +236,7 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   if (caller && question.job == wire::any_job &&
       access.rights_of(*caller).allows_some(question.right))
     return verdict;
-  const AccessObject object = object_in_question(parts.state, question);
+  const AccessObject object = object_in_question(parts.state, agent, question);
   if (!caller) {
     verdict.refusal = caller.error().context;
   } else if (!question.stored_volume.empty()) {

@@ -382,15 +382,16 @@ void RegistryApply::trim_removed_frameworks() {
   auto& removed = state_.removed_frameworks_;
   for (auto at = removed.begin();
        at != removed.end() && removed.size() > state_.limits_.removed_frameworks_kept;) {
-    auto task = tables_.tasks.lower_bound(TaskKey{.framework = at->second});
-    if (task != tables_.tasks.end() && task->first.framework == at->second) {
-      ++at;
-      continue;
-    }
-    erase(tables_.frameworks, at->second);
-    tell(Kind::framework_disconnected, at->second);  // Whoever keeps rows removes this one.
-    at = removed.erase(at);
+    at = forget_framework(at->second) ? removed.erase(at) : std::next(at);
   }
+}
+
+bool RegistryApply::forget_framework(const FrameworkId& id) {
+  const auto task = tables_.tasks.lower_bound(TaskKey{.framework = id});
+  if (task != tables_.tasks.end() && task->first.framework == id) return false;
+  erase(tables_.frameworks, id);
+  tell(Kind::framework_disconnected, id);  // Whoever keeps rows removes this one.
+  return true;
 }
 
 }  // namespace cluster

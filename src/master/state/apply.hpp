@@ -52,6 +52,7 @@ struct RegistryApply {
   static ClusterState::JobCounts counts_of(const JobRecord&);
   // Adds the index entries that are derived from the row of a job that has not ended.
   static void index(ClusterState&, const JobRecord&);
+  static void index_history(ClusterState&);  // Renews what is derived from the task history.
   // Returns an open task of the agent that uses the volume, or null.
   static const TaskRecord* user_of(const ClusterState&, const AgentRecord&, const VolumeId&);
 
@@ -179,6 +180,10 @@ struct RegistryApply {
   // True if somebody other than the holder of this grant can change permissions.
   bool has_other_admin(const std::string& grant) const;
 
+  // Removed teams (apply_teams.cpp).
+  void end_team(const std::string& team);
+  void forget_team(const std::string& team);
+
   // The event history (apply_events.cpp). These do nothing before format 10.
   void record_event(EventFacts, std::string_view detail = {});
   void record_end(const TaskRecord&, const TaskStatus&);
@@ -194,6 +199,7 @@ struct RegistryApply {
   void mark_audit_gap(std::uint64_t evicted);  // Notes this position in the oldest row.
   void trim_agents(std::set<std::pair<WallTime, AgentId>>&, std::size_t kept);
   void trim_removed_frameworks();
+  bool forget_framework(const FrameworkId&);  // Returns false if it still has tasks.
 
   // The lifetime of ended jobs and tasks (apply_lifetimes.cpp).
   void update_failures(JobRecord&, const TaskRecord&, const TaskStatus&);  // The task has ended.

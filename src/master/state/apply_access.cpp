@@ -4,6 +4,7 @@
 
 #include "api/model/format.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster {
 
@@ -22,6 +23,8 @@ void RegistryApply::on(const SetGrant& command) {
   }
   if (state_.format_ < registry::format_of_teams && has_right_of_format_11(row.rights))
     return refuse({}, "this right needs format 11");
+  if (std::string problem = registry::problem_of_removed_team(state_, row); !problem.empty())
+    return refuse({}, std::move(problem));
   if (!is_for_permissions(row) && !has_other_admin(row.id)) {
     return refuse({},
                   "nobody could change permissions any more: first give somebody the right admin, "

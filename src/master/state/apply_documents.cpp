@@ -4,6 +4,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/job_ages.hpp"
+#include "api/model/team.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/project_gate.hpp"
 
@@ -58,6 +59,7 @@ void RegistryApply::on(const SetDocument& command) {
     if (job.kind == JobKind::service) skip_attempts_of_version(job.id);
   }
   if (documents::job_ages.has_name(command.name)) expire_jobs();
+  if (const auto team = documents::teams.key_of(command.name)) end_team(*team);
   trim_ended_jobs();  // A job that can't begin has ended already.
 }
 

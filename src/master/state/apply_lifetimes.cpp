@@ -83,6 +83,12 @@ void RegistryApply::drop_kept_failure(const TaskId& task) {
   tables_.history.erase(at);
 }
 
+void RegistryApply::index_history(ClusterState& state) {
+  state.kept_failures_.clear();
+  for (std::size_t i = 0; i + state.limits_.ended_tasks_kept < state.history().size(); ++i)
+    state.kept_failures_.insert(state.history()[i].key.task);
+}
+
 void RegistryApply::trim_ended_jobs() {
   const bool has_history = state_.format_ >= registry::format_of_job_history;
   static const std::string setting = job_history_document;

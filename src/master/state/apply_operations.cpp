@@ -12,6 +12,7 @@
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster {
 
@@ -66,6 +67,10 @@ std::string problem_of_quota(const SetQuota& quota, bool has_importance) {
 void RegistryApply::change_role(const std::string& name, auto body) {
   RoleRecord row{.name = name};
   const RoleRecord* known = tables_.roles.get(name);
+  if (known == nullptr) {
+    if (std::string problem = registry::problem_of_removed_team(state_, name); !problem.empty())
+      return refuse({.role = name}, std::move(problem));
+  }
   if (known == nullptr && tables_.roles.size() >= state_.limits_.roles_max) {
     return refuse({.role = name}, std::to_string(state_.limits_.roles_max) +
                                       " roles have a weight or a quota of their own already");

@@ -354,8 +354,7 @@ struct RegistrySnapshot {
     }
     // Checks conditions between rows of different parts, on which every command relies.
     void finish() {
-      for (std::size_t i = 0; i + state.limits_.ended_tasks_kept < state.history().size(); ++i)
-        state.kept_failures_.insert(state.history()[i].key.task);
+      RegistryApply::index_history(state);
       const auto is_known = [&](const AgentId& agent) { return state.find(agent) != nullptr; };
       if (!state.tasks_of_agents_.all_agents(is_known)) problem = "has a task of an unknown agent";
       if (!launched.empty()) problem = "has a task of an unknown instance of a job";

@@ -1,6 +1,7 @@
 #include "master/state/volume_access.hpp"
 
 #include "master/state/task_volumes.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -17,6 +18,8 @@ std::optional<OwnedVolume> find_owned_origin(const ClusterState& state, std::str
 
 AccessObject object_of_volume(const ClusterState& state, const std::string& name,
                               const std::string& role) {
+  // A grant that names only the project must not reach the volumes of a removed team.
+  if (is_of_removed_team(state.tables(), role)) return {.role = role};
   AccessObject object = object_in_project(state.tables(), name);
   if (!role.empty() && role != all_roles) object.role = role;
   // A grant for the service "db" covers "db.0.data" and its snapshots.

@@ -44,7 +44,7 @@ TEST_CASE("every kind of object can be listed, shown and removed", "[app][gramma
   // Every other plural is a kind. These are parts of other objects, or no objects of a cluster.
   const std::set<std::string> others{"apis",      "certs",  "dns",     "events",     "ingress",
                                      "instances", "logs",   "metrics", "migrations", "outputs",
-                                     "routes",    "status", "teams",   "versions"};
+                                     "routes",    "status", "versions"};
   std::size_t kinds = 0;
   for (const auto& [path, command] : all_commands()) {
     const bool is_plural =

@@ -9,6 +9,7 @@
 #include "cluster/text.hpp"
 #include "master/operator/request_listener.hpp"
 #include "tests/unit/client/intercepted_client.hpp"
+#include "tests/unit/client/team_founder.hpp"
 #include "tests/unit/images/archives.hpp"
 
 namespace cluster::test {
@@ -257,6 +258,8 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
     call_for_restores(cluster, record);
     call_for_jobs(client, cluster.folder);
     call_for_images(client, cluster.folder);
+    value_of(found_team(cluster, "crew"));
+    value_of(client.remove_team("crew"));
     call_for_migrations(client, intercepted_client(target, record_for_target));
     call_for_masters(client, cluster);
     call_for_resources(client);

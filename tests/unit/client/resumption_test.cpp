@@ -4,6 +4,7 @@
 
 #include "api/wire/admin_messages.hpp"
 #include "tests/unit/client/intercepted_client.hpp"
+#include "tests/unit/client/team_founder.hpp"
 
 namespace cluster::test {
 namespace {
@@ -130,6 +131,31 @@ TEST_CASE("a project's removal resumes after each change", "[client][steps]") {
   };
 
   interrupt_each_change(cluster, code, {fill, remove, check, 5});
+}
+
+TEST_CASE("a team's removal resumes after each change", "[client][steps][teams]") {
+  const Errc code = GENERATE(Errc::cancelled, Errc::no_leader);
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  const auto fill = [&] {
+    const std::string role = value_of(found_team(cluster, "shop")).role;
+    value_of(client.wait(value_of(client.with_project("shop").deploy(service_with_volume()))));
+    value_of(client.set_secret("shop~password", Bytes("x")));
+    value_of(client.submit(value_of(
+        JobSpec::parse("name = 'outside'\nshell = 'true'\ncpus = 99\nrole = '" + role + "'"))));
+  };
+  const auto remove = [&](const Client& by) {
+    const auto done = by.remove_team("shop", {.volumes = true}).get();
+    return !done && done.error().code == Errc::not_found ? Result<void>() : done;
+  };
+  const auto check = [&] {
+    CHECK(value_of(client.teams()).empty());
+    CHECK(value_of(client.volumes()).volumes.empty());
+    CHECK(value_of(client.secrets()).empty());
+    CHECK(value_of(client.jobs()).empty());
+  };
+
+  interrupt_each_change(cluster, code, {fill, remove, check, 8});
 }
 
 TEST_CASE("an application resumes after each change, and starts no job twice", "[client][steps]") {

@@ -1,7 +1,10 @@
 // Tests how long the state keeps ended jobs and the records of their failures.
+#include <random>
+
 #include "api/model/job_ages.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/schedule.hpp"
+#include "api/model/team.hpp"
 #include "master/state/digest.hpp"
 #include "master/state/event_rules.hpp"
 #include "master/state/job_files.hpp"
@@ -60,6 +63,42 @@ struct LifetimeWorld {
   ClusterState state;
   WallTime wall{std::chrono::hours(10'000)};
 };
+
+TEST_CASE("a deleted team takes only its own history along, on a restarted master too",
+          "[jobs][lifetime][teams]") {
+  const unsigned seed = GENERATE(range(1U, 11U));
+  CAPTURE(seed);
+  const auto digest_with = [&](bool restarts) {
+    LifetimeWorld world({.ended_tasks_kept = 5, .ended_jobs_kept = 100});
+    std::mt19937 random(seed);
+    std::vector<std::string> others;
+    const auto set_team = [&](TeamState next) {
+      world.apply(documents::teams.write("shop", {.role = "shop", .state = next},
+                                         documents::teams.find(world.state, "shop").revision()));
+    };
+    for (std::size_t i = 0; i < 30; ++i) {
+      const bool is_own = i < 15 && random() % 2 == 0;
+      const std::string id = (is_own ? "own" : "other") + std::to_string(i);
+      world.add(id, is_own ? "shop/a" : "shopping",
+                random() % 2 == 0 ? TaskState::failed : TaskState::finished);
+      if (!is_own) others.push_back(id);
+      if (i == 14) {
+        set_team(TeamState::removed);
+        CHECK(world.state.jobs().size() == 15);
+        set_team(TeamState::deleted);
+        for (const TaskRecord& task : world.state.history())
+          CHECK(task.key.task.value().starts_with("other"));
+      }
+      if (random() % 3 == 0 && restarts) world.reload();
+    }
+    CHECK(world.state.jobs().size() == others.size());
+    for (const std::string& id : others) CHECK(world.has(id));
+    for (const auto& [name, event] : world.state.events()) CHECK(event.first.role != "shop/a");
+    return world.state.digest();
+  };
+
+  CHECK(digest_with(false) == digest_with(true));
+}
 
 TEST_CASE("a workflow of thousands of jobs is kept once all masters are upgraded", "[lifetime]") {
   const std::uint32_t format = GENERATE(11U, 12U);

@@ -82,6 +82,7 @@ inline MemberRows member_lists() {
           {listed, wire::GetSchedules{}},
           {listed, wire::GetSecrets{}},
           {listed, wire::GetProjects{}},
+          {listed, wire::GetTeams{}},
           {listed, wire::GetProjects{.having = "web"}},
           {listed, wire::GetRoles{}},
           {listed, wire::GetAccess{}},

@@ -19,9 +19,10 @@ class AdminGenerator : public RandomValues {
     using JsonBodies = JoinedTypes<
         wire::ServiceRequests, wire::ServiceAnswers, wire::ScheduleRequests, wire::ScheduleAnswers,
         wire::EventRequests, wire::EventAnswers, wire::ProjectRequests, wire::ProjectAnswers,
-        wire::PoolRequests, wire::PoolAnswers, wire::MigrationRequests, wire::MigrationAnswers,
-        wire::ProtectionRequests, wire::ProtectionAnswers, wire::MaintenanceRequests,
-        wire::JobFileRequests, wire::JobFileQueries, wire::JobFileAnswers,
+        wire::TeamRequests, wire::TeamAnswers, wire::PoolRequests, wire::PoolAnswers,
+        wire::MigrationRequests, wire::MigrationAnswers, wire::ProtectionRequests,
+        wire::ProtectionAnswers, wire::MaintenanceRequests, wire::JobFileRequests,
+        wire::JobFileQueries, wire::JobFileAnswers,
         NamedTypes<Named<"searchJobs", wire::SearchJobs>, Named<"getBookings", wire::GetBookings>,
                    Named<"changeBooking", wire::ChangeBookingRequest>,
                    Named<"bookings", wire::BookingRows>>>;

@@ -27,3 +27,11 @@ class SyncProjectApi(Group):
     #: Removes the project's schedules and services, stops its jobs, and waits for their end. Its
     #: volumes and secrets stay by default. An interrupted call can be repeated.
     remove = Alias(ProjectsCalls.remove_project)
+    #: Lists the teams by name, including removed ones that have kept data.
+    list_teams = Alias(ProjectsCalls.teams)
+    #: Describes a team, or fails with `not_found`.
+    get_team = Alias(ProjectsCalls.team)
+    #: Ends the team's grants, invitations and tokens, stops its work, waits for its end, and
+    #: removes its quota. Its data stays by default. An interrupted call can be repeated. It needs
+    #: the rights of "admin".
+    remove_team = Alias(ProjectsCalls.remove_team)

@@ -65,13 +65,16 @@ class ProjectsCalls(SyncCaller):
         rights: Sequence[str] | None = None,
         lifetime: Seconds = 86400,
         addresses: Sequence[str] | None = None,
+        class_max: api.TaskClass | None = None,
+        outranks_others: bool | None = None,
         timeout: Seconds | None = None,
     ) -> api.TeamInfo:
         """Creates the project `name`, sets the quota of its role, grants the members their rights
         in it, and invites those who cannot log in yet. Repeat it after an interruption, to add
         members or to change the amounts. It needs the rights of "admin".
 
-        `role`: Default: the role of the existing project, or else the team's name.
+        `role`: Default: the role of the existing project, or else the team's name. A number follows
+        it if an earlier team had that role: "shop.2".
         `limit`: The role may use this much.
         `guarantee`: The role is guaranteed this much.
         `default_resources`: See `ProjectChange`.
@@ -79,6 +82,8 @@ class ProjectsCalls(SyncCaller):
         `rights`: They get these in the project. Default: "developer".
         `lifetime`: Invitations are valid for this long.
         `addresses`: See `JoinTokenOptions`.
+        `class_max`: See `QuotaChange`.
+        `outranks_others`: Its classes and priorities count against other teams.
         """
         return self._call(api.TeamInfo, "create_team", timeout, {
             "name": name,
@@ -90,6 +95,40 @@ class ProjectsCalls(SyncCaller):
             "rights": rights,
             "lifetime": lifetime,
             "addresses": addresses,
+            "class_max": class_max,
+            "outranks_others": outranks_others,
+        })
+
+    def teams(self, *, timeout: Seconds | None = None) -> list[api.TeamStatus]:
+        """Lists the teams by name, including removed ones that have kept data."""
+        return self._call(list[api.TeamStatus], "teams", timeout, {})
+
+    def team(self, name: str, *, timeout: Seconds | None = None) -> api.TeamStatus:
+        """Describes a team, or fails with `not_found`."""
+        return self._call(api.TeamStatus, "team", timeout, {"name": name})
+
+    def remove_team(
+        self,
+        name: str,
+        *,
+        volumes: bool = False,
+        backups: bool = False,
+        id: str = "",
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Ends the team's grants, invitations and tokens, stops its work, waits for its end, and
+        removes its quota. Its data stays by default. An interrupted call can be repeated. It needs
+        the rights of "admin".
+
+        `volumes`: Also deletes its volumes, secrets and ended jobs, and releases its name.
+        `backups`: `volumes` needs this if there are scheduled backups, and deletes them.
+        `id`: If it is set, a team with another id is left alone, with `conflict`.
+        """
+        self._call(object, "remove_team", timeout, {
+            "name": name,
+            "volumes": volumes,
+            "backups": backups,
+            "id": id,
         })
 
     def projects(self, *, timeout: Seconds | None = None) -> list[api.ProjectInfo]:

@@ -249,7 +249,7 @@ from pylibcluster.api._services import (
     InstancePortInfo,
     ServiceInfo,
 )
-from pylibcluster.api._teams import TeamInfo, TeamMember
+from pylibcluster.api._teams import TeamInfo, TeamMember, TeamState, TeamStatus
 from pylibcluster.api._usage_history import UsageHistory, UsagePoint
 from pylibcluster.api._volumes import (
     VolumeInfo,
@@ -301,13 +301,13 @@ __all__ = [
     "StageSpec", "StandardInput", "StoredData", "Submitter", "TaskClass", "TaskContainer",
     "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
     "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
-    "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "TypedReason", "Upload", "UsageHistory",
-    "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo",
-    "VolumeBackupLeftover", "VolumeBackupObstacle", "VolumeBackupPolicy", "VolumeBackupSpace",
-    "VolumeBackupState", "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo",
-    "VolumeMoveState", "VolumeProtection", "VolumeProtectionList", "VolumeRecoveryPoint",
-    "VolumeRef", "VolumeRestoreInfo", "VolumeRestoreList", "VolumeResult", "VolumeState",
-    "WaitingTasks"
+    "TeamInfo", "TeamMember", "TeamState", "TeamStatus", "TerminalSize", "TokenInfo", "TypedReason",
+    "Upload", "UsageHistory", "UsagePoint", "UsageReport", "VersionCount", "VersionDiff",
+    "VolumeBackupInfo", "VolumeBackupLeftover", "VolumeBackupObstacle", "VolumeBackupPolicy",
+    "VolumeBackupSpace", "VolumeBackupState", "VolumeInfo", "VolumeKind", "VolumeList",
+    "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeProtection", "VolumeProtectionList",
+    "VolumeRecoveryPoint", "VolumeRef", "VolumeRestoreInfo", "VolumeRestoreList", "VolumeResult",
+    "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

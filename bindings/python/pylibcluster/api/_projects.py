@@ -40,6 +40,8 @@ class ProjectInfo:
     #: See `ProjectOptions`.
     default_resources: str = ""
     backup: VolumeBackupPolicy = field(default_factory=VolumeBackupPolicy)
+    #: The name of its team, if it has one.
+    team: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

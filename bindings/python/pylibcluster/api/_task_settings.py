@@ -7,6 +7,17 @@ from pylibcluster._records import OpenEnum, Seconds
 from pylibcluster.api._backup_policy import VolumeBackupPolicy
 
 
+class TaskClass(OpenEnum):
+    """How important a task of a job is. A more important one may take the place of others
+    (docs/operations/quotas-and-priorities.md).
+    """
+    #: `production` for services and `batch` for batches; never takes others' places.
+    STANDARD = "standard"
+    BEST_EFFORT = "best-effort"
+    BATCH = "batch"
+    PRODUCTION = "production"
+
+
 class LinuxNamespace(OpenEnum):
     PID = "pid"
     MOUNT = "mount"
@@ -373,17 +384,6 @@ class PlacementRule:
     #: 0: the rule always holds. Otherwise it is a preference: agents that fulfil rules with more
     #: weight together are used first.
     weight: int = 0
-
-
-class TaskClass(OpenEnum):
-    """How important a task of a job is. A more important one may take the place of others
-    (docs/operations/quotas-and-priorities.md).
-    """
-    #: `production` for services and `batch` for batches; never takes others' places.
-    STANDARD = "standard"
-    BEST_EFFORT = "best-effort"
-    BATCH = "batch"
-    PRODUCTION = "production"
 
 
 @dataclass(slots=True, kw_only=True)

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from pylibcluster._records import OpenEnum
+from pylibcluster.api._access_records import GrantRecord
+from pylibcluster.api._roles import RoleInfo
 
 
 @dataclass(slots=True, kw_only=True)
@@ -19,3 +22,31 @@ class TeamInfo:
     role: str = ""
     #: It lists only those that the call has named.
     members: list[TeamMember] = field(default_factory=list)
+
+
+class TeamState(OpenEnum):
+    ACTIVE = "active"
+    #: It has no members, and some of its work may not have ended.
+    REMOVING = "removing"
+    #: Only its data is left. Its name stays reserved.
+    REMOVED = "removed"
+    #: Like `removing`, and its data is being deleted.
+    DELETING = "deleting"
+    #: Its name is free. Lists omit it.
+    DELETED = "deleted"
+
+
+@dataclass(slots=True, kw_only=True)
+class TeamStatus:
+    name: str = ""
+    #: It tells the team from others that had its name.
+    id: str = ""
+    #: The team owns this role and those below it. No later team gets it.
+    role: str = ""
+    state: TeamState = TeamState.ACTIVE
+    projects: list[str] = field(default_factory=list)
+    #: Without the right "permissions": only the caller's grants.
+    members: list[GrantRecord] = field(default_factory=list)
+    #: It includes the highest class and the usage.
+    quota: RoleInfo = field(default_factory=RoleInfo)
+    outranks_others: bool = False

@@ -65,6 +65,22 @@ class ProjectApi {
       ChangeOptions options = defaults_of<ChangeOptions>()) const {
     return client_.remove_project(std::move(name), removal, std::move(options));
   }
+  // Lists the teams by name, including removed ones that have kept data.
+  Op<std::vector<TeamStatus>> list_teams() const {
+    return client_.teams();
+  }
+  // Describes a team, or fails with `not_found`.
+  Op<TeamStatus> get_team(std::string name) const {
+    return client_.team(std::move(name));
+  }
+  // Ends the team's grants, invitations and tokens, stops its work, waits for its end, and removes
+  // its quota. Its data stays by default. An interrupted call can be repeated. It needs the rights
+  // of "admin".
+  Op<void> remove_team(
+      std::string name,
+      RemoveTeamOptions removal = defaults_of<RemoveTeamOptions>()) const {
+    return client_.remove_team(std::move(name), std::move(removal));
+  }
 
  private:
   Owner client_;

@@ -307,6 +307,8 @@ template const Shape& public_shape<InstancesOptions>();
 template const Shape& public_shape<TeamMember>();
 template const Shape& public_shape<TeamInfo>();
 template const Shape& public_shape<TeamOptions>();
+template const Shape& public_shape<TeamStatus>();
+template const Shape& public_shape<RemoveTeamOptions>();
 template const Shape& public_shape<UsagePoint>();
 template const Shape& public_shape<UsageHistory>();
 template const Shape& public_shape<UsageHistoryOptions>();

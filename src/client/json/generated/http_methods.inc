@@ -2,6 +2,9 @@
 
 {.name = "create_project"},
 {.name = "create_team"},
+{.name = "teams"},
+{.name = "team"},
+{.name = "remove_team"},
 {.name = "projects"},
 {.name = "project"},
 {.name = "change_project"},

@@ -31,6 +31,7 @@ static void describe(Type& type, const ProjectInfo& plain) {
   add(type, plain.revision, "revision", "");
   add(type, plain.default_resources, "default_resources", "See `ProjectOptions`.");
   add(type, plain.backup, "backup", "");
+  add(type, plain.team, "team", "The name of its team, if it has one.");
 }
 
 static void describe(Type& type, const ProjectOptions& plain) {

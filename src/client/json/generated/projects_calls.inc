@@ -26,6 +26,30 @@ static void add_projects_calls(std::vector<Method>& table) {
     encode_result(client.create_team(take<std::string>(given, 0), take<TeamOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "teams", subject,
+      "Lists the teams by name, including removed ones that have kept data.");
+  method->result = &type_of<std::vector<TeamStatus>>();
+  method->call = [](const Client& client, Arguments&, Promise<std::string>& done) {
+    encode_result(client.teams(), done);
+  };
+
+  method = &add_method(table, "team", subject, "Describes a team, or fails with `not_found`.");
+  add_parameter<std::string>(*method, "name");
+  method->result = &type_of<TeamStatus>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.team(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "remove_team", subject,
+      "Ends the team's grants, invitations and tokens, stops its work, waits for its end, and"
+      " removes its quota. Its data stays by default. An interrupted call can be repeated. It"
+      " needs the rights of \"admin\".");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<RemoveTeamOptions>(*method);
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.remove_team(take<std::string>(given, 0), take<RemoveTeamOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "projects", subject,
       "Lists the projects by name, including \"default\" and removed ones that have kept data.");
   method->result = &type_of<std::vector<ProjectInfo>>();

@@ -17,9 +17,11 @@ static void describe(Type& type, const TeamInfo& plain) {
 
 static void describe(Type& type, const TeamOptions& plain) {
   set_record(type, "TeamOptions",
-      "A quota without a value stays as it is, and an empty map removes it.");
+      "The amounts of a quota that are not named stay as they are, and an empty map removes "
+      "all.");
   add(type, plain.role, "role",
-      "Default: the role of the existing project, or else the team's name.");
+      "Default: the role of the existing project, or else the team's name. A number follows "
+      "it if an earlier team had that role: \"shop.2\".");
   add(type, plain.limit, "limit", "The role may use this much.");
   add(type, plain.guarantee, "guarantee", "The role is guaranteed this much.");
   add(type, plain.default_resources, "default_resources", "See `ProjectChange`.");
@@ -27,4 +29,44 @@ static void describe(Type& type, const TeamOptions& plain) {
   add(type, plain.rights, "rights", "They get these in the project. Default: \"developer\".");
   add(type, plain.lifetime, "lifetime", "Invitations are valid for this long.");
   add(type, plain.addresses, "addresses", "See `JoinTokenOptions`.");
+  add(type, plain.class_max, "class_max", "See `QuotaChange`.");
+  add(type, plain.outranks_others, "outranks_others",
+      "Its classes and priorities count against other teams.");
+}
+
+static void describe(Type& type, const TeamState&) {
+  static constexpr std::string_view words[] = {
+      "active",
+      "removing",
+      "removed",
+      "deleting",
+      "deleted",
+  };
+  set_enum(type, words, "TeamState",
+      "`removing`: It has no members, and some of its work may not have ended. `removed`: "
+      "Only its data is left. Its name stays reserved. `deleting`: Like `removing`, and its "
+      "data is being deleted. `deleted`: Its name is free. Lists omit it.");
+}
+
+static void describe(Type& type, const TeamStatus& plain) {
+  set_record(type, "TeamStatus", "");
+  add(type, plain.name, "name", "");
+  add(type, plain.id, "id", "It tells the team from others that had its name.");
+  add(type, plain.role, "role",
+      "The team owns this role and those below it. No later team gets it.");
+  add(type, plain.state, "state", "");
+  add(type, plain.projects, "projects", "");
+  add(type, plain.members, "members",
+      "Without the right \"permissions\": only the caller's grants.");
+  add(type, plain.quota, "quota", "It includes the highest class and the usage.");
+  add(type, plain.outranks_others, "outranks_others", "");
+}
+
+static void describe(Type& type, const RemoveTeamOptions& plain) {
+  set_record(type, "RemoveTeamOptions", "");
+  add(type, plain.volumes, "volumes",
+      "Also deletes its volumes, secrets and ended jobs, and releases its name.");
+  add(type, plain.backups, "backups",
+      "`volumes` needs this if there are scheduled backups, and deletes them.");
+  add(type, plain.id, "id", "If it is set, a team with another id is left alone, with `conflict`.");
 }

@@ -18,6 +18,7 @@
 #include "master/state/framework_teams.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/projects.hpp"
+#include "master/state/teams.hpp"
 #include "master/state/totals.hpp"
 
 namespace cluster::operators {
@@ -86,9 +87,12 @@ ProjectState state_of_project(const View& view, const ProjectRecord& project) {
 std::map<std::string, ProjectInfo> visible_projects(const View& view,
                                                     const registry::CallerRights& rights) {
   std::map<std::string, ProjectInfo> projects;
+  std::map<std::string, std::string> team_names{{"", ""}};
   projects[std::string(default_project)].name = default_project;
   for (const ProjectRecord& record : registry::all_projects(view.state)) {
     if (!rights.allows(Right::view, registry::object_of(record))) continue;
+    const std::string team = registry::team_of_role(view.state, record.role);
+    if (!team_names.contains(team)) team_names[team] = registry::team_record(view.state, team).name;
     projects[record.name] = {
         .name = record.name,
         .role = record.role,
@@ -97,7 +101,8 @@ std::map<std::string, ProjectInfo> visible_projects(const View& view,
         .state = state_of_project(view, record),
         .revision = view.state.documents.get(document_of_project(record.name))->revision,
         .default_resources = record.default_resources,
-        .backup = record.backup};
+        .backup = record.backup,
+        .team = team_names.at(team)};
   }
   return projects;
 }

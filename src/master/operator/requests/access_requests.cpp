@@ -12,6 +12,7 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -67,6 +68,11 @@ void remove_grant(const Call& call, const wire::RemoveGrantRequest& remove) {
     return call.fail(
         reasons::not_found("grant", remove.grant, "there is no grant to " + remove.grant));
   }
+  const std::string team =
+      registry::team_of(call.state.tables(), call.state.grants().at(remove.grant));
+  if (auto store = registry::command_to_store_team(call.state, team);
+      store && !call.request.is_dry_run)
+    call.effects.propose(*std::move(store));
   call.propose("remove the grant to " + remove.grant, RemoveGrant{remove.grant},
                [&state = call.state, id = remove.grant](const std::string& why) -> wire::AdminBody {
                  if (!state.grants().contains(id)) return wire::Done{};

@@ -22,7 +22,7 @@ using RequestsOfVolumes =
              wire::RemoveLostAgent>;
 using RequestsOfCa = wire::IdentityRequests;
 using RequestsOfPools = wire::PoolRequests;
-using RequestsOfTeams = wire::ProjectRequests;
+using RequestsOfTeams = JoinedTypes<wire::ProjectRequests, wire::TeamRequests>::List;
 using RequestsOfMigration = wire::MigrationRequests;
 
 template <class Body>

@@ -17,6 +17,7 @@
 #include "master/state/quota_rules.hpp"
 #include "master/state/size_rules.hpp"
 #include "master/state/task_volumes.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -192,7 +193,11 @@ StateEdit document_edit(std::string name, std::optional<std::string> value) {
 Result<ProjectWorkloads> arriving_workloads(const ClusterState& state, const std::string& project,
                                             const wire::ProjectContents& contents) {
   auto workloads = decode_workloads(project, contents);
-  if (!workloads || !registry::enforces_host_privileges(state.tables())) return workloads;
+  if (!workloads) return workloads;
+  if (auto problem = registry::problem_of_removed_team(state, workloads->project.role);
+      !problem.empty())
+    return Error{Errc::invalid_argument, "in the target, " + problem};
+  if (!registry::enforces_host_privileges(state.tables())) return workloads;
   for (Workload& one : workloads->all) {
     confine_job(one.job);
     if (!one.schedule) continue;

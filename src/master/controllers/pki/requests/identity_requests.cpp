@@ -12,6 +12,7 @@
 #include "master/controllers/pki/requests/authority_query.hpp"
 #include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -53,6 +54,8 @@ std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const Gr
   if (grant.rights.empty()) return "";
   if (state.grants().empty())
     return "permissions are off, so a token cannot grant rights; see `cluster rights --help`";
+  if (auto problem = registry::problem_of_removed_team(state, grant); !problem.empty())
+    return problem;
   return is_for_ingress ? "" : problem_of(grant);
 }
 

@@ -19,6 +19,7 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/framework_teams.hpp"
 #include "master/state/projects.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -57,6 +58,10 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest&
 
 // Says what the next owner of the name would inherit; empty: nothing.
 std::string remains_of_project(const ClusterState& state, const std::string& project) {
+  const TeamRecord team =
+      registry::team_record(state.tables(), registry::team_of_project(state.tables(), project));
+  if (team.state == TeamState::removing || team.state == TeamState::removed)
+    return "its team keeps its data; `cluster teams remove " + team.name + " --volumes` ends that";
   for (const std::string_view prefix :
        {documents::schedules.prefix, documents::services.prefix, documents::volumes.prefix}) {
     for (const DocumentRecord* row : documents_under(state, prefix)) {
@@ -156,6 +161,8 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
                                              " is reserved for the data of a removed project of "
                                              "another role; choose another name"};
     }
+    if (auto problem = registry::problem_of_removed_team(state, request.role); !problem.empty())
+      return Error{Errc::invalid_argument, std::move(problem)};
     return project_with_change({.name = name,
                                 .role = request.role,
                                 .notes = project->notes,
@@ -188,6 +195,9 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
   const auto& documents = call.state.documents();
   if (request.action == ProjectAction::release &&
       changed_project(call.state, request, documents.get(document_of_project(request.name)))) {
+    const std::string team = registry::team_of_project(call.state.tables(), request.name);
+    if (auto store = registry::command_to_store_team(call.state, team))
+      call.effects.propose(*std::move(store));
     for (const DocumentRecord* page :
          documents_under(call.state, colocation_documents + request.name + '/'))
       call.effects.propose(RemoveDocument{.name = page->name, .replaces = page->revision});

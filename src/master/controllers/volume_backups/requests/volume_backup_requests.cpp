@@ -11,6 +11,7 @@
 #include "master/controllers/backups/backup_schedule.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/teams.hpp"
 #include "master/state/volume_access.hpp"
 
 namespace cluster::operators {
@@ -95,7 +96,8 @@ void get_volume_backups(const Call& call, const wire::GetVolumeBackups&) {
   if (!records) return call.reply(wire::Failure{records.error()});
   const auto rights = registry::AccessControl(call.state).rights_of(call.request.caller);
   std::erase_if(records->rows, [&](const VolumeBackupInfo& row) {
-    return !rights.allows(Right::view, object_of_backup(row));
+    const bool is_former = registry::is_of_removed_team(call.state.tables(), row.role);
+    return !rights.allows(Right::view, is_former ? AccessObject() : object_of_backup(row));
   });
   call.reply(*std::move(records));
 }

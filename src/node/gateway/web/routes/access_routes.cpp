@@ -55,7 +55,9 @@ void add_team_routes(RouteTable& table) {
   table.post("teams", "create_team", "Create a team, or add members to it")
       .note("Creates a project, a quota, grants and invitations. It can be repeated.")
       .needs(Right::permissions)
-      .calls("role limit guarantee default_resources members rights lifetime addresses");
+      .calls(
+          "role limit guarantee default_resources members rights lifetime addresses class_max "
+          "outranks_others");
 }
 
 void add_login_routes(RouteTable& table) {

@@ -1,0 +1,77 @@
+// Tests to which team things belong, and what the removal of a team does to the state.
+#include "master/state/teams.hpp"
+
+#include "tests/unit/registry/world.hpp"
+
+namespace cluster::test {
+namespace {
+
+// The teams shop and lab exist as release 1.0 leaves them. Bob is a member of both.
+struct TeamWorld : World {
+  explicit TeamWorld(std::uint32_t format = 12) {
+    apply(RaiseFormat{.format = format});
+    apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
+    add_project("shop", "shop");
+    add_project("lab", "shopping");
+    add_member("alice", "shop", "shop~*");
+    add_member("guest", "", "shop~*");
+    add_member("bob", "shop", "");
+    add_member("bob", "shopping", "lab~*");
+    for (const char* user : {"alice", "bob", "root", "stranger"})
+      apply(AddToken{{.id = user, .principal = user, .expires_at = wall(1000)}});
+    for (const char* role : {"shop", "shopping"}) apply(SetWeight{role, Scalar::whole(2)});
+  }
+  void add_project(const std::string& name, const std::string& role) {
+    apply(documents::projects.write(name, {.name = name, .role = role, .id = name + "-id"}, 0));
+  }
+  void add_member(const std::string& user, const std::string& role, const std::string& job) {
+    apply(SetGrant{{.principal = user, .role = role, .job = job, .rights = {"developer"}}});
+  }
+  void set_shop(TeamState next) {
+    apply(documents::teams.write("shop", {.name = "shop", .role = "shop", .state = next},
+                                 documents::teams.find(state, "shop").revision()));
+  }
+};
+
+TEST_CASE("a project with a role and members is a team, which its members cannot multiply",
+          "[registry][teams]") {
+  TeamWorld world(GENERATE(11U, 12U));
+  world.add_project("extra", "shop/own");
+  world.add_project("aaa", "shopping");
+  world.add_project("open", "*");
+  const auto& tables = world.state.tables();
+
+  CHECK(registry::team_roles(tables) == std::vector<std::string>{"shop", "shopping"});
+  CHECK(registry::team_record(tables, "shopping").name == "lab");
+  CHECK(registry::team_of_project(tables, "extra") == "shop");
+  CHECK(registry::team_of_project(tables, "open").empty());
+  CHECK(registry::team_of(tables, AccessObject{.job = "lab~key"}) == "shopping");
+  CHECK(registry::team_of(tables, Caller{.name = "guest"}) == "shop");
+  CHECK(registry::team_of(tables, Caller{.name = "root"}).empty());
+}
+
+TEST_CASE("one entry ends a team's grants and tokens, and its quota outlasts its work",
+          "[registry][teams]") {
+  TeamWorld world;
+  REQUIRE(world.state.tokens().size() == 4);
+
+  world.set_shop(TeamState::removing);
+
+  CHECK(world.state.grants().size() == 2);
+  CHECK(world.state.tokens().size() == 3);
+  CHECK_FALSE(world.state.tokens().contains("alice"));
+  CHECK(world.state.roles().size() == 2);
+  world.refusal(SetGrant{{.principal = "late", .job = "shop~*", .rights = {"view"}}});
+  world.set_shop(TeamState::removed);
+  CHECK(world.state.roles().size() == 1);
+  world.refusal(SetWeight{"shop/a", Scalar::whole(2)});
+}
+
+TEST_CASE("a team's document has no effect before format 12", "[registry][teams]") {
+  TeamWorld world(11);
+  world.set_shop(TeamState::deleted);
+  CHECK(world.state.grants().size() == 5);
+}
+
+}  // namespace
+}  // namespace cluster::test
