@@ -29,11 +29,7 @@ class Provider:
         self.claims: dict[str, Any] = {}
         self.info: dict[str, Any] = {}
         self.logins: dict[str, dict[str, str]] = {}  # By code: the parameters with which the browser came.
-        subprocess.run(["openssl", "genrsa", "-out", self.key, "2048"], check=True,
-                       capture_output=True)
-        modulus = subprocess.run(["openssl", "rsa", "-in", self.key, "-noout", "-modulus"],
-                                 check=True, capture_output=True, text=True).stdout
-        self.modulus = bytes.fromhex(modulus.strip().partition("=")[2])
+        self.replace_key({"kid": "1"})
         provider = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -49,6 +45,14 @@ class Provider:
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.issuer = f"http://127.0.0.1:{self.server.server_address[1]}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def replace_key(self, label: dict[str, str]) -> None:
+        self.label = label
+        subprocess.run(["openssl", "genrsa", "-out", self.key, "2048"], check=True,
+                       capture_output=True)
+        modulus = subprocess.run(["openssl", "rsa", "-in", self.key, "-noout", "-modulus"],
+                                 check=True, capture_output=True, text=True).stdout
+        self.modulus = bytes.fromhex(modulus.strip().partition("=")[2])
 
     def close(self) -> None:
         self.server.shutdown()
@@ -77,7 +81,7 @@ class Provider:
             else:
                 self.answer(request, 200, {"sub": "7", **self.info})
         elif request.path == "/keys":
-            self.answer(request, 200, {"keys": [{"kty": "RSA", "kid": "1", "n": text_of(self.modulus),
+            self.answer(request, 200, {"keys": [{"kty": "RSA", **self.label, "n": text_of(self.modulus),
                                                  "e": "AQAB"}]})
         else:
             self.answer(request, 404, {})
@@ -107,7 +111,7 @@ class Provider:
             return
         claims = {"iss": self.issuer, "aud": self.client, "exp": int(time.time()) + 60,
                   "nonce": login["nonce"], "sub": "7", **self.claims}
-        parts = [text_of(json.dumps(part).encode()) for part in ({"alg": "RS256", "kid": "1"}, claims)]
+        parts = [text_of(json.dumps(part).encode()) for part in ({"alg": "RS256", **self.label}, claims)]
         signature = subprocess.run(["openssl", "dgst", "-sha256", "-sign", self.key], check=True,
                                    input=".".join(parts).encode(), capture_output=True).stdout
         self.answer(request, 200, {"id_token": ".".join(parts + [text_of(signature)]),

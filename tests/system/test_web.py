@@ -265,6 +265,11 @@ class LoginTest(unittest.TestCase):
         def name_after_login(**claims: object) -> str:
             return browser_after_login(**claims).get("session")["principal"]
 
+        with self.subTest("the provider replaces its key"):
+            for label in ({"kid": "1"}, {}):
+                provider.replace_key(label)
+                self.assertEqual(name_after_login(email="carol@example.com", email_verified=True), "carol@example.com")
+
         with self.subTest("a login does not take another user's name"):
             self.assertEqual(name_after_login(email="local"), "")
             self.assertEqual(name_after_login(email="carol@example.com"), "")

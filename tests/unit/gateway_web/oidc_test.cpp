@@ -59,7 +59,84 @@ std::string problem_with(std::string_view token, const IdTokenRules& other) {
   return identity ? std::string() : identity.error().context;
 }
 
+// Its token is for another login, which a flow notices only after it has accepted the signature.
+struct ScriptedProvider {
+  std::string methods = "null";
+  FetchedPage keys{200, std::string(keys_text)};
+  std::string token{rsa_token};
+  FetchRequest token_request;
+  WallTime now = at(1'950'000'000);
+  OidcFlow flow{{.issuer = rules.issuer, .client_id = "cluster", .client_secret = "a&b"},
+                [this](const FetchRequest& request) { return respond(request); },
+                [this] { return now; }};
+
+  Result<FetchedPage> respond(const FetchRequest& request) {
+    if (request.url == "keys") return keys;
+    if (request.url == "token") {
+      token_request = request;
+      return FetchedPage{200, R"({"id_token": ")" + token + "\"}"};
+    }
+    return FetchedPage{200, R"({"issuer": "https://login.example.com", "jwks_uri": "keys",
+        "authorization_endpoint": "auth", "token_endpoint": "token",
+        "token_endpoint_auth_methods_supported": )" +
+                                methods + "}"};
+  }
+
+  bool is_signature_accepted() {
+    const OidcStart start = flow.begin("https://c/").value();
+    const std::string rest = start.url.substr(start.url.find("&state=") + 7);
+    const auto identity =
+        flow.finish({.state = rest.substr(0, rest.find('&')), .code = "c", .secret = start.secret});
+    return identity.error().context.ends_with("another login");
+  }
+};
+
 }  // namespace
+
+TEST_CASE("logins follow the provider's change of keys", "[gateway][oidc]") {
+  std::string other_keys(keys_text);
+  other_keys.replace(other_keys.find("3XcT"), 4, "AAAA");
+  ScriptedProvider provider;
+  provider.keys.body = other_keys;
+  CHECK_FALSE(provider.is_signature_accepted());
+  provider.keys.body = keys_text;
+  CHECK(provider.is_signature_accepted());
+
+  SECTION("a failed read keeps the known keys") {
+    provider.keys = {503, ""};
+    provider.token += "AAAA";
+    CHECK_FALSE(provider.is_signature_accepted());
+    provider.token = rsa_token;
+    CHECK(provider.is_signature_accepted());
+  }
+  SECTION("a withdrawn key expires") {
+    provider.keys.body = other_keys;
+    provider.now += std::chrono::hours(1);
+    CHECK_FALSE(provider.is_signature_accepted());
+  }
+}
+
+TEST_CASE("several keys of a provider may have the same id, or none", "[gateway][oidc]") {
+  auto keys = read_provider_keys(keys_text);
+  for (const std::string id : {"e", "", "other"}) {
+    for (ProviderKey& key : keys) key.id = id;
+    CHECK(read_id_token(elliptic_token, keys, rules).has_value() == (id != "other"));
+  }
+}
+
+TEST_CASE("the client's secret is sent in one way that the provider announces", "[gateway][oidc]") {
+  const std::string only_post = R"(["private_key_jwt", "client_secret_post"])";
+  for (const char* methods :
+       {only_post.c_str(), "null", R"(["client_secret_post", "client_secret_basic"])"}) {
+    ScriptedProvider provider;
+    provider.methods = methods;
+    CHECK(provider.is_signature_accepted());
+    const bool is_posted = methods == only_post;
+    CHECK(provider.token_request.form.ends_with("&client_id=cluster&client_secret=a%26b") ==
+          is_posted);
+    CHECK(provider.token_request.password == (is_posted ? "" : "a%26b"));
+  }
+}
 
 TEST_CASE("an ID token with a valid signature says who somebody is", "[gateway][oidc]") {
   const auto keys = read_provider_keys(keys_text);

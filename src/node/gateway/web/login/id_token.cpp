@@ -112,13 +112,13 @@ Result<std::string> read_claims(std::string_view token, const std::vector<Provid
   }
   const Json header = parse(from_base64url(token.substr(0, first)).value_or(""));
   const std::string id = text_in(header, "kid");
-  const auto key = std::ranges::find_if(
-      keys, [&](const ProviderKey& one) { return id.empty() ? keys.size() == 1 : one.id == id; });
-  if (key == keys.end()) return Error{Errc::not_found, "the provider has no key '" + id + "'"};
-  if (!key->key.verify(text_in(header, "alg"), token.substr(0, second),
-                       from_base64url(token.substr(second + 1)).value_or(""))) {
-    return refused("its signature is wrong");
-  }
+  const std::string signature = from_base64url(token.substr(second + 1)).value_or("");
+  // While a provider changes its key, it may publish several with the same id, or with none.
+  const bool is_signed = std::ranges::any_of(keys, [&](const ProviderKey& one) {
+    return (id.empty() || one.id.empty() || one.id == id) &&
+           one.key.verify(text_in(header, "alg"), token.substr(0, second), signature);
+  });
+  if (!is_signed) return Error{Errc::not_found, refused("its signature is wrong").context};
   std::string text = from_base64url(token.substr(first + 1, second - first - 1)).value_or("");
   const Json claims = parse(text);
   if (!claims.is_object()) return refused("it contains no claims");

@@ -13,7 +13,7 @@
 namespace cluster::gateway {
 
 struct ProviderKey {
-  std::string id{};  // May be empty if the provider has one key.
+  std::string id{};  // May be empty, and need not be unique.
   net::PublicKey key;
 };
 
@@ -37,8 +37,8 @@ struct IdTokenRules {
   bool trusts_email = false;  // See `OidcProvider`.
 };
 
-// Returns the claims of a valid ID token, as JSON. Fails with `not_found` if the token's key is not
-// among `keys`; the provider may have a new one. Every other failure is `permission`.
+// Returns the claims of a valid ID token, as JSON. Fails with `not_found` if none of `keys` has
+// signed it; the provider may have a new one. Every other failure is `permission`.
 Result<std::string> read_claims(std::string_view token, const std::vector<ProviderKey>& keys,
                                 const IdTokenRules&);
 

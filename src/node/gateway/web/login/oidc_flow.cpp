@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t pending_max = 10'000;
 constexpr auto pending_time_max = std::chrono::minutes(10);
 constexpr auto addresses_lifetime = std::chrono::hours(1);
-constexpr auto keys_pause = std::chrono::seconds(30);  // Between two attempts to find a new key.
+constexpr auto keys_lifetime = std::chrono::hours(1);
 
 constexpr std::array<std::string_view, 4> usual_scopes = {"openid", "email", "profile", "groups"};
 
@@ -49,6 +49,13 @@ std::optional<std::vector<std::string>> texts_in(const nlohmann::json& object, c
   return texts;
 }
 
+// OpenID Connect Discovery, 3: Basic authentication is the default.
+bool announces_only_secret_in_form(const nlohmann::json& configuration) {
+  const auto methods = texts_in(configuration, "token_endpoint_auth_methods_supported");
+  return methods && std::ranges::count(*methods, "client_secret_post") > 0 &&
+         std::ranges::count(*methods, "client_secret_basic") == 0;
+}
+
 std::string without_slash(std::string url) {
   if (url.ends_with('/')) url.pop_back();
   return url;
@@ -70,6 +77,7 @@ Result<void> OidcFlow::find_addresses() {
                   .keys = text_in(json, "jwks_uri"),
                   .user_info = text_in(json, "userinfo_endpoint"),
                   .scopes = texts_in(json, "scopes_supported"),
+                  .wants_secret_in_form = announces_only_secret_in_form(json),
                   .read_at = now_()};
   if (page->status != 200 || found.authorization.empty() || found.tokens.empty()) {
     return Error{Errc::unreachable, url + " does not describe a login provider (status " +
@@ -85,10 +93,14 @@ Result<void> OidcFlow::find_addresses() {
 Result<void> OidcFlow::read_keys() {
   const auto page = fetch_({.url = addresses_.keys});
   if (!page) return page.error();
+  auto keys = read_provider_keys(page->body);
+  if (page->status != 200 || keys.empty()) {
+    return Error{Errc::unreachable, addresses_.keys + " has no key that can be used (status " +
+                                        std::to_string(page->status) + ")"};
+  }
+  keys_ = std::move(keys);
   keys_read_at_ = now_();
-  keys_ = read_provider_keys(page->body);
-  if (!keys_.empty()) return {};
-  return Error{Errc::unreachable, addresses_.keys + " has no key that can be used"};
+  return {};
 }
 
 // Many providers refuse a scope that they do not know, and only some know "groups". What an
@@ -140,6 +152,9 @@ Result<OidcFlow::Tokens> OidcFlow::exchange(const std::string& code, const Pendi
                                "&code_verifier=" + login.verifier};
   if (provider_.client_secret.empty()) {
     request.form += "&client_id=" + url_encoded(provider_.client_id);
+  } else if (addresses_.wants_secret_in_form) {
+    request.form += "&client_id=" + url_encoded(provider_.client_id) +
+                    "&client_secret=" + url_encoded(provider_.client_secret);
   } else {
     request.user = url_encoded(provider_.client_id);
     request.password = url_encoded(provider_.client_secret);
@@ -155,10 +170,10 @@ Result<OidcFlow::Tokens> OidcFlow::exchange(const std::string& code, const Pendi
 }
 
 Result<std::string> OidcFlow::claims_in(const std::string& id_token, const IdTokenRules& rules) {
+  if (keys_read_at_ + keys_lifetime <= now_()) keys_.clear();  // Some may have been withdrawn.
   auto claims = read_claims(id_token, keys_, rules);
-  const bool has_new_key = !claims && claims.error().code == Errc::not_found &&
-                           (keys_.empty() || keys_read_at_ + keys_pause <= now_());
-  if (has_new_key) {
+  // This needs no rate limit, because the token comes from the provider and not from the browser.
+  if (!claims && claims.error().code == Errc::not_found) {
     if (auto read = read_keys(); !read) return std::move(read).error();
     claims = read_claims(id_token, keys_, rules);
   }

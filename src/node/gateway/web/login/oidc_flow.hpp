@@ -59,6 +59,7 @@ class OidcFlow {
     std::string keys;
     std::string user_info;                           // Empty: the provider has none.
     std::optional<std::vector<std::string>> scopes;  // Those that it knows. None: it does not tell.
+    bool wants_secret_in_form = false;
     WallTime read_at{};
   };
   struct Tokens {
