@@ -15,6 +15,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace cluster::agentlib;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   static_cast<void>(parse_tar_listing(text));
+  static_cast<void>(subordinate_id_service(text));
+  static_cast<void>(subordinate_file_of(text));
   const auto available = parse_subordinate_ids(text, {.name = "ann", .user = 1000, .own_id = 1000});
   if (available.size() == 1) return 0;
   for (const std::uint32_t kept : {0u, 1u, 999u, 65520u, 65536u, 1000650000u}) {
@@ -29,5 +31,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
 std::vector<std::string> fuzz_corpus() {
   return {"bob:100000:65536\nann:165536:65536\n", "1000:2000:1\nann:900:200\nann:5000:4294960000",
+          "subid: sss\n0: ann 100000 65536\n",
           R"(-rw-------+ 999/50 5 2026-01-01 10:00 "./a\"\n\303" -> "b")"};
 }

@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 from harness import ClusterTest, until
-from namespaces import run_in_namespaces
+from namespaces import command, run_in_namespaces
 from ordinary_user import OrdinaryUser, UserCluster
 
 NEEDED = ("busybox", "skopeo", "newuidmap", "zstd")
@@ -247,6 +247,34 @@ class SingleIdTest(RootlessTest):
         self.inside("old", "rm /data/rows")
         self.ok("volumes", "restore", "--force", "old.0.data", "old.tar.zst")
         self.assertEqual(self.inside("old", use).split(), ["999", "999", "rows", "private"])
+
+
+@unittest.skipUnless(shutil.which("getsubids") and shutil.which("cc"), "needs getsubids and cc")
+class NameServiceTest(RootlessTest):
+    has_ranges = False
+
+    def restart(self):
+        self.ok("down", "--keep")
+        self.cluster.up()
+
+    def test_ranges_come_from_the_service_in_nsswitch_conf(self):
+        switch = Path("/etc/nsswitch.conf")  # This test has its own /etc and mounts.
+        self.addCleanup(switch.write_text, switch.read_text())
+        switch.write_text("subid: example\n" + switch.read_text())
+        self.restart()
+        advice = self.ok("agents", "--features")
+        self.assertIn(f"getsubids {self.user.name}", advice)
+        self.assertNotIn("usermod", advice)
+
+        modules = self.home.parent / "modules"
+        modules.mkdir()
+        command("cc", "-shared", "-fPIC", "-o", f"{modules}/libsubid_example.so", str(Path(__file__).with_name("subid_service.c")))
+        command("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={modules}:/usr/lib", "/usr/lib")
+        self.addCleanup(command, "umount", "--lazy", "/usr/lib")
+        self.restart()
+        self.deploy("named", 'user = "app"')
+        self.check_image_as_app("named")
+        self.assertRegex(self.inside("named", "cat /proc/self/uid_map /proc/self/gid_map"), f"(?s){0x80000000}.*{0x90000000}")
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -30,17 +31,18 @@ struct SubordinateLine {
   std::uint32_t count = 0;
 };
 
+std::string_view take_id_field(std::string_view& rest, char end) {
+  const std::string_view part = rest.substr(0, rest.find(end));
+  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+  return part;
+}
+
 std::vector<SubordinateLine> subordinate_lines(std::string_view text) {
-  const auto take = [](std::string_view& rest, char end) {
-    const std::string_view part = rest.substr(0, rest.find(end));
-    rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-    return part;
-  };
   std::vector<SubordinateLine> lines;
   while (!text.empty()) {
-    std::string_view rest = take(text, '\n');
-    SubordinateLine line{.owner = take(rest, ':')};
-    if (!line.owner.empty() && parse_number(take(rest, ':'), line.first) &&
+    std::string_view rest = take_id_field(text, '\n');
+    SubordinateLine line{.owner = take_id_field(rest, ':')};
+    if (!line.owner.empty() && parse_number(take_id_field(rest, ':'), line.first) &&
         parse_number(rest, line.count) && line.count <= UINT32_MAX - line.first) {
       lines.push_back(line);
     }
@@ -136,10 +138,24 @@ std::string open_id_namespaces(SubordinateIds& ids) {
   return {};
 }
 
+// Returns lines as in /etc/subuid. The output decides, because a host may take the exit code away.
+std::string ask_getsubids(const Tool& tool) {
+  std::string output;
+  run_tool(tool, output);
+  return subordinate_file_of(output);
+}
+
 SubordinateIds find_subordinate_ids() {
   const std::string name = own_account_name();
-  const std::string users = read_file("/etc/subuid").value_or("");
-  const std::string groups = read_file("/etc/subgid").value_or("");
+  const std::string service = subordinate_id_service(read_file("/etc/nsswitch.conf").value_or(""));
+  // Versions of newuidmap that come without getsubids may ignore the service.
+  const std::string lister = service.empty() ? "" : system_program("getsubids");
+  const std::string users = lister.empty()
+                                ? read_file("/etc/subuid").value_or("")
+                                : ask_getsubids({.program = lister, .arguments = {name}});
+  const std::string groups = lister.empty()
+                                 ? read_file("/etc/subgid").value_or("")
+                                 : ask_getsubids({.program = lister, .arguments = {"-g", name}});
   SubordinateIds ids{.users = parse_subordinate_ids(users, {name, ::geteuid(), ::geteuid()}),
                      .groups = parse_subordinate_ids(groups, {name, ::geteuid(), ::getegid()})};
   std::string options;
@@ -148,7 +164,12 @@ SubordinateIds find_subordinate_ids() {
   std::string problem;
   if (system_program("newuidmap").empty() || system_program("newgidmap").empty())
     problem = "install newuidmap and newgidmap (package uidmap), ";
-  if (!options.empty()) {
+  if (!options.empty() && !service.empty()) {
+    problem += "/etc/nsswitch.conf has `subid: " + service + "`, so " +
+               (lister.empty() ? "install getsubids (package uidmap or shadow-utils-subid), "
+                               : "add ranges to that service until `getsubids " + name +
+                                     "` and `getsubids -g " + name + "` list them, ");
+  } else if (!options.empty()) {
     problem +=
         "add ranges to /etc/subuid and /etc/subgid with `sudo usermod " + options + name + "`, ";
   }
@@ -182,6 +203,32 @@ std::vector<IdRange> parse_subordinate_ids(std::string_view text, const IdAccoun
       ranges.push_back({.inside = next, .outside = line.first, .count = count});
   }
   return ranges;
+}
+
+std::string subordinate_id_service(std::string_view nsswitch) {
+  constexpr std::string_view key = "subid:";
+  while (!nsswitch.empty()) {
+    const std::string_view line = take_id_field(nsswitch, '\n');
+    const std::size_t first = line.find_first_not_of(" \t\r", key.size());
+    if (first == line.npos || ::strncasecmp(line.data(), key.data(), key.size()) != 0) continue;
+    const std::string_view service = line.substr(first, line.find_first_of(" \t\r", first) - first);
+    return service == "files" ? "" : std::string(service);
+  }
+  return {};
+}
+
+std::string subordinate_file_of(std::string_view listing) {
+  std::string text;
+  while (!listing.empty()) {
+    std::string_view rest = take_id_field(listing, '\n');
+    take_id_field(rest, ' ');
+    std::string line(rest);
+    if (std::ranges::count(line, ' ') < 2) continue;
+    // The name may contain spaces too.
+    for (int i = 0; i < 2; ++i) line[line.rfind(' ')] = ':';
+    text += line + '\n';
+  }
+  return text;
 }
 
 std::string map_subordinate_ids(pid_t process, const std::vector<IdRange>& users,

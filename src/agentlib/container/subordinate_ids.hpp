@@ -1,4 +1,4 @@
-// The ids that /etc/subuid and /etc/subgid delegate to an ordinary user (ADR 0048).
+// The ids that /etc/subuid and /etc/subgid, or a name service, delegate to a user (ADR 0048).
 //
 // The supervisor uses this too, so it depends only on the standard library and the system.
 #pragma once
@@ -37,6 +37,11 @@ struct IdAccount {
 };
 // Returns ranges as in `SubordinateIds`. Skips malformed lines, and ranges that repeat an id.
 std::vector<IdRange> parse_subordinate_ids(std::string_view text, const IdAccount& account);
+
+// Returns the service that the text of nsswitch.conf names instead of the files, or "".
+std::string subordinate_id_service(std::string_view nsswitch);
+// Converts the lines of getsubids, "0: ann 100000 65536", to those of /etc/subuid.
+std::string subordinate_file_of(std::string_view listing);
 
 // Maps the ids of a process's new user namespace with newuidmap and newgidmap. Returns what went
 // wrong, or "".

@@ -12,3 +12,11 @@ TEST_CASE("subordinate ranges are found by name or uid, and follow the own id", 
 
   CHECK(ranges == std::vector<IdRange>{{0, 100, 1}, {1, 200000, 1000}, {1001, 300000, 64536}});
 }
+
+TEST_CASE("subordinate ranges may come from a name service", "[container]") {
+  using namespace cluster::agentlib;
+  CHECK(subordinate_id_service("passwd: files\nsubid:\nSubid:\tsss files\n") == "sss");
+  CHECK(subordinate_id_service("#subid: sss\nsubid: files").empty());
+  CHECK(subordinate_file_of("0: ann lee 2147483648 65536\n\nwrong\n1: ann lee 7 1") ==
+        "ann lee:2147483648:65536\nann lee:7:1\n");
+}
