@@ -21,7 +21,7 @@ def output(*arguments):
     return subprocess.run(arguments, capture_output=True, text=True, check=False).stdout
 
 
-def layer_bytes():
+def layer_bytes(programs):
     busybox, cat = shutil.which("busybox"), shutil.which("cat")
     archive = io.BytesIO()
     with tarfile.open(fileobj=archive, mode="w") as tar:
@@ -48,11 +48,13 @@ def layer_bytes():
         for name, text in ACCOUNTS.items():
             add(name, text.encode(), mode=0o644)
         add("probe", Path(__file__).with_name("container_probe.sh").read_bytes())
+        for program in programs:
+            add("bin/" + program.name, program.read_bytes())
     return archive.getvalue()
 
 
-def write_probe_image(directory):
-    """Writes an OCI layout, and returns the image's name."""
+def write_probe_image(directory, *programs):
+    """Writes an OCI layout, and returns the image's name. `programs` are copied to its /bin."""
     directory = Path(directory)
 
     def blob(kind, data):
@@ -61,7 +63,7 @@ def write_probe_image(directory):
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{digest}", "size": len(data)}
 
     (directory / "blobs/sha256").mkdir(parents=True)
-    layer = blob("layer.v1.tar", layer_bytes())
+    layer = blob("layer.v1.tar", layer_bytes(programs))
     architecture = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
     config = {"os": "linux", "architecture": architecture, "config": CONFIG,
               "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}}

@@ -5,9 +5,11 @@ reason. An entry there that no longer applies fails too.
 """
 import json
 import os
+import re
 import shutil
 import socket
 import stat
+import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -19,7 +21,7 @@ from podman import Podman
 from podman_differences import DIFFERENCES
 from probe_image import write_probe_image
 
-PROGRAMS = ("podman", "runc", "tini-static", "busybox", "skopeo", "newuidmap", "slirp4netns", "nft")
+PROGRAMS = ("podman", "runc", "tini-static", "busybox", "skopeo", "newuidmap", "slirp4netns", "nft", "cc")
 DEVICES = ["/dev/net/cards/a:/dev/renamed", "/dev/net/cards:/dev/cards"]
 # A service of a Compose file, and the same as options of `podman run`.
 SCENARIOS = {
@@ -41,6 +43,7 @@ EXITS = {"code": ["sh", "-c", "exit 42"],
          "orphan": ["sh", "-c", "sleep 1000 & exit 4"],
          "no_program": ["/missing"],
          "not_executable": ["/etc/passwd"]}
+CALL_SCENARIOS = {"calls": (), "admin_calls": ("SYS_ADMIN",)}  # The capabilities to add.
 
 
 def setUpModule():
@@ -54,8 +57,21 @@ def observe(logs, execute, stop):
     text = execute("/probe", "exec") + execute("/probe", "later")
     until(lambda: "hangup=" in logs(), 10, "PID 1 gets SIGHUP")
     stop()
-    lines = (line.partition("=") for line in (text + logs()).splitlines())
+    return observations_in(text + logs())
+
+
+def observations_in(text):
+    lines = (line.partition("=") for line in text.splitlines())
     return {name: " ".join(value.split()) for name, equals, value in lines if equals}
+
+
+def system_calls():
+    """Returns NAME=NUMBER for the calls in the kernel's headers."""
+    macros = subprocess.check_output(["cc", "-E", "-dM", "-"], input="#include <asm/unistd.h>", text=True)
+    # Sockets are probed by family, and no filter sees the calls of uprobes. The others are no calls.
+    omitted = ("socket", "uprobe", "uretprobe", "syscalls", "arch_specific_syscall")
+    return [f"{name}={number}" for name, number in re.findall(r"#define __NR(?:3264)?_(\w+) (\d+)", macros)
+            if name not in omitted]
 
 
 class ParityTest(unittest.TestCase):
@@ -64,7 +80,10 @@ class ParityTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.files = Path(prepare_machine())
-        cls.image = write_probe_image(cls.files / "image")
+        probe = cls.files / "call_probe"
+        subprocess.run(["cc", "-pthread", "-o", probe, Path(__file__).with_name("call_probe.c")], check=True)
+        cls.probe_calls = ["/bin/call_probe", *system_calls()]
+        cls.image = write_probe_image(cls.files / "image", probe)
         os.mkdir("/dev/net/cards")  # /dev/net belongs to this test.
         os.mknod("/dev/net/cards/a", stat.S_IFCHR, os.makedev(1, 5))
         os.chmod("/dev/net/cards/a", 0o660)
@@ -85,6 +104,9 @@ class ParityTest(unittest.TestCase):
         seen = {name: scenario(name) for name in SCENARIOS}
         seen["exit"] = {name: str(podman("run", "--network", "none", image, *run, check=False).returncode)
                         for name, run in EXITS.items()}
+        for name, added in CALL_SCENARIOS.items():
+            options = [f"--cap-add={one}" for one in added]
+            seen[name] = observations_in(podman("run", "--network", "none", *options, image, *self.probe_calls).stdout)
         return seen
 
     def observe_cluster(self, user):
@@ -107,6 +129,9 @@ class ParityTest(unittest.TestCase):
         seen = {name: scenario(name) for name in SCENARIOS}
         seen["exit"] = {name: str(cluster("run", "--image", self.image, "--set", "init=false", "--", *run).returncode)
                         for name, run in EXITS.items()}
+        for name, added in CALL_SCENARIOS.items():
+            seen[name] = observations_in(cluster("run", "--image", self.image, "--set", f"add_capabilities={json.dumps(added)}",
+                                                 "--", *self.probe_calls, check=True).stdout)
         return seen
 
     def compare(self, mode, user):
@@ -134,6 +159,10 @@ class ParityTest(unittest.TestCase):
         self.assertEqual([ours["plain"][name] for name in ("chown", "su", "stopped")],
                          ["70:71 70:71", "999", "by USR1"])
         self.assertEqual((ours["user"]["setuid"], ours["user"]["groups"]), ("999 0 0 0", "44 50 998 1234"))
+        for name, expected in {"call:name_to_handle_at": ["allowed", "allowed"], "call:perf_event_open": ["refused", "allowed"],
+                               "family:2": ["allowed", "allowed"], "family:38": ["refused", "refused"],
+                               "family:40": ["refused", "refused"]}.items():
+            self.assertEqual([ours[scenario][name] for scenario in CALL_SCENARIOS], expected, name)
         return ours
 
     def check_successes(self, seen, *names):

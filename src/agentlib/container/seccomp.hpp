@@ -8,9 +8,8 @@
 
 namespace cluster::agentlib {
 
-// Returns a program of `sock_filter` instructions that refuses the system calls with which a
-// container could harm the machine: those that Docker refuses too. Some are allowed for tasks with
-// the capability that they need.
+// Returns a program of `sock_filter` instructions that allows only listed system calls and socket
+// families. Some calls are allowed only for tasks with the capability that they need.
 Result<std::string> default_seccomp_filter(std::uint64_t capabilities);
 
 // The same without a cache, for AUDIT_ARCH_X86_64 or AUDIT_ARCH_AARCH64. Others are `unsupported`.
