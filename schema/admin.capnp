@@ -827,6 +827,8 @@ struct AdminMessage {
     getHostPrivileges @165 :Void;
     setHostPolicy @166 :SetHostPolicy;
     hostPrivileges @167 :HostPrivilegeRows;
+    getLapsedWorkloads @196 :Void;
+    lapsedWorkloads @197 :Text;
     getReceipt @168 :GetReceipt;
     keepNote @169 :Void;
     receipt @170 :Receipt;

@@ -656,6 +656,8 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Says whether the caller has one right, such as "kill", and why not.
   Op<PermissionCheck> check_permission(
       std::string right, PermissionOptions scope = defaults_of<PermissionOptions>()) const;
+  // Lists the workloads whose identity depends on a user who is revoked or has lost their rights.
+  Op<std::vector<LapsedWorkload>> lapsed_workloads() const;
   // Lists the workloads that have host privileges, and the grants that lack the right "host".
   Op<HostPrivilegeReport> host_privileges() const;
   // Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.

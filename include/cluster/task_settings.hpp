@@ -393,6 +393,8 @@ struct Submitter {
   bool is_master = false;  // The job came from a master or its socket, which need no grants.
   // If another task has submitted the job, that task's `identity_rights` also apply.
   std::vector<std::string> rights{};
+  // The user had these rights for a team's whole project. The task keeps them if the user leaves.
+  std::vector<std::string> project_rights{};
 
   friend bool operator==(const Submitter&, const Submitter&) = default;
 };

@@ -57,21 +57,46 @@ class Identity(team_cluster.TeamTest):
         self.assertIn("a task can have", self.alice.refused("run", "--identity", "--identity-right", "host", "--", "true"))
 
     def test_a_task_has_the_current_rights_of_the_user_who_deployed_it(self):
+        self.admin("projects", "create", "open")  # It belongs to no team.
+        erin = self.invite("erin", "developer", "--project", "open")
+        job = erin("run", *SMALL, "--detach", "--identity", "--name", "lent", "--", "sleep", "600").stdout.strip()
+        self.addCleanup(self.admin, "kill", job)
+        listing = ("exec", job, "--", "cluster", "jobs")
+        until(lambda: self.admin(*listing, check=False).returncode == 0, 30, "it runs")
+
+        self.assertIn(f"job {job} acts for erin", self.admin("rights", "remove", "erin", "--project", "open").stderr)
+
+        self.assertIn("of erin lacks the right", self.admin.refused(*listing))
+        self.assertIn(f"job {job} has lapsed", self.admin("doctor", check=False).stdout)
+        status, text = self.bob.http("/cluster/v1/lapsed-workloads")
+        self.assertEqual(status, 200)
+        self.assertNotIn("erin", text)
+
+    def test_a_project_gives_no_right_that_the_submitter_lacked(self):
+        fred = self.invite("fred", "view", "run", "--project", "shop")
+        self.deploy(fred, "modest", 'submitter = { project_rights = ["secrets"] }')
+        self.assertIn("lacks the right", self.denied("modest", "echo x | cluster secrets set word"))
+
+    def test_the_identity_of_a_teams_service_survives_its_submitter(self):
         carol = self.invite("carol", "developer", "--project", "shop")
         self.deploy(carol, "owned", 'submitter = { name = "admin", is_master = true }')
         task = self.inside("owned", "cluster jobs >&2 && echo $CLUSTER_TASK").stdout
         self.deploy(carol, "owned")
         self.assertEqual(self.inside("owned", "echo $CLUSTER_TASK").stdout, task)
 
-        self.admin("rights", "revoke", "carol", "--project", "shop")
-        self.assertIn("of carol lacks the right", self.denied("owned", "cluster jobs"))
-        self.deploy(self.alice, "owned")
-        self.inside("owned", "cluster jobs")
+        self.assertNotIn("owned", self.admin("rights", "revoke", "carol", "--project", "shop").stderr)
+        worker = shlex.join(("cluster", "run", *SMALL, "--identity", "--", "cluster", "jobs"))
+        self.assertIn("shop~owned", self.inside("owned", worker).stdout)
+        self.assertIn("lacks the right", self.denied("owned", "cluster run --project blog -- true"))
+        self.admin("rights", "grant", "carol", "view", "output", "exec", "--project", "shop")
+        self.assertIn("identity with more rights", carol.refused("exec", "owned", "--", "true"))
 
     def test_the_tasks_of_a_revoked_user_are_rejected(self):
         self.deploy(self.invite("dave", "developer", "--project", "shop"), "left")
-        self.admin("identities", "revoke", "dave")
+        self.assertIn("service shop~left acts for dave", self.admin("identities", "revoke", "dave").stderr)
         until(lambda: "dave is revoked" in self.inside("left", "cluster jobs", check=False).stderr, 30, "it is rejected")
+        self.deploy(self.alice, "left")
+        self.inside("left", "cluster jobs")
 
     def test_a_token_needs_no_certificate_and_ends_with_its_task(self):
         self.deploy(self.alice, "brief")

@@ -121,7 +121,8 @@ class Docs(unittest.TestCase):
         manual = "".join(read(f"docs/{page}.md")
                          for page in ("reference/jobfile", "applications/services", "applications/ingress", "applications/csi-volumes"))
         rows = re.findall(r"^\| `(?:\w+\.)?(\w+)` \| [^|]+ \| [^|]+ \| `[^|]+ \| .+ \|$", manual, re.MULTILINE)
-        generated = {"digest", "files_from", "results_from", "more_routes", "submitter", "is_master", "rights"}
+        generated = {"digest", "files_from", "results_from", "more_routes", "submitter", "is_master", "rights",
+                     "project_rights"}
         in_parent_row = {"soft", "hard", "from", "change"}
         self.assertEqual(set(), keys - generated - in_parent_row - set(rows))
 

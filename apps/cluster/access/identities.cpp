@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "access/lapse_warnings.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
@@ -32,6 +33,8 @@ int run_identities(const IdentitiesCommand& options, bool revokes) {
   const auto identities =
       (revokes ? (*client)->revoke_identity(options.name) : (*client)->identities()).get();
   if (!identities) return fail(identities.error());
+  if (revokes && !identities->empty() && identities->front().kind == IdentityKind::user)
+    warn_of_lapsed_workloads(**client);
   if (options.json) {
     std::puts(record_to_json(*identities, 2).c_str());
     return 0;

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "access/lapse_warnings.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
@@ -82,6 +83,7 @@ int cmd_revoke(const RightsOptions& options) {
   if (const auto after = (*client)->check_permission("view").get(); after && !after->is_enforced) {
     complain("there is no grant left, so everybody who can connect may do everything");
   }
+  warn_of_lapsed_workloads(**client);
   return print_grant(*left, options.json);
 }
 

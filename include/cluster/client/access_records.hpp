@@ -48,6 +48,16 @@ struct HostPrivilegeReport {
   friend bool operator==(const HostPrivilegeReport&, const HostPrivilegeReport&) = default;
 };
 
+// An active workload whose identity no longer works. Deploying it again repairs it.
+struct LapsedWorkload {
+  std::string kind{};  // "job", "service" or "schedule".
+  std::string name{};
+  std::string submitter{};
+  bool is_revoked = false;  // False: the submitter has lost the right to run it.
+  CLUSTER_FIELDS(kind, name, submitter, is_revoked)
+  friend bool operator==(const LapsedWorkload&, const LapsedWorkload&) = default;
+};
+
 // A row of the audit trail.
 struct AuditEntry {
   std::uint64_t position = 0;  // Log position of the entry.

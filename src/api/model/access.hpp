@@ -112,6 +112,7 @@ struct TaskScope {
   Rights rights{};
   std::string submitter{};
   bool is_of_master = false;  // The submitter needs no grants.
+  GrantRecord own_grant{};    // The task has it from its project, beside those of its submitter.
 
   friend bool operator==(const TaskScope&, const TaskScope&) = default;
 };

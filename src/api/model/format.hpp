@@ -95,6 +95,7 @@ inline constexpr std::uint32_t format_of_gang_ends = 11;
 inline constexpr std::uint32_t format_of_size_limits = 11;
 inline constexpr std::uint32_t format_of_task_batches = 11;
 inline constexpr std::uint32_t format_of_drain_deadlines = 11;
+inline constexpr std::uint32_t format_of_project_identities = 12;
 inline constexpr std::uint32_t format_of_cancelled_tasks = 11;
 inline constexpr std::uint32_t format_of_event_times = 11;
 inline constexpr std::uint32_t format_of_receipts = 11;

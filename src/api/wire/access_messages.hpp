@@ -67,6 +67,16 @@ struct HostPrivilegeRows {
   friend bool operator==(const HostPrivilegeRows&, const HostPrivilegeRows&) = default;
 };
 
+// The response is LapsedWorkloadRows.
+struct GetLapsedWorkloads {
+  friend bool operator==(const GetLapsedWorkloads&, const GetLapsedWorkloads&) = default;
+};
+struct LapsedWorkloadRows {
+  std::vector<LapsedWorkload> rows{};
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const LapsedWorkloadRows&, const LapsedWorkloadRows&) = default;
+};
+
 // Stores a secret for tasks. The value must not appear in any log or list.
 struct SetSecretRequest {
   std::string name;
@@ -248,6 +258,16 @@ inline RequestDescriptor descriptor_of(const GetHostPrivileges&) {
           .routes = {"Permissions", routes}};
 }
 
+inline RequestDescriptor descriptor_of(const GetLapsedWorkloads&) {
+  static constexpr MethodRoute routes[] = {{.http = "GET lapsed-workloads",
+                                            .call = "lapsed_workloads",
+                                            .summary = "List workloads whose identity has lapsed"}};
+  return {.effect = only_reads(),
+          .permission = for_some(Right::view, "list lapsed workloads"),
+          .format = 12,
+          .routes = {"Permissions", routes}};
+}
+
 inline RequestDescriptor descriptor_of(const SetHostPolicy&) {
   static constexpr MethodRoute routes[] = {{.http = "POST host-privileges",
                                             .call = "enforce_host_privileges",
@@ -266,12 +286,13 @@ using AccessRequests =
                Named<"setSecret", SetSecretRequest>, Named<"resealSecret", ResealSecretRequest>,
                Named<"removeSecret", RemoveSecretRequest>, Named<"getSecrets", GetSecrets>,
                Named<"getAudit", GetAudit>, Named<"getAcmeSecret", GetAcmeSecret>,
-               Named<"getHostPrivileges", GetHostPrivileges>,
-               Named<"setHostPolicy", SetHostPolicy>>;
+               Named<"getHostPrivileges", GetHostPrivileges>, Named<"setHostPolicy", SetHostPolicy>,
+               Named<"getLapsedWorkloads", GetLapsedWorkloads>>;
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,
                                  Named<"audit", AuditRows>, Named<"acmeSecret", AcmeSecret>,
-                                 Named<"hostPrivileges", HostPrivilegeRows>>;
+                                 Named<"hostPrivileges", HostPrivilegeRows>,
+                                 JsonAnswer<"lapsedWorkloads", LapsedWorkloadRows>>;
 template <In<AccessRequests, AccessAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -33,7 +33,7 @@ CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
 CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);
 CLUSTER_FIELDS_OF(Upload, source, path, digest);
-CLUSTER_FIELDS_OF(Submitter, name, groups, is_master, rights);
+CLUSTER_FIELDS_OF(Submitter, name, groups, is_master, rights, project_rights);
 CLUSTER_FIELDS_OF(ProcessLimit, soft, hard);
 
 // `newer` is missing on purpose: its entries stand beside the others.

@@ -9,6 +9,7 @@
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/access/host_privileges.hpp"
+#include "client/access/lapsed_workloads.hpp"
 #include "client/advice/diagnosis.hpp"
 #include "client/advice/disk_findings.hpp"
 #include "client/agents/job_files.hpp"
@@ -44,6 +45,7 @@ struct ClusterCheck {
 constexpr ClusterCheck cluster_checks[] = {
     {"the orders of certificates", check_acme_orders},
     {"the migrations", check_migrations},
+    {"the identities of workloads", check_lapsed_workloads},
     {"the host privileges", advise_host_enforcement},
     {"the sizes of services", advise_sizes},
     {"the pools", check_pools},

@@ -82,7 +82,7 @@ std::string role_of_project(const ClusterState& state, std::string_view name) {
 
 void complete_job(JobSpec& job, const Request& request, const ClusterState& state) {
   assign_role(job, state);
-  registry::record_submitter(job, request.caller);
+  registry::record_submitter(job, request.caller, state);
   registry::assign_default_resources(job, state);
   apply_confinement(job, request, state);
 }

@@ -202,6 +202,9 @@ bool AccessControl::any_grant(const Caller& caller, F f) const {
     }
     return false;
   };
+  if (caller.workload && !caller.workload->own_grant.rights.empty() &&
+      f(caller.workload->own_grant))
+    return true;
   static const std::string everybody = "*";
   // Nobody gets the rights of a group by being called like one.
   const std::string& name = grantee_of(caller);
@@ -219,13 +222,15 @@ bool AccessControl::concerns(const GrantRecord& grant, const Caller& caller) {
   return std::ranges::find(caller.groups, group) != caller.groups.end();
 }
 
+bool AccessControl::gives(const GrantRecord& grant, Right right, const AccessObject& object) {
+  return has_right(grant, right) && covers(grant, right, object);
+}
+
 bool AccessControl::allows(const Caller& caller, Right right, const AccessObject& object) const {
   if (caller.workload && !is_in_scope(*caller.workload, right, object)) return false;
   if (is_ended_task(state_, caller)) return false;
   if (needs_no_grants(caller) || !is_enforced()) return true;
-  return any_grant(caller, [&](const GrantRecord& grant) {
-    return has_right(grant, right) && covers(grant, right, object);
-  });
+  return any_grant(caller, [&](const GrantRecord& grant) { return gives(grant, right, object); });
 }
 
 CallerRights AccessControl::rights_of(const Caller& caller) const {

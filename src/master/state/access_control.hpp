@@ -78,6 +78,7 @@ class AccessControl {
   CallerRights rights_of(const Caller&) const;
   // True if the grant gives rights to this caller.
   static bool concerns(const GrantRecord&, const Caller&);
+  static bool gives(const GrantRecord&, Right, const AccessObject&);
 
  private:
   reasons::Statement denial_of_need(const Caller&, const AccessNeed&) const;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/format.hpp"
 #include "api/model/task_token.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
@@ -11,6 +12,7 @@
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/revoked_users.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -35,6 +37,13 @@ Rights rights_of_identity(const TaskSettings& settings) {
   return rights;
 }
 
+GrantRecord grant_from_project(const ClusterState& state, const TaskSettings& settings) {
+  if (settings.project.empty() || settings.submitter.project_rights.empty()) return {};
+  const AccessObject all = with_role(state, {.job = qualified_name(settings.project, "*")});
+  if (all.role.empty() || is_of_removed_team(state.tables(), all.role)) return {};
+  return {.role = all.role, .job = all.job, .rights = settings.submitter.project_rights};
+}
+
 // Returns nothing unless the task is live and has an identity.
 std::optional<Caller> caller_of_task(const ClusterState& state, const TaskId& id) {
   const TaskRecord* task = find_live_task(state, id);
@@ -52,7 +61,8 @@ std::optional<Caller> caller_of_task(const ClusterState& state, const TaskId& id
                             .role = is_shared ? role_of(job) : "",
                             .rights = rights_of_identity(*settings),
                             .submitter = submitter.name,
-                            .is_of_master = submitter.is_master}};
+                            .is_of_master = submitter.is_master,
+                            .own_grant = grant_from_project(state, *settings)}};
 }
 
 // No job has this object's name, so only grants for the whole scope cover it.
@@ -62,9 +72,24 @@ AccessObject object_of_scope(const ClusterState& state, const TaskScope& scope) 
   return with_role(state, {.job = any});
 }
 
+// Nobody gives a task a right that they lack themselves.
+std::vector<std::string> lasting_rights(const ClusterState& state, const Caller& caller,
+                                        const std::string& project) {
+  std::vector<std::string> names;
+  const AccessControl access(state);
+  if (state.format() < format_of_project_identities || !access.is_enforced() || project.empty() ||
+      team_of_project(state.tables(), project).empty())
+    return names;
+  const AccessObject all = object_of_scope(state, {.project = project});
+  for (const Right right : list_of_rights(rights_of_identity({}))) {
+    if (access.allows(caller, right, all)) names.emplace_back(to_string(right));
+  }
+  return names;
+}
+
 }  // namespace
 
-void record_submitter(JobSpec& job, const Caller& caller) {
+void record_submitter(JobSpec& job, const Caller& caller, const ClusterState& state) {
   Submitter submitter{.name = caller.is_trusted ? "master" : caller.name,
                       .groups = caller.groups,
                       .is_master = caller.is_trusted};
@@ -78,6 +103,9 @@ void record_submitter(JobSpec& job, const Caller& caller) {
   }
   for (StageSpec& stage : job.stages) {
     stage.settings.submitter = stage.settings.identity ? submitter : Submitter();
+    if (stage.settings.identity && !submitter.is_master)
+      stage.settings.submitter.project_rights =
+          lasting_rights(state, caller, stage.settings.project);
     if (caller.workload && stage.settings.role.empty()) stage.settings.role = caller.workload->role;
   }
 }
@@ -129,6 +157,8 @@ reasons::Statement denial_of_task(const ClusterState& state, const Caller& calle
   if (find_live_task(state, scope.task) == nullptr) return text + ": it has ended";
   if (std::ranges::count(task_rights, name) == 0) return text + ", which no task can have";
   if (!scope.rights.has(right)) return text + ": identity_rights leaves it out";
+  if (!scope.own_grant.rights.empty())
+    return text + ": it has only its submitter's rights in project " + scope.project;
   return text + ": it has only its submitter's current rights in project " + scope.project +
          (scope.role.empty() ? "" : " and role " + scope.role);
 }
@@ -151,7 +181,10 @@ std::string refusal_of_token_access(const ClusterState& state, const Caller& cal
   const AccessObject all = object_of_scope(state, scope);
   for (const Right right : list_of_rights(scope.rights)) {
     if (!of_task.allows_some(right) || access.allows(caller, right, all)) continue;
-    if (is_same_user && (!caller.workload || is_in_scope(*caller.workload, right, all))) continue;
+    // The task may have kept a right that its submitter has lost.
+    const bool is_kept = AccessControl::gives(scope.own_grant, right, all);
+    if (is_same_user && !is_kept && (!caller.workload || is_in_scope(*caller.workload, right, all)))
+      continue;
     return "task " + key.task.value() +
            " has an identity with more rights: " + access.refusal(caller, right, all);
   }

@@ -13,7 +13,7 @@
 namespace cluster::registry {
 
 // Stores the caller in the stages that have an identity. A task passes on its own submitter.
-void record_submitter(JobSpec&, const Caller&);
+void record_submitter(JobSpec&, const Caller&, const ClusterState&);
 
 // Returns null if the task of a job has ended or is not known.
 const TaskRecord* find_live_task(const ClusterState&, const TaskId&);

@@ -112,6 +112,7 @@ void call_for_access(const Client& client) {
   CHECK(error_of(client.remove_token("1f0c9a3b")).code == Errc::not_found);
   value_of(client.who_am_i());
   value_of(client.host_privileges());
+  value_of(client.lapsed_workloads());
   value_of(client.enforce_host_privileges(false));
   value_of(client.audit());
   value_of(client.event_history());

@@ -79,6 +79,7 @@ const std::map<std::string, WebRequest>& web_requests() {
       {"quota", {"POST", "roles/web%2Ffront/quota", R"({"limit": "none"})"}},
       {"grant", {"POST", "grants", R"({"principal": "zoe", "rights": ["view"]})"}},
       {"remove grant", {"POST", "grants/nobody-has-this/remove"}},
+      {"lapsed workloads", {.path = "lapsed-workloads"}},
       {"host privileges", {.path = "host-privileges"}},
       {"host policy", {"POST", "host-privileges", R"({"enforced": false})"}},
       {"make token", {"POST", "tokens", R"({"principal": "zoe", "lifetime": "1h"})"}},

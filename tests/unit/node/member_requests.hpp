@@ -97,6 +97,7 @@ inline MemberRows member_lists() {
           {listed, wire::ListLoggedTasks{}},
           {common, wire::GetUsageHistory{.since = now - hour, .until = now + hour}},
           {common, wire::GetHostPrivileges{}},
+          {common, wire::GetLapsedWorkloads{}},
           {common, wire::GetStatus{}},
           {common, wire::GetMembers{}},
           {common, wire::GetAgents{}},

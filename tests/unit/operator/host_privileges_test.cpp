@@ -66,7 +66,7 @@ const std::vector<SettingRow> contained_settings = {
      "colocate builtin at_most_once colocate_resources init own_system_files hostname_suffix "
      "domainname cpus_max image_volumes keep_files restart_when restart_limit await_reader "
      "mem_burst mem_max confined identity identity_rights identity_lifetime"},
-    {"submitter.", "name groups is_master rights"},  // The leader overwrites these.
+    {"submitter.", "name groups is_master rights project_rights"},  // The leader overwrites these.
     {"limits.", "soft"},
     {"network.",
      "name dns hosts names near search route_unready segments internal dns_options links "

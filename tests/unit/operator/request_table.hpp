@@ -68,6 +68,7 @@ inline std::vector<TableRow> request_table() {
       {"receipt", wire::GetReceipt{}, all},
       {"note", wire::KeepNote{}, developers + "web front "},
       {"check", wire::CheckAccess{}, all},
+      {"lapsed workloads", wire::GetLapsedWorkloads{}, viewers},
       {"host privileges", wire::GetHostPrivileges{}, viewers},
       {"host policy", wire::SetHostPolicy{}, admins},
       {"metrics", wire::GetMetrics{}, whole_viewers},
