@@ -16,6 +16,7 @@
 #include "api/images/image_codec.hpp"
 #include "api/images/image_name.hpp"
 #include "api/model/image_volumes.hpp"
+#include "api/model/project_logins.hpp"
 #include "base/check.hpp"
 #include "base/files/confined_directory.hpp"
 
@@ -104,6 +105,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 5: static_cast<void>(decode_challenge(text)); break;
     default:
       static_cast<void>(decode_registry_token(text));
+      static_cast<void>(cluster::project_logins_in(text));
       static_cast<void>(merge_logins(text, text, {.host = "host", .path = "team/app"}));
       static_cast<void>(find_credentials(text, {.host = "host", .path = "team/app"}));
       break;

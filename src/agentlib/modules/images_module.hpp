@@ -60,7 +60,8 @@ class CachedImages : public ImageStore {
   virtual void add_health_check(const std::string& name, Image& image,
                                 const std::stop_token& cancel, std::string_view secret) = 0;
   virtual Result<std::string> digest_in_use(const std::string& name,
-                                            const std::vector<std::string>& layers) const = 0;
+                                            const std::vector<std::string>& layers,
+                                            std::string_view secret) const = 0;
   virtual std::vector<std::string> problems() const = 0;
   virtual std::shared_ptr<const void> hold(const std::vector<std::string>& layers) = 0;
   virtual void clean(std::chrono::system_clock::time_point now,

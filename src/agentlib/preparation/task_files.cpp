@@ -383,7 +383,7 @@ Result<std::string> TaskFiles::resolve_image(const std::string& image, const std
   if (run.empty()) return images_->resolve(image, cancel, registry_secret);
   const auto order = read_order(run);
   if (!order) return Error{Errc::not_found, "the task does not run here"};
-  return images_->digest_in_use(image, layers_of_task(run, *order));
+  return images_->digest_in_use(image, layers_of_task(run, *order), registry_secret);
 }
 
 void TaskFiles::make_room() {

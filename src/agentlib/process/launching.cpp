@@ -157,9 +157,9 @@ void ProcessLauncher::take_over_layer(const TaskKey& key, const TaskSpec& spec) 
 
 void ProcessLauncher::prepare(const TaskKey& key, Run& run, const Request& request,
                               PrepareRequest files) {
-  if (const auto known = secrets_.find(key);
-      known != secrets_.end() && known->second.contains(rules::registry_secret)) {
-    files.registry_secret = known->second.at(rules::registry_secret);
+  if (const auto known = secrets_.find(key); known != secrets_.end()) {
+    for (const char* name : {rules::registry_secret, rules::joined_registry_secrets})
+      if (known->second.contains(name)) files.registry_secret = known->second.at(name);
   }
   run.phase = Phase::preparing;
   run.preparation = ++last_preparation_;

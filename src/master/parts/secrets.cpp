@@ -4,8 +4,12 @@
 #include <set>
 #include <utility>
 
+#include "api/model/project.hpp"
+#include "api/model/project_logins.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/task/framework_names.hpp"
 #include "base/task/registry_secret.hpp"
+#include "cluster/project_names.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
@@ -24,10 +28,8 @@ TaskSettings settings_with_secrets(const Bytes& spec) {
   return task ? std::move(task->settings) : TaskSettings{};
 }
 
-bool needs_registry_secret(const ClusterState& state, const Bytes& spec) {
-  if (spec.view().find("image") == ByteView::npos ||
-      !state.secrets().contains(rules::registry_secret))
-    return false;
+bool spec_has_image(const Bytes& spec) {
+  if (spec.view().find("image") == ByteView::npos) return false;
   const auto task = wire::decode_task_spec(spec.view());
   const auto has_image = [](const auto& part) { return !part.image.empty(); };
   return task &&
@@ -67,12 +69,21 @@ std::string problem_of_secrets(const Parts& parts, const AgentId& agent,
          " is on another machine and its connection is not encrypted; secrets need TLS (--certs)";
 }
 
-Bytes registry_credentials_for(const Parts& parts, const AgentId& agent) {
+Bytes registry_credentials_for(const Parts& parts, const AgentId& agent, std::string_view project) {
   if (!parts.agents.session_of(agent)) return {};
-  TaskSettings settings;
-  settings.secrets = {{.name = rules::registry_secret}};
-  const auto values = open_secrets(parts, agent, settings);
-  return values ? values->front().value : Bytes();
+  const auto secret_of = [&](std::string_view owner) {
+    TaskSettings settings;
+    settings.secrets = {{.name = qualified_name(owner, rules::registry_secret)}};
+    const auto values = open_secrets(parts, agent, settings);
+    return values ? values->front().value : Bytes();
+  };
+  const Bytes own = project.empty() ? Bytes() : secret_of(project);
+  if (own.empty()) return secret_of({});
+  const auto record = documents::projects.find(parts.state, project);
+  if (!record) return secret_of({});
+  const ProjectLogins logins{.owner = record->name + project_separator + record->id,
+                             .file = std::string(own.view())};
+  return Bytes(with_project_logins(secret_of({}).view(), logins));
 }
 
 void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is_known,
@@ -91,15 +102,18 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
                                        .at = at.wall}});
   };
   if (auto sent = send_task_token(at, parts, task, effects); !sent) return drop(sent.error());
+  const std::string_view project = task.job ? project_of_name(task.job->job.value())
+                                            : project_of_framework(task.key.framework.value());
+  const bool has_own_logins = !project.empty() && parts.state.secrets().contains(qualified_name(
+                                                      project, rules::registry_secret));
+  const bool has_logins = has_own_logins || parts.state.secrets().contains(rules::registry_secret);
   // A new leader comes here for every task, and most need nothing.
   const StageSpec* stage = is_known ? registry::stage_of(parts.state.tables(), task.job) : nullptr;
-  if (stage != nullptr && stage->settings.secrets.empty() &&
-      !parts.state.secrets().contains(rules::registry_secret))
-    return;
+  if (stage != nullptr && stage->settings.secrets.empty() && !has_logins) return;
   const Bytes spec = task.own_spec();
   const TaskSettings settings = settings_with_secrets(spec);
-  const Bytes credentials = needs_registry_secret(parts.state, spec)
-                                ? registry_credentials_for(parts, task.agent)
+  const Bytes credentials = has_logins && spec_has_image(spec)
+                                ? registry_credentials_for(parts, task.agent, project)
                                 : Bytes();
   if (is_known && settings.secrets.empty() && credentials.empty()) return;
   wire::RunTask run{.framework = task.key.framework,
@@ -110,7 +124,13 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
     if (!secrets) return drop(secrets.error());
     run.secrets = *std::move(secrets);
   }
-  if (!credentials.empty()) run.secrets.push_back({rules::registry_secret, credentials});
+  if (!credentials.empty()) {
+    // The task itself may use the cluster's secret, and earlier agents know only that name.
+    const Bytes common =
+        has_own_logins ? registry_credentials_for(parts, task.agent, {}) : credentials;
+    if (!common.empty()) run.secrets.push_back({rules::registry_secret, common});
+    if (has_own_logins) run.secrets.push_back({rules::joined_registry_secrets, credentials});
+  }
   if (!is_known) parts.activity.on_sent(at, task.key);
   effects.send(session, wire::AgentMessage(std::move(run)));
 }

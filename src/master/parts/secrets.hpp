@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "cluster/task_settings.hpp"
 #include "master/parts/parts.hpp"
@@ -12,9 +13,9 @@ namespace cluster::master {
 // Says why the agent cannot get the secrets that a task with these settings uses; empty if it can.
 std::string problem_of_secrets(const Parts&, const AgentId&, const TaskSettings&);
 
-// Returns the value of `rules::registry_secret`; empty if there is none, or the agent cannot get
-// it.
-Bytes registry_credentials_for(const Parts&, const AgentId&);
+// Returns the value of `rules::registry_secret`, joined with that of the project. It is empty if
+// there is none, or the agent cannot get it.
+Bytes registry_credentials_for(const Parts&, const AgentId&, std::string_view project);
 
 // Tells the agent to run a committed task. If a secret is missing by now, the task ends as
 // `dropped`. With `is_known`, the agent has reported the task, and gets only the secrets again.

@@ -7,6 +7,7 @@
 
 #include "agentlib/container/ids.hpp"
 #include "agentlib/images/image/image_cache.hpp"
+#include "api/model/project_logins.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/subprocess.hpp"
 #include "tests/unit/images/web_server.hpp"
@@ -397,6 +398,42 @@ TEST_CASE("a registry's images are pulled by tag and by digest, with credentials
   auto unknown = cache.get("app@sha256:" + std::string(64, '0'), {});
   REQUIRE_FALSE(unknown);
   CHECK(unknown.error().code == Errc::not_found);
+}
+
+TEST_CASE("an image that a project's login has pulled is cached for that project alone",
+          "[images][registry]") {
+  if (!has_skopeo()) return;
+  RealRegistry registry;
+  if (!registry) {
+    MARK_SKIPPED("docker-registry is not installed");
+    return;
+  }
+  TestDirectory directory;
+  const TestImage source = small_image();
+  REQUIRE(registry.push(write_layout(source, directory.path() + "/layout"), "team/app:1"));
+  const std::string name = registry.host() + "/team/app:1";
+  const std::string right = contents_of(registry.auth_file());
+  const std::string wrong = R"({"auths":{")" + registry.host() + R"(":{"auth":"YTpi"}}})";
+  const auto logins = cluster::with_project_logins;
+  auto options = cache_options(directory);
+  options.cached_on_auth_error = true;
+  ImageCache cache(options, {});
+
+  const auto image = cache.get(name, {}, logins(wrong, {"blog~1", right}));
+
+  CHECK(text_of(image) == "hello");
+  for (const std::string& other : {std::string(), logins("", {"blog~2", wrong})}) {
+    CHECK_FALSE(cache.get(name, {}, other));
+    CHECK_FALSE(cache.get(name + "@" + source.digest, {}, other));
+    CHECK_FALSE(cache.get("oci:/none@" + source.digest, {}, other));
+    CHECK_FALSE(cache.inspect(name + "@" + source.digest, {}, other));
+  }
+  CHECK(cache.problems().empty());
+  cache.clean(SystemClock::now() + 2 * options.age_max, [] { return true; });
+  const std::string expired = logins("", {"blog~1", wrong});
+  CHECK(text_of(cache.get(name, {}, expired)) == "hello");
+  CHECK(cache.digest_in_use(name, image->layers, expired).value() == source.digest);
+  CHECK(text_of(cache.get(name, {}, logins(right, {"shop~3", "{}"}))) == "hello");
 }
 
 TEST_CASE("a registry that hangs delays a cached image only briefly", "[images][cache]") {

@@ -16,6 +16,7 @@
 #include "agentlib/images/image/directory_layer.hpp"
 #include "agentlib/images/image/registry_version.hpp"
 #include "base/task/registry_secret.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::agentlib {
 
@@ -83,10 +84,11 @@ Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call,
   // A pinned image that was unpacked with a single id must not need its source again.
   std::string digest = text.substr(text.rfind('@') + 1);
   if (!is_digest(digest)) return image;
+  const ImageRecords records = records_for(text, secret);
   if (const auto name = parse_image_name(text, options_.registry); name && name->is_remote()) {
-    if (const auto known = records_.find_name(*name)) digest = known->digest;
+    if (const auto known = records.find_name(*name)) digest = known->digest;
   }
-  if (auto earlier = records_.load_any(digest)) return *std::move(earlier);
+  if (auto earlier = records.load_any(digest)) return *std::move(earlier);
   return image;
 }
 
@@ -164,34 +166,22 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
   return digest;
 }
 
-Result<std::string> ImageCache::digest_in_use(const std::string& text,
-                                              const std::vector<std::string>& layers) const {
-  const auto name = parse_image_name(text, options_.registry);
-  const auto known = name ? records_.find_name(*name) : std::nullopt;
-  const auto image = known ? records_.load_any(known->digest) : std::nullopt;
-  if (image && !std::ranges::search(layers, image->layers).empty()) {
-    // The digest of the manifest itself would exclude machines of other architectures.
-    std::string digest = name->is_remote() ? known->published : known->digest;
-    if (!digest.empty()) return digest;
-  }
-  return Error{Errc::not_found, "the digest of the task's image is not known"};
-}
-
 Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call,
                                     std::string_view secret) {
+  const ImageRecords records = records_for(text, secret);
   auto name = checked_name(text);
   if (!name) return std::move(name).error();
-  if (auto known = records_.find_name(*name); known && known->is_fresh) {
-    if (auto image = records_.load(known->digest)) {
+  if (auto known = records.find_name(*name); known && known->is_fresh) {
+    if (auto image = records.load(known->digest)) {
       // The age of a tag's record is the time since the registry was asked.
       const bool is_exact = !name->is_remote() || !name->digest.empty();
-      if (is_exact) records_.confirm_name(*name);
+      if (is_exact) records.confirm_name(*name);
       return *std::move(image);
     }
   }
   const auto login = registry_login_for(*name, secret, options_.auth_file);
   if (!login) return login.error();
-  return pulls_.run(to_string(*name), call,
+  return pulls_.run(login->owner + to_string(*name), call,
                     [this, name = *name, text, login](const PrepareCall& pulling) {
                       return pull_or_cached(name, text, *login, pulling);
                     });
@@ -199,6 +189,7 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
 
 Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::string& shown,
                                          const RegistryLogin& login, const PrepareCall& call) {
+  const ImageRecords records = records_.of(login.owner);
   auto pulled = pull(name, shown, login, call);
   if (pulled) watch_.note(name.host, "");
   if (pulled || pulled.error().code == Errc::cancelled) return pulled;
@@ -206,14 +197,16 @@ Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::strin
   if (const auto at = error.context.find(login.auth_file);
       login.memory && at != std::string::npos) {
     error.context.replace(at, login.auth_file.size(),
-                          std::string("the secret ") + rules::registry_secret +
+                          "the secret " +
+                              qualified_name(project_of_name(login.owner), rules::registry_secret) +
                               (options_.auth_file.empty() ? "" : " and " + options_.auth_file));
   }
   const bool is_rejected = name.is_remote() && error.code == Errc::permission;
   const auto known =
-      is_rejected || error.code == Errc::unreachable ? records_.find_name(name) : std::nullopt;
-  auto image = known ? records_.load_any(known->digest) : std::nullopt;
-  if (image && is_rejected) watch_.note(name.host, "rejects the agent's credentials");
+      is_rejected || error.code == Errc::unreachable ? records.find_name(name) : std::nullopt;
+  auto image = known ? records.load_any(known->digest) : std::nullopt;
+  if (image && is_rejected && login.owner.empty())
+    watch_.note(name.host, "rejects the agent's credentials");
   if (image && (!is_rejected || options_.cached_on_auth_error)) {
     logger_.warning("using an image that may be outdated", "image", shown, "why", error.context);
     return *std::move(image);
@@ -226,9 +219,10 @@ Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::strin
 
 Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
                                const RegistryLogin& login, const PrepareCall& call) {
+  const ImageRecords records = records_.of(login.owner);
   call.on_progress("pulling " + shown);
-  const auto known = records_.find_name(name);
-  const bool is_cached = known && records_.is_complete(known->digest);
+  const auto known = records.find_name(name);
+  const bool is_cached = known && records.is_complete(known->digest);
   auto progress = std::make_shared<PullProgress>();
   progress->name = shown;
   progress->report = call.on_progress;
@@ -241,9 +235,9 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
   if (!asked) return asked.error();
   const std::string& published = *asked;
   if (known && !published.empty() && known->published == published) {
-    if (auto image = records_.load(known->digest)) {
+    if (auto image = records.load(known->digest)) {
       // If the record cannot be written, the next task only asks again.
-      static_cast<void>(records_.save_name(
+      static_cast<void>(records.save_name(
           name, {.digest = known->digest, .manifest = {}, .config = {}, .published = published}));
       return *std::move(image);
     }
@@ -276,16 +270,16 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
   progress->end();
   if (!fetched) return std::move(fetched).error();
   // A later task may need the check while the source is unavailable.
-  if (may_have_health_check(source->config()) && !records_.load_config(source->digest())) {
+  if (may_have_health_check(source->config()) && !records.load_config(source->digest())) {
     if (exact.is_remote()) exact.digest = source->digest();
     static_cast<void>(fetch_config(exact, login, source->digest(), call.cancel));
   }
-  auto saved = records_.save(name, {.digest = source->digest(),
-                                    .manifest = source->manifest(),
-                                    .config = source->config(),
-                                    .published = published});
+  auto saved = records.save(name, {.digest = source->digest(),
+                                   .manifest = source->manifest(),
+                                   .config = source->config(),
+                                   .published = published});
   if (!saved) return std::move(saved).error();
-  if (auto image = records_.load(source->digest())) return *std::move(image);
+  if (auto image = records.load(source->digest())) return *std::move(image);
   return Error{Errc::failed, "its files were removed by somebody else"};
 }
 

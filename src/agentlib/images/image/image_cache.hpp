@@ -35,7 +35,7 @@ class ImageCache final : public CachedImages {
   Result<Image> get(const std::string& name, const PrepareCall& call) override {
     return get(name, call, {});
   }
-  // `secret` is the value of `rules::registry_secret`, or empty.
+  // `secret` is the value of `rules::registry_secret`, a result of `with_project_logins`, or empty.
   Result<Image> get(const std::string& name, const PrepareCall& call,
                     std::string_view secret) override;
 
@@ -53,8 +53,8 @@ class ImageCache final : public CachedImages {
   void add_health_check(const std::string& name, Image& image, const std::stop_token& cancel,
                         std::string_view secret) override;
   // Returns the digest of the cached image with this name, if a task with these layers runs it.
-  Result<std::string> digest_in_use(const std::string& name,
-                                    const std::vector<std::string>& layers) const override;
+  Result<std::string> digest_in_use(const std::string& name, const std::vector<std::string>& layers,
+                                    std::string_view secret) const override;
   std::vector<std::string> problems() const override { return watch_.problems(); }
 
   // Keeps the layers of a task that an earlier agent started.
@@ -70,6 +70,7 @@ class ImageCache final : public CachedImages {
 
   // Fails if the name is wrong, or names a file that tasks may not read.
   Result<ImageName> checked_name(const std::string& text) const;
+  ImageRecords records_for(const std::string& text, std::string_view secret) const;
   Result<Image> get_current(const std::string& text, const PrepareCall& call,
                             std::string_view secret);
   Result<ImageConfig> published_config(const std::string& text, const std::string& digest,

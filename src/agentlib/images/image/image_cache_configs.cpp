@@ -1,8 +1,30 @@
-// Reads the configurations of images as they were published, and caches them by digest.
+// Looks up images without pulling them. Their published configurations are cached by digest.
+#include <algorithm>
+
 #include "agentlib/images/built_images/image_replicas.hpp"
 #include "agentlib/images/image/image_cache.hpp"
 
 namespace cluster::agentlib {
+
+ImageRecords ImageCache::records_for(const std::string& text, std::string_view secret) const {
+  const auto name = parse_image_name(text, options_.registry);
+  return records_.of(name ? private_owner_of(*name, secret) : "");
+}
+
+Result<std::string> ImageCache::digest_in_use(const std::string& text,
+                                              const std::vector<std::string>& layers,
+                                              std::string_view secret) const {
+  const ImageRecords records = records_for(text, secret);
+  const auto name = parse_image_name(text, options_.registry);
+  const auto known = name ? records.find_name(*name) : std::nullopt;
+  const auto image = known ? records.load_any(known->digest) : std::nullopt;
+  if (image && !std::ranges::search(layers, image->layers).empty()) {
+    // The digest of the manifest itself would exclude machines of other architectures.
+    std::string digest = name->is_remote() ? known->published : known->digest;
+    if (!digest.empty()) return digest;
+  }
+  return Error{Errc::not_found, "the digest of the task's image is not known"};
+}
 
 Result<ImageConfig> ImageCache::inspect(const std::string& name, const std::stop_token& cancel,
                                         std::string_view secret) {
@@ -12,7 +34,7 @@ Result<ImageConfig> ImageCache::inspect(const std::string& name, const std::stop
                                      : is_digest(pin) ? pin
                                                       : resolve(name, cancel, secret);
   if (!digest) return digest.error();
-  if (const auto image = records_.load_any(*digest)) return image->config;
+  if (const auto image = records_for(name, secret).load_any(*digest)) return image->config;
   return published_config(name, *digest, cancel, secret);
 }
 
@@ -31,7 +53,7 @@ void ImageCache::add_health_check(const std::string& name, Image& image,
 Result<ImageConfig> ImageCache::published_config(const std::string& text, const std::string& digest,
                                                  const std::stop_token& cancel,
                                                  std::string_view secret) {
-  if (auto known = records_.load_config(digest)) return *std::move(known);
+  if (auto known = records_for(text, secret).load_config(digest)) return *std::move(known);
   const auto name = source_of(text, digest, cancel);
   if (!name) return name.error();
   const auto login = registry_login_for(*name, secret, options_.auth_file);
@@ -47,7 +69,7 @@ Result<ImageConfig> ImageCache::fetch_config(const ImageName& name, const Regist
     return inspect_config(skopeo_options(name, login), name, stop);
   });
   if (!json) return json.error();
-  records_.save_config(digest, *json);
+  records_.of(login.owner).save_config(digest, *json);
   return decode_image_config(*json);
 }
 

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <utility>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/images/image/directory_layer.hpp"
@@ -35,11 +36,6 @@ std::string stamp_of(const ImageName& name) {
          std::to_string(info.st_mtim.tv_sec) + "." + std::to_string(info.st_mtim.tv_nsec);
 }
 
-std::string record_of(const ImageName& name) { return sha256_hex(to_string(name)); }
-std::string without_algorithm(const std::string& digest) {
-  return digest.substr(digest.find(':') + 1);
-}
-
 }  // namespace
 
 ImageRecords::ImageRecords(std::string directory, LayerStore& layers, Clock::duration tag_age_max)
@@ -50,17 +46,32 @@ ImageRecords::ImageRecords(std::string directory, LayerStore& layers, Clock::dur
   }
 }
 
+ImageRecords ImageRecords::of(std::string owner) const {
+  ImageRecords records = *this;
+  records.owner_ = std::move(owner);
+  return records;
+}
+
+std::string ImageRecords::file_of(const ImageName& name) const {
+  return sha256_hex(owner_ + to_string(name));
+}
+
+// The name of a private file is no digest, so no image can name it.
+std::string ImageRecords::file_of(const std::string& digest) const {
+  return digest.substr(digest.find(':') + 1) + (owner_.empty() ? "" : "-" + sha256_hex(owner_));
+}
+
 std::string ImageRecords::path_of(const ImageName& name) const {
-  return directory_ + "/names/" + record_of(name);
+  return directory_ + "/names/" + file_of(name);
 }
 
 std::string ImageRecords::manifest_of(const std::string& digest) const {
-  return directory_ + "/manifests/" + without_algorithm(digest);
+  return directory_ + "/manifests/" + file_of(digest);
 }
 
 // The image's further layer: see directory_layer.hpp.
 std::string ImageRecords::directories_of(const std::string& digest) const {
-  return directory_ + "/directories/" + without_algorithm(digest);
+  return directory_ + "/directories/" + file_of(digest);
 }
 
 std::optional<ImageRecords::KnownName> ImageRecords::find_name(const ImageName& name) const {
@@ -190,29 +201,29 @@ Result<void> ImageRecords::save_image(const PulledImage& image) const {
   put_field(record, "config", image.config);
   put_field(record, "directories", *has_own ? "own" : "none");
   if (!ids.empty()) put_field(record, "ids", ids);
-  const int code =
-      write_file(directory_ + "/manifests", without_algorithm(image.digest), record, {});
+  const int code = write_file(directory_ + "/manifests", file_of(image.digest), record, {});
   return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
 }
 
 Result<void> ImageRecords::save_name(const ImageName& name, const PulledImage& image) const {
   std::string meaning;
   put_field(meaning, "name", to_string(name));
+  if (!owner_.empty()) put_field(meaning, "owner", owner_);
   put_field(meaning, "digest", image.digest);
   put_field(meaning, "stamp", image.is_unconfirmed ? "unconfirmed" : stamp_of(name));
   if (!image.published.empty()) put_field(meaning, "published", image.published);
-  const int code = write_file(directory_ + "/names", record_of(name), meaning, {});
+  const int code = write_file(directory_ + "/names", file_of(name), meaning, {});
   return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
 }
 
 std::optional<ImageConfig> ImageRecords::load_config(const std::string& digest) const {
-  auto config = decode_image_config(
-      read_file(directory_ + "/configs/" + without_algorithm(digest)).value_or(""));
+  auto config =
+      decode_image_config(read_file(directory_ + "/configs/" + file_of(digest)).value_or(""));
   return config ? std::optional(*std::move(config)) : std::nullopt;
 }
 
 void ImageRecords::save_config(const std::string& digest, std::string_view json) const {
-  write_file(directory_ + "/configs", without_algorithm(digest), json, {});
+  write_file(directory_ + "/configs", file_of(digest), json, {});
 }
 
 bool ImageRecords::is_complete(const std::string& digest) const {
@@ -232,8 +243,10 @@ bool ImageRecords::is_complete(const std::string& digest) const {
 bool ImageRecords::names_complete_image(const std::string& record) const {
   const std::string text = read_file(record).value_or("");
   FieldReader fields(text);
+  std::string owner;
   for (std::string_view key, value; fields.next(key, value);) {
-    if (key == "digest") return is_digest(value) && is_complete(std::string(value));
+    if (key == "owner") owner = value;
+    if (key == "digest") return is_digest(value) && of(owner).is_complete(std::string(value));
   }
   return false;
 }

@@ -31,6 +31,10 @@ class ImageRecords {
   // `tag_age_max` says how long a tag is taken to mean the same.
   ImageRecords(std::string directory, LayerStore& layers, Clock::duration tag_age_max);
 
+  // Returns the records of the images that a project has pulled with its own login. Nobody else
+  // finds them, by name or by digest. With an empty text, it returns the common records.
+  ImageRecords of(std::string owner) const;
+
   struct KnownName {
     std::string digest;
     std::string published;
@@ -57,6 +61,8 @@ class ImageRecords {
   void forget_incomplete(Clock::time_point now, Clock::duration age_max) const;
 
  private:
+  std::string file_of(const ImageName& name) const;
+  std::string file_of(const std::string& digest) const;
   std::string path_of(const ImageName& name) const;
   std::string manifest_of(const std::string& digest) const;
   std::string directories_of(const std::string& digest) const;
@@ -69,6 +75,7 @@ class ImageRecords {
   const std::string directory_;
   LayerStore& layers_;
   const Clock::duration tag_age_max_;
+  std::string owner_;
 };
 
 }  // namespace cluster::agentlib

@@ -13,10 +13,14 @@ namespace cluster::agentlib {
 struct RegistryLogin {
   std::string auth_file{};              // Empty: there are no credentials.
   std::shared_ptr<OwnedFile> memory{};  // Holds those of the secret, which never reach a disk.
+  std::string owner{};                  // See `private_owner_of`.
 };
 
+// Returns `ProjectLogins::owner` if the project has a login for this image, otherwise "".
+std::string private_owner_of(const ImageName&, std::string_view secret);
+
 // Prefers `secret` (base/task/registry_secret.hpp) to the agent's file if it has an entry for the
-// image.
+// image, and the project's entry to the cluster's.
 Result<RegistryLogin> registry_login_for(const ImageName&, std::string_view secret,
                                          const std::string& agents_file);
 

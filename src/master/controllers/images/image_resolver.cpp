@@ -7,6 +7,7 @@
 #include "api/model/format.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "cluster/project_names.hpp"
 #include "master/core.hpp"
 #include "master/parts/secrets.hpp"
 #include "master/service_rules/changes.hpp"
@@ -97,12 +98,16 @@ void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
   const wire::DeployRequest wanted = *lookup_for(body);
   const auto images = images_to_pin(wanted);
   const std::string with_volumes = image_with_volumes(wanted);
-  const auto sources = sources_for(wanted.job.name, core);
+  // Admission has checked this name. That of a submitted job is free text.
+  const std::string project(
+      project_of_name(deployment_in(body) != nullptr ? wanted.job.name : wanted.job.id.value()));
+  const auto sources = sources_for(wanted.job.name, project, core);
   // Clients of earlier versions repeat a request after three seconds, which must not restart the
   // wait.
   std::vector<std::string> key = images;
   key.push_back(wanted.job.name);
   key.push_back(with_volumes);
+  key.push_back(project);
   if (!waiting_.contains(key)) {
     ask(images, with_volumes, sources, [this, key](const VersionImages& found) {
       const auto all = waiting_.extract(key);
@@ -127,19 +132,24 @@ std::vector<ImageResolver::Source> ImageResolver::running_instances(
     const AgentRecord* agent = task == nullptr ? nullptr : state_.find(task->agent);
     if (agent == nullptr || !resolves_images(task->agent, core)) continue;
     if (core.status_of(*task).state != TaskState::running) continue;
-    sources.push_back({.agent = {task->agent, agent->endpoint}, .task = instance.task.value()});
+    sources.push_back({.agent = {task->agent, agent->endpoint},
+                       .task = instance.task.value(),
+                       .credentials = master::registry_credentials_for(
+                           core.parts(), task->agent, project_of_name(job.spec.id.value()))});
   }
   return sources;
 }
 
 // Agents that run the service come first, because others may lack its credentials or files.
 std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string& service,
+                                                              const std::string& project,
                                                               const master::Core& core) const {
   std::vector<Source> sources;
   const auto add = [&](const admin::AgentTarget& agent) {
     if (std::ranges::count(sources, agent, &Source::agent) == 0)
-      sources.push_back({.agent = agent,
-                         .credentials = master::registry_credentials_for(core.parts(), agent.id)});
+      sources.push_back(
+          {.agent = agent,
+           .credentials = master::registry_credentials_for(core.parts(), agent.id, project)});
   };
   const ServiceRecord* known = documents::services.find(state_, service).understood();
   const ServiceVersion* version = known != nullptr ? find_version(*known, known->current) : nullptr;

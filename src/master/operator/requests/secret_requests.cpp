@@ -8,6 +8,7 @@
 #include "base/task/secret_name.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/json_text.hpp"
+#include "cluster/project_names.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
@@ -71,7 +72,7 @@ void set_secret(const Call& call, const wire::SetSecretRequest& set) {
     problem = "the value has " + std::to_string(set.value.size()) + " bytes; the most is " +
               std::to_string(rules::secret_size_max);
   }
-  if (problem.empty() && set.name == rules::registry_secret)
+  if (problem.empty() && unqualified_name(set.name) == rules::registry_secret)
     problem = problem_of_registry_secret(set.value.view());
   if (!call.is_valid(std::move(problem))) return;
   if (const SecretRecord* known = set.keeps_equal ? call.state.secrets().get(set.name) : nullptr) {

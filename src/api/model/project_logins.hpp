@@ -1,0 +1,19 @@
+// Adds a project's credentials for registries to those of the cluster, for their way to an agent.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace cluster {
+
+struct ProjectLogins {
+  std::string owner{};  // The project's name and id. Empty: there are no logins.
+  std::string file{};   // As `docker login` writes it.
+};
+
+// Agents of release 1.0 find only the cluster's logins in the result. They would share a private
+// image with all projects.
+std::string with_project_logins(std::string_view clusters_file, const ProjectLogins&);
+ProjectLogins project_logins_in(std::string_view joined);
+
+}  // namespace cluster
