@@ -11,6 +11,7 @@ another suite, sim/NAME for tests/sim), one of which must fail.
 """
 
 from advice_mutants import MUTANTS as ADVICE_MUTANTS
+from application_mutants import MUTANTS as APPLICATION_MUTANTS
 from backup_mutants import MUTANTS as BACKUP_MUTANTS
 from batch_mutants import MUTANTS as BATCH_MUTANTS
 from clock_mutants import MUTANTS as CLOCK_MUTANTS
@@ -484,6 +485,7 @@ MUTANTS += RECOVERY_MUTANTS
 MUTANTS += RESTORE_MUTANTS
 MUTANTS += LOGIN_MUTANTS
 MUTANTS += PROFILE_MUTANTS
+MUTANTS += APPLICATION_MUTANTS
 MUTANTS += PORT_MUTANTS
 MUTANTS += STEP_MUTANTS
 MUTANTS += DISCOVERY_MUTANTS

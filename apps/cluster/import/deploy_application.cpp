@@ -47,6 +47,11 @@ bool is_named_after_directory(const ApplicationSpec& spec) {
   return letters(spec.project) == letters(spec.directory.substr(spec.directory.rfind('/') + 1));
 }
 
+bool is_project_of_team(const Client& client, const std::string& name) {
+  const auto project = client.project(name).get();
+  return project && !project->team.empty();
+}
+
 int follow_application(const Client& client, const ApplicationSpec& spec,
                        const DeployOptions& options) {
   const WaitLimit limited(client, options.wait.limit);
@@ -66,10 +71,15 @@ int follow_application(const Client& client, const ApplicationSpec& spec,
     }
     std::fflush(stdout);
   }
-  if (!options.json)
-    complain(fmt::format(
-        "project {0} is deployed; `cluster projects remove {0}` stops it and keeps its volumes",
-        spec.project));
+  if (options.json || how.remove) return 0;
+  if (!how.name.empty() || is_project_of_team(client, spec.project)) {
+    complain("the application is deployed in project " + spec.project +
+             "; the same command with --remove stops it and keeps its volumes");
+    return 0;
+  }
+  complain(fmt::format(
+      "project {0} is deployed; `cluster projects remove {0}` stops it and keeps its volumes",
+      spec.project));
   return 0;
 }
 
@@ -94,9 +104,11 @@ int deploy_application(const DeployOptions& options) {
   if (!options.check) client = CliClient::open(options.client);
   ImportedApplication imported = import_application(*request);
   // A name such as COMPOSE_PROJECT_NAME=staging must not replace the services of the user's
-  // project.
+  // project. The name in a Compose file becomes that of an application of the team.
   if (request->project.empty() && client && *client && !(*client)->found().project.empty() &&
-      is_named_after_directory(imported.spec)) {
+      (is_named_after_directory(imported.spec) ||
+       (imported.spec.name == imported.spec.project &&
+        is_project_of_team(**client, (*client)->found().project)))) {
     request->project = (*client)->found().project;
     imported = import_application(*request);
   }
@@ -105,7 +117,7 @@ int deploy_application(const DeployOptions& options) {
   const int code = print_import_errors(imported.errors);
   const bool is_complete = print_remarks(imported.remarks);
   if (code != 0) return code;
-  if (!is_complete && !options.accept_losses) {
+  if (!is_complete && !options.accept_losses && !options.application.remove) {
     return fail(Error{Errc::invalid_argument,
                       "these errors would break or expose the application; correct them, or add "
                       "--accept-losses"});

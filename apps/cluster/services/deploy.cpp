@@ -87,7 +87,8 @@ int deploy_to_cluster(DeployOptions options) {
   const bool has_unused =
       !input.variables.empty() || !input.variable_files.empty() || !input.env_files.empty() ||
       !input.profiles.empty() || input.no_override || !options.role.empty() ||
-      options.application.remove_orphans || options.application.adopt || options.accept_losses;
+      options.application.remove_orphans || options.application.adopt ||
+      options.application.remove || !options.application.name.empty() || options.accept_losses;
   if (!has_unused) return deploy_job_file(options);
   return fail(Error{Errc::invalid_argument,
                     "the options for applications need a folder, or files that end in .yaml, .yml, "
@@ -153,7 +154,11 @@ void add_deploy(CliCommand program) {
   command.flag("--remove-orphans", options->application.remove_orphans,
                "Remove the jobs that have left the files");
   command.flag("--adopt", options->application.adopt,
-               "Take over a project that was deployed from another directory");
+               "Take over what another directory or application has deployed");
+  command.option("--name", options->application.name, "The application's name within its project")
+      .not_empty();
+  command.flag("--remove", options->application.remove,
+               "Remove the application's jobs instead, and keep its volumes");
   command.flag("--accept-losses", options->accept_losses,
                "Deploy despite fields that cannot be converted");
   command.footer(

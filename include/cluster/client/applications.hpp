@@ -62,18 +62,25 @@ struct ApplicationSpec {
   // These sources of host volumes are on this machine. A remote cluster gets uploads or persistent
   // volumes instead.
   std::vector<std::string> local_paths{};
+  // Tells it from the other applications of a team's project, where `origin` may differ. Default:
+  // the name of `directory`.
+  std::string name{};
 
   // Checks the jobs, their uploads and their dependencies. It needs no cluster.
   Result<void> check() const;
-  CLUSTER_FIELDS(project, role, jobs, secrets, inactive, origin, directory, local_paths)
+  CLUSTER_FIELDS(project, role, jobs, secrets, inactive, origin, directory, local_paths, name)
 };
 
 struct ApplicationOptions {
   // Removes the jobs that an earlier call has deployed and that the spec lacks. Default: a warning.
   bool remove_orphans = false;
-  bool adopt = false;  // Accepts a project of another `origin`.
-  bool force = false;  // As for `Client::deploy`. Jobs that suit no agent then wait for one.
-  CLUSTER_FIELDS(remove_orphans, adopt, force)
+  // Accepts a project of another `origin`. It also takes jobs over from another application, and
+  // shares volumes and secrets with it.
+  bool adopt = false;
+  bool force = false;   // As for `Client::deploy`. Jobs that suit no agent then wait for one.
+  std::string name{};   // Replaces the application's name, and lets any project hold several.
+  bool remove = false;  // Removes the application's jobs instead. Its volumes and secrets stay.
+  CLUSTER_FIELDS(remove_orphans, adopt, force, name, remove)
 };
 
 enum class ApplicationEventKind : std::uint8_t {

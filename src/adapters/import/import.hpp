@@ -51,6 +51,7 @@ struct Imported {
   std::vector<Remark> remarks{};    // In the order of the files and lines.
   std::vector<FileError> errors{};  // Files, or parts of them, from which nothing was converted.
   std::string project{};            // The first one that the files name.
+  std::string application{};        // The `name` in a Compose file.
 };
 
 // Returns the end of the job file, which declares the job's parameters. Empty: it has none.

@@ -76,6 +76,7 @@ ImportedApplication import_application(const ImportRequest& request) {
   spec.project = imported.project.empty()
                      ? importing::project_name(spec.directory.substr(spec.directory.rfind('/') + 1))
                      : imported.project;
+  spec.name = importing::project_name(imported.application);
   if (request.project.empty()) spec.origin = spec.directory;
   for (const importing::ImportedJob& job : imported.jobs) {
     const auto tell = [&](const std::string& what) {

@@ -16,6 +16,7 @@ namespace cluster::calls {
 // The project has a note for each deployed job. Its value is `deployed_kind`, and for a batch also
 // the digest of its spec and its id.
 inline constexpr std::string_view job_note_prefix = "application.job.";
+inline constexpr const char* origin_note = "application.origin";
 
 struct ApplicationRun {
   Client client;  // It is scoped to the project, like `call`.
@@ -27,9 +28,14 @@ struct ApplicationRun {
   std::map<std::string, std::string> notes{};  // The project has these.
   std::map<std::string, WallTime> secret_times{};
   std::map<std::string, std::set<std::string>> warnings{};  // `warn` has reported these, by job.
+  bool shares_project = false;           // The project may hold other applications.
+  std::string application{};             // Its name, if it shares the project.
+  std::string checksum{};                // It is the same for all checkouts of the same files.
+  std::set<std::string> foreign_jobs{};  // These have a note, but belong to other applications.
 
   std::string key(const std::string& name) const { return qualified_name(spec.project, name); }
   Result<void> set_notes(std::map<std::string, std::string> changed);
+  bool has_noted_jobs() const;  // Ignores those of other applications.
   void warn(const std::string& job, const std::string& text);  // Skips repetitions.
 };
 
@@ -40,6 +46,21 @@ Result<void> prepare_application(ApplicationRun&);
 
 // Deploys all jobs, each as soon as its dependencies allow, and reports their addresses.
 Result<void> roll_out_application(ApplicationRun&);
+
+// Removes the application's jobs.
+Result<void> remove_application(ApplicationRun&);
+
+// application_parts.cpp
+
+bool has_named_applications(const std::map<std::string, std::string>& notes);
+// Chooses the name within a shared project. Fails if a job belongs to another application.
+Result<void> identify_application(ApplicationRun&);
+// Notes its jobs, volumes and secrets. Fails if another application has one of them.
+Result<void> claim_application_parts(ApplicationRun&);
+// Forgets its removed jobs, and the secrets that none of the others can use.
+Result<void> release_application_parts(ApplicationRun&);
+// Returns the project's notes without those about the mounts of other applications.
+std::map<std::string, std::string> notes_of_own_mounts(const ApplicationRun&);
 
 // application_batches.cpp
 

@@ -17,8 +17,6 @@
 namespace cluster::calls {
 namespace {
 
-constexpr const char* origin_note = "application.origin";
-
 // The same files may have been imported into the default project.
 void warn_about_default_project(const ApplicationRun& run) {
   const Client client = run.client.with_project(std::string(default_project));
@@ -43,6 +41,7 @@ void warn_about_default_project(const ApplicationRun& run) {
 Result<void> open_application_project(ApplicationRun& run) {
   const ApplicationSpec& spec = run.spec;
   const auto check_origin = [&]() -> Result<void> {
+    if (run.shares_project) return {};
     const std::string& origin = run.notes[origin_note];
     if (origin.empty() || spec.origin.empty() || origin == spec.origin || run.options.adopt)
       return {};
@@ -52,9 +51,15 @@ Result<void> open_application_project(ApplicationRun& run) {
                              spec.project, origin)};
   };
   auto project = run.client.project(spec.project).get();
-  if (!project && project.error().code != Errc::not_found) return project.error();
-  if (project) run.notes = project->notes;
-  if (auto checked = check_origin(); !checked) return checked;
+  if (!project && (run.options.remove || project.error().code != Errc::not_found))
+    return project.error();
+  const auto read_project = [&] {
+    run.notes = project->notes;
+    run.shares_project =
+        !project->team.empty() || !run.options.name.empty() || has_named_applications(run.notes);
+  };
+  if (project) read_project();
+  if (auto checked = check_origin(); !checked || run.options.remove) return checked;
   if (!project || project->state != ProjectState::active) {
     ProjectOptions settings{.role = project && spec.role.empty() ? project->role : spec.role};
     // The batches of a removed project run again, because their effects may have gone with it.
@@ -68,14 +73,16 @@ Result<void> open_application_project(ApplicationRun& run) {
       return Error{Errc::already_exists, project.error().context + "; --project names another one"};
     }
     if (!project) return project.error();
-    run.notes = project->notes;
+    read_project();
     run.report({.text = "created project " + spec.project});
   }
   if (!spec.role.empty() && spec.role != project->role) {
     return Error{Errc::conflict, fmt::format("project {} belongs to role {}, not to {}",
                                              spec.project, project->role, spec.role)};
   }
-  return spec.origin.empty() ? Result<void>() : run.set_notes({{origin_note, spec.origin}});
+  // In a shared project, the note describes the jobs that no application has claimed.
+  return spec.origin.empty() || run.shares_project ? Result<void>()
+                                                   : run.set_notes({{origin_note, spec.origin}});
 }
 
 Result<void> check_host_users(ApplicationRun& run) {
@@ -143,7 +150,7 @@ Result<void> provide_application_mounts(ApplicationRun& run) {
   std::vector<JobSpec*> specs;
   specs.reserve(run.spec.jobs.size());
   for (ApplicationJob& job : run.spec.jobs) specs.push_back(&job.spec);
-  std::map<std::string, std::string> notes = run.notes;
+  std::map<std::string, std::string> notes = notes_of_own_mounts(run);
   const auto notices = resolve_local_mounts(
       run.call, specs,
       {.project = run.spec.project, .directory = run.spec.directory, .paths = run.spec.local_paths},
@@ -212,6 +219,7 @@ Result<void> reconcile_job_notes(ApplicationRun& run) {
   for (const auto& [key, note] : run.notes) {
     if (!key.starts_with(job_note_prefix)) continue;
     const std::string name = key.substr(job_note_prefix.size());
+    if (run.foreign_jobs.contains(name)) continue;
     const bool is_orphan = !changed.contains(key);
     // `start_batch` decides whether a service replaces a batch.
     if (is_orphan ? std::ranges::count(run.spec.inactive, name) > 0
@@ -238,6 +246,16 @@ Result<void> reconcile_job_notes(ApplicationRun& run) {
   return run.set_notes(std::move(changed));
 }
 
+Result<void> orphan_all_jobs(ApplicationRun& run) {
+  run.spec.jobs.clear();
+  run.spec.inactive.clear();
+  run.spec.secrets.clear();
+  run.options.remove_orphans = true;
+  if (!run.has_noted_jobs())
+    run.warn("", "nothing of this application is deployed in project " + run.spec.project);
+  return {};
+}
+
 // Steps rewrite the spec, so a failed one must leave it as it was for the next attempt.
 Result<void> attempt_preparation(ApplicationRun& run, Result<void> (*step)(ApplicationRun&)) {
   ApplicationSpec before = run.spec;
@@ -262,6 +280,13 @@ Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> change
   return outcome_only(project);
 }
 
+bool ApplicationRun::has_noted_jobs() const {
+  return std::ranges::any_of(notes, [&](const auto& note) {
+    return note.first.starts_with(job_note_prefix) &&
+           !foreign_jobs.contains(note.first.substr(job_note_prefix.size()));
+  });
+}
+
 void ApplicationRun::warn(const std::string& job, const std::string& text) {
   if (warnings[job].insert(text).second)
     report({.kind = ApplicationEventKind::warning, .name = job, .text = text});
@@ -274,10 +299,20 @@ std::string deployed_kind(const JobSpec& spec) {
 Result<void> prepare_application(ApplicationRun& run) {
   std::vector<OperationStep> steps;
   for (const auto step :
-       {open_application_project, select_due_jobs, warn_of_dropped_routes, keep_replaced_volumes,
-        keep_separate_volumes, keep_host_names, check_external_secrets, check_host_users,
-        provide_application_mounts, check_agents_suit, build_application_images,
-        check_unsaved_files, store_application_secrets, store_kept_volumes, reconcile_job_notes}) {
+       {open_application_project, identify_application, select_due_jobs, warn_of_dropped_routes,
+        keep_replaced_volumes, keep_separate_volumes, keep_host_names, check_external_secrets,
+        check_host_users, provide_application_mounts, check_agents_suit, claim_application_parts,
+        build_application_images, check_unsaved_files, store_application_secrets,
+        store_kept_volumes, reconcile_job_notes, release_application_parts}) {
+    steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
+  }
+  return run.steps.run(steps);
+}
+
+Result<void> remove_application(ApplicationRun& run) {
+  std::vector<OperationStep> steps;
+  for (const auto step : {open_application_project, identify_application, orphan_all_jobs,
+                          reconcile_job_notes, release_application_parts}) {
     steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }
   return run.steps.run(steps);

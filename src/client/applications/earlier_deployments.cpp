@@ -14,7 +14,6 @@ namespace cluster::calls {
 namespace {
 
 // The project has this note until its first deployment has succeeded.
-constexpr const char* installing_note = "application.installing";
 
 // With a job's name, it says that the job has stored data while it had its machine's host name.
 constexpr const char* machine_name_note = "application.machine_name.";
@@ -229,6 +228,13 @@ Result<void> note_machine_name(ApplicationRun& run, const std::string& job) {
   return run.set_notes({{machine_name_note + job, "true"}});
 }
 
+std::string installing_note_of(const ApplicationRun& run) {
+  // An installation may have begun before the project was shared.
+  const std::string plain = "application.installing";
+  const bool is_resumed = run.notes.contains(plain) && run.foreign_jobs.empty();
+  return run.shares_project && !is_resumed ? plain + "." + run.application : plain;
+}
+
 }  // namespace
 
 Result<void> keep_replaced_volumes(ApplicationRun& run) {
@@ -289,10 +295,7 @@ Result<void> keep_host_names(ApplicationRun& run) {
 }
 
 Result<void> select_due_jobs(ApplicationRun& run) {
-  const bool is_installing =
-      run.notes.contains(installing_note) || std::ranges::none_of(run.notes, [](const auto& note) {
-        return note.first.starts_with(job_note_prefix);
-      });
+  const bool is_installing = run.notes.contains(installing_note_of(run)) || !run.has_noted_jobs();
   std::set<std::string> left_out;
   for (const ApplicationJob& job : run.spec.jobs) {
     const auto note = run.notes.find(std::string(job_note_prefix) + job.spec.name);
@@ -309,14 +312,14 @@ Result<void> select_due_jobs(ApplicationRun& run) {
   for (ApplicationJob& job : run.spec.jobs)
     std::erase_if(job.after, [&](const auto& other) { return left_out.contains(other.name); });
   if (!is_installing || left_out.empty()) return {};
-  return run.set_notes({{installing_note, "true"}});
+  return run.set_notes({{installing_note_of(run), "true"}});
 }
 
 Result<void> complete_installation(ApplicationRun& run) {
-  return run.steps.run({{.is_done = [&] { return !run.notes.contains(installing_note); },
+  return run.steps.run({{.is_done = [&] { return !run.notes.contains(installing_note_of(run)); },
                          .run =
                              [&] {
-                               return run.set_notes({{installing_note, ""}});
+                               return run.set_notes({{installing_note_of(run), ""}});
                              }}});
 }
 

@@ -163,11 +163,12 @@ TEST_CASE("an application resumes after each change, and starts no job twice", "
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
   ApplicationSpec spec;
+  const ApplicationOptions options{.name = GENERATE(as<std::string>{}, "", "named")};
   spec.secrets["password"] = Bytes("x");
   spec.jobs = {{.spec = service_with_volume()},
                {.spec = value_of(JobSpec::parse("name = 'setup'\nshell = 'true'"))}};
   const auto deploy = [&](const Client& by) -> Result<void> {
-    for (auto events = by.deploy_application(spec);;) {
+    for (auto events = by.deploy_application(spec, options);;) {
       const auto event = events.next().get();
       if (!event) return event.error();
       if (!*event) return {};

@@ -81,7 +81,7 @@ void Loader::choose_name(const std::vector<const Source*>& files) {
     std::set<std::string> unset;
     const auto own = interpolate(scalar_text(field_of(file->document->value, "name")),
                                  lookup_in(variables()), unset);
-    if (own && !own->empty()) name_ = compose_project_name(*own);
+    if (own && !own->empty()) name_ = result_.application = compose_project_name(*own);
   }
   std::string& variable = scopes_.front()["COMPOSE_PROJECT_NAME"];
   if (!variable.empty()) name_ = variable;

@@ -20,8 +20,6 @@
 namespace cluster::calls {
 namespace {
 
-constexpr std::string_view mount_note_prefix = "application.mount.";
-
 struct LocalAgents {
   std::vector<std::string> directories{};  // The caller may grant paths in these.
   std::vector<std::string> host_paths{};

@@ -7,12 +7,15 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/call.hpp"
 #include "cluster/job_spec.hpp"
 
 namespace cluster::calls {
+
+inline constexpr std::string_view mount_note_prefix = "application.mount.";
 
 struct LocalMounts {
   std::string project{};

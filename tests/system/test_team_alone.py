@@ -1,9 +1,10 @@
-"""A team pulls from its own registry, and no other team gets its images."""
+"""A team pulls from its own registry, and deploys several applications in its project."""
 import json
 import shutil
 import unittest
 
 import team_cluster
+from harness import HAS_ADAPTERS
 from test_image_pins import SCRIPT, Registry
 
 
@@ -38,6 +39,28 @@ class TeamImages(team_cluster.TeamTest):
         log_in(self.alice, "YWxpY2U6b2xk")
         self.assertIn("shop~cluster/registry-auth", self.alice.refused(*run(image)))
         self.bob(*run(image))
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
+    def test_members_deploy_several_compose_files_from_their_own_checkouts(self):
+        self.registry.push("public")
+        self.registry.login = ""
+        dora = self.invite("dora", "developer", "--project", "shop")
+
+        def checkout(user, folder, service, **more):
+            file = user.home / folder / "compose.yaml"
+            file.parent.mkdir()
+            settings = {"image": self.registry.image, "command": ["/bin/sleep", "600"], "stop_signal": "SIGKILL"}
+            file.write_text(json.dumps({"services": {service: settings}} | more))
+            return file
+
+        self.assertNotIn("projects remove", self.alice("deploy", checkout(self.alice, "store", "web")).stderr)
+        self.assertIn("application store of", dora("deploy", checkout(dora, "copy", "web")).stderr)
+        wiki = checkout(dora, "docs", "pages", name="wiki")
+        self.assertIn("application wiki of project shop", dora("deploy", "--remove-orphans", wiki).stderr)
+        self.assertIn("--name store", dora.refused("deploy", checkout(dora, "other", "web", name="staging")))
+        dora("deploy", "--remove", wiki)
+
+        self.assertEqual([row["name"] for row in dora.json("services")], ["shop~web"])
 
 
 if __name__ == "__main__":
