@@ -144,6 +144,13 @@ func (c *Client) CheckPermission(
 	return invoke[PermissionCheck](ctx, c, "check_permission", given)
 }
 
+// LapsedWorkloads lists the workloads whose identity depends on a user who is revoked or has lost
+// their rights.
+func (c *Client) LapsedWorkloads(ctx context.Context) ([]LapsedWorkload, error) {
+	given := arguments{}
+	return invoke[[]LapsedWorkload](ctx, c, "lapsed_workloads", given)
+}
+
 // HostPrivileges lists the workloads that have host privileges, and the grants that lack the right
 // "host".
 func (c *Client) HostPrivileges(ctx context.Context) (HostPrivilegeReport, error) {

@@ -178,6 +178,7 @@ var methods = map[string]methodTraits{
 	"create_login_link":             {kind: onceMethod},
 	"who_am_i":                      {kind: readMethod},
 	"check_permission":              {kind: readMethod},
+	"lapsed_workloads":              {kind: readMethod},
 	"host_privileges":               {kind: readMethod},
 	"enforce_host_privileges":       {kind: keyedMethod},
 	"audit":                         {kind: readMethod},

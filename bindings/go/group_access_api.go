@@ -116,3 +116,9 @@ func (g AccessAPI) EnforceHostPrivileges(
 func (g AccessAPI) Audit(ctx context.Context, options ...AuditOptions) ([]AuditEntry, error) {
 	return g.client.Audit(ctx, options...)
 }
+
+// LapsedWorkloads lists the workloads whose identity depends on a user who is revoked or has lost
+// their rights.
+func (g AccessAPI) LapsedWorkloads(ctx context.Context) ([]LapsedWorkload, error) {
+	return g.client.LapsedWorkloads(ctx)
+}

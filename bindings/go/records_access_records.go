@@ -25,6 +25,16 @@ type GrantRecord struct {
 	SetBy string `json:"set_by"`
 }
 
+// An active workload whose identity no longer works. Deploying it again repairs it.
+type LapsedWorkload struct {
+	// "job", "service" or "schedule".
+	Kind      string `json:"kind"`
+	Name      string `json:"name"`
+	Submitter string `json:"submitter"`
+	// False: the submitter has lost the right to run it.
+	IsRevoked bool `json:"is_revoked"`
+}
+
 // An active workload whose tasks have privileges on their machines.
 type PrivilegedWorkload struct {
 	// "job", "service", "schedule" or "framework".

@@ -84,13 +84,21 @@ type ApplicationSpec struct {
 	// These sources of host volumes are on this machine. A remote cluster gets uploads or persistent
 	// volumes instead.
 	LocalPaths []string `json:"local_paths"`
+	// Tells it from the other applications of a team's project, where `origin` may differ. Default:
+	// the name of `directory`.
+	Name string `json:"name"`
 }
 
 type ApplicationOptions struct {
 	// Removes the jobs that an earlier call has deployed and that the spec lacks. Default: a warning.
 	RemoveOrphans bool `json:"remove_orphans"`
-	// Accepts a project of another `origin`.
+	// Accepts a project of another `origin`. It also takes jobs over from another application, and
+	// shares volumes and secrets with it.
 	Adopt bool `json:"adopt"`
 	// As for `Client::deploy`. Jobs that suit no agent then wait for one.
 	Force bool `json:"force"`
+	// Replaces the application's name, and lets any project hold several.
+	Name string `json:"name"`
+	// Removes the application's jobs instead. Its volumes and secrets stay.
+	Remove bool `json:"remove"`
 }

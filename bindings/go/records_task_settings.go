@@ -501,6 +501,8 @@ type Submitter struct {
 	IsMaster bool `json:"is_master"`
 	// If another task has submitted the job, that task's `identity_rights` also apply.
 	Rights []string `json:"rights"`
+	// The user had these rights for a team's whole project. The task keeps them if the user leaves.
+	ProjectRights []string `json:"project_rights"`
 }
 
 // Says whether the tasks of a job use what agents have reserved for their role or a role around it.

@@ -208,6 +208,7 @@ METHOD_KINDS = {
     "create_login_link": "once",
     "who_am_i": "read",
     "check_permission": "read",
+    "lapsed_workloads": "read",
     "host_privileges": "read",
     "enforce_host_privileges": "keyed",
     "audit": "read",

@@ -323,6 +323,12 @@ class SecretsCalls(Caller):
             "user": user,
         })
 
+    async def lapsed_workloads(self, *, timeout: Seconds | None = None) -> list[api.LapsedWorkload]:
+        """Lists the workloads whose identity depends on a user who is revoked or has lost their
+        rights.
+        """
+        return await self._call(list[api.LapsedWorkload], "lapsed_workloads", timeout, {})
+
     async def host_privileges(self, *, timeout: Seconds | None = None) -> api.HostPrivilegeReport:
         """Lists the workloads that have host privileges, and the grants that lack the right "host"."""
         return await self._call(api.HostPrivilegeReport, "host_privileges", timeout, {})

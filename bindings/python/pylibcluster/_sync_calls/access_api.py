@@ -42,3 +42,5 @@ class SyncAccessApi(Group):
     enforce_host_privileges = Alias(SecretsCalls.enforce_host_privileges)
     #: Lists who changed what, and what was refused, from the oldest record to the newest.
     audit = Alias(SecretsCalls.audit)
+    #: Lists the workloads whose identity depends on a user who is revoked or has lost their rights.
+    lapsed_workloads = Alias(SecretsCalls.lapsed_workloads)

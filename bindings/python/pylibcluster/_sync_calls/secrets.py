@@ -321,6 +321,12 @@ class SecretsCalls(SyncCaller):
             "user": user,
         })
 
+    def lapsed_workloads(self, *, timeout: Seconds | None = None) -> list[api.LapsedWorkload]:
+        """Lists the workloads whose identity depends on a user who is revoked or has lost their
+        rights.
+        """
+        return self._call(list[api.LapsedWorkload], "lapsed_workloads", timeout, {})
+
     def host_privileges(self, *, timeout: Seconds | None = None) -> api.HostPrivilegeReport:
         """Lists the workloads that have host privileges, and the grants that lack the right "host"."""
         return self._call(api.HostPrivilegeReport, "host_privileges", timeout, {})

@@ -67,6 +67,8 @@ class ServicesCalls(SyncCaller):
         remove_orphans: bool = False,
         adopt: bool = False,
         force: bool = False,
+        name: str = "",
+        remove: bool = False,
         timeout: Seconds | None = None,
     ) -> SyncStream[api.ApplicationEvent]:
         """Creates the project, stores the secrets, and deploys the jobs in the order of their
@@ -76,14 +78,19 @@ class ServicesCalls(SyncCaller):
 
         `remove_orphans`: Removes the jobs that an earlier call has deployed and that the spec
         lacks. Default: a warning.
-        `adopt`: Accepts a project of another `origin`.
+        `adopt`: Accepts a project of another `origin`. It also takes jobs over from another
+        application, and shares volumes and secrets with it.
         `force`: As for `Client::deploy`. Jobs that suit no agent then wait for one.
+        `name`: Replaces the application's name, and lets any project hold several.
+        `remove`: Removes the application's jobs instead. Its volumes and secrets stay.
         """
         return self._stream(api.ApplicationEvent, "deploy_application", timeout, {
             "application": application,
             "remove_orphans": remove_orphans,
             "adopt": adopt,
             "force": force,
+            "name": name,
+            "remove": remove,
         })
 
     def services(self, *, timeout: Seconds | None = None) -> list[api.ServiceInfo]:

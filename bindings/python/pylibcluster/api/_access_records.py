@@ -27,6 +27,17 @@ class GrantRecord:
 
 
 @dataclass(slots=True, kw_only=True)
+class LapsedWorkload:
+    """An active workload whose identity no longer works. Deploying it again repairs it."""
+    #: "job", "service" or "schedule".
+    kind: str = ""
+    name: str = ""
+    submitter: str = ""
+    #: False: the submitter has lost the right to run it.
+    is_revoked: bool = False
+
+
+@dataclass(slots=True, kw_only=True)
 class PrivilegedWorkload:
     """An active workload whose tasks have privileges on their machines."""
     #: "job", "service", "schedule" or "framework".

@@ -89,3 +89,6 @@ class ApplicationSpec:
     #: These sources of host volumes are on this machine. A remote cluster gets uploads or
     #: persistent volumes instead.
     local_paths: list[str] = field(default_factory=list)
+    #: Tells it from the other applications of a team's project, where `origin` may differ. Default:
+    #: the name of `directory`.
+    name: str = ""

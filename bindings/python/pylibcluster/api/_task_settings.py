@@ -493,6 +493,8 @@ class Submitter:
     is_master: bool = False
     #: If another task has submitted the job, that task's `identity_rights` also apply.
     rights: list[str] = field(default_factory=list)
+    #: The user had these rights for a team's whole project. The task keeps them if the user leaves.
+    project_rights: list[str] = field(default_factory=list)
 
 
 class ReservedResources(OpenEnum):

@@ -121,6 +121,10 @@ class AccessApi {
   Op<std::vector<AuditEntry>> audit(AuditOptions filter = defaults_of<AuditOptions>()) const {
     return client_.audit(std::move(filter));
   }
+  // Lists the workloads whose identity depends on a user who is revoked or has lost their rights.
+  Op<std::vector<LapsedWorkload>> lapsed_workloads() const {
+    return client_.lapsed_workloads();
+  }
 
  private:
   Owner client_;

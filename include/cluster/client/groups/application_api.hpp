@@ -29,7 +29,7 @@ class ApplicationApi {
   Stream<ApplicationEvent> deploy(
       ApplicationSpec application,
       ApplicationOptions options = defaults_of<ApplicationOptions>()) const {
-    return client_.deploy_application(std::move(application), options);
+    return client_.deploy_application(std::move(application), std::move(options));
   }
 
  private:

@@ -87,6 +87,7 @@ static std::vector<Method> make_table() {
 namespace cluster::cluster_detail {
 
 template const Shape& public_shape<Error>();
+template const Shape& public_shape<LapsedWorkload>();
 template const Shape& public_shape<PrivilegedWorkload>();
 template const Shape& public_shape<HostPrivilegeReport>();
 template const Shape& public_shape<AuditEntry>();

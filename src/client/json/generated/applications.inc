@@ -78,6 +78,9 @@ static void describe(Type& type, const ApplicationSpec& plain) {
   add(type, plain.local_paths, "local_paths",
       "These sources of host volumes are on this machine. A remote cluster gets uploads or "
       "persistent volumes instead.");
+  add(type, plain.name, "name",
+      "Tells it from the other applications of a team's project, where `origin` may differ. "
+      "Default: the name of `directory`.");
 }
 
 static void describe(Type& type, const ApplicationOptions& plain) {
@@ -85,7 +88,13 @@ static void describe(Type& type, const ApplicationOptions& plain) {
   add(type, plain.remove_orphans, "remove_orphans",
       "Removes the jobs that an earlier call has deployed and that the spec lacks. Default: a"
       " warning.");
-  add(type, plain.adopt, "adopt", "Accepts a project of another `origin`.");
+  add(type, plain.adopt, "adopt",
+      "Accepts a project of another `origin`. It also takes jobs over from another "
+      "application, and shares volumes and secrets with it.");
   add(type, plain.force, "force",
       "As for `Client::deploy`. Jobs that suit no agent then wait for one.");
+  add(type, plain.name, "name",
+      "Replaces the application's name, and lets any project hold several.");
+  add(type, plain.remove, "remove",
+      "Removes the application's jobs instead. Its volumes and secrets stay.");
 }

@@ -175,6 +175,7 @@
 {.name = "create_login_link"},
 {.name = "who_am_i"},
 {.name = "check_permission"},
+{.name = "lapsed_workloads"},
 {.name = "host_privileges"},
 {.name = "enforce_host_privileges"},
 {.name = "audit"},

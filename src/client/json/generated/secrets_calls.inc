@@ -154,6 +154,14 @@ static void add_secrets_calls(std::vector<Method>& table) {
     encode_result(client.check_permission(take<std::string>(given, 0), take<PermissionOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "lapsed_workloads", subject,
+      "Lists the workloads whose identity depends on a user who is revoked or has lost their "
+      "rights.");
+  method->result = &type_of<std::vector<LapsedWorkload>>();
+  method->call = [](const Client& client, Arguments&, Promise<std::string>& done) {
+    encode_result(client.lapsed_workloads(), done);
+  };
+
   method = &add_method(table, "host_privileges", subject,
       "Lists the workloads that have host privileges, and the grants that lack the right "
       "\"host\".");

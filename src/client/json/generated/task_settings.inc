@@ -424,6 +424,9 @@ static void describe(Type& type, const Submitter& plain) {
       "The job came from a master or its socket, which need no grants.");
   add(type, plain.rights, "rights",
       "If another task has submitted the job, that task's `identity_rights` also apply.");
+  add(type, plain.project_rights, "project_rights",
+      "The user had these rights for a team's whole project. The task keeps them if the user "
+      "leaves.");
 }
 
 static void describe(Type& type, const ReservedResources&) {
