@@ -18,9 +18,13 @@ import { taskList } from "./tasks.js";
  */
 const standing = (agent) => (agent.state === "registered" ? agent.service : agent.state);
 
-/** @param {AgentRow} agent */
-const agentBadge = (agent) =>
-  standing(agent) === "active" && agent.problem ? badge("waiting", "", "degraded") : badge(standing(agent));
+/** @param {AgentRow & Partial<Agent>} agent Rows of a list have only the text of their problems. */
+function agentBadge(agent) {
+  const state = standing(agent);
+  if (agent.problems?.some(({ kind }) => kind === "job_files")) return badge(state, "still copying files");
+  if (state === "drained" && agent.problem) return badge(state, "check before removal");
+  return state === "active" && agent.problem ? badge("waiting", "", "degraded") : badge(state);
+}
 
 /** @param {import("../core/page.js").Page} page @returns {View} */
 export function agentsView(page) {

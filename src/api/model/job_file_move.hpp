@@ -14,6 +14,8 @@ namespace cluster {
 inline constexpr const char* feature_job_files = "job_files";
 // It stands for these files in `AccessQuery::volume`. No volume has this name.
 inline constexpr const char* job_files_in_query = "job files";
+// An agent has a problem of this kind while its document exists.
+inline constexpr const char* problem_job_files = "job_files";
 
 struct JobFileMove {
   std::string to{};       // This agent may read the files.

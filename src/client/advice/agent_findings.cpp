@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "api/model/job_file_move.hpp"
 #include "client/advice/lost_machines.hpp"
 #include "client/advice/remedies.hpp"
 #include "cluster/text.hpp"
@@ -152,6 +153,11 @@ Finding finding_of_agent_problem(const Evidence& seen, const std::string& agent,
         seen, FindingSeverity::advice,
         fmt::format("Agent {} gets no tasks yet: {}.", agent, problem.message),
         {advised({.kind = RemedyKind::wait}, "Wait: this ends within the agent timeout")});
+  }
+  if (problem.kind == problem_job_files) {
+    return finding_with(seen, FindingSeverity::advice,
+                        fmt::format("Agent {} cannot leave yet: {}.", agent, problem.message),
+                        {advised({.kind = RemedyKind::wait}, "Wait until they have moved")});
   }
   if (problem.kind == wire::problem_maintenance) {
     return finding_with(seen, FindingSeverity::advice,

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "api/model/job_file_move.hpp"
 #include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
 #include "master/machine_maintenance.hpp"
@@ -180,6 +181,11 @@ std::vector<wire::AgentProblem> Agents::problems_of(const AgentId& id, const Age
     return !one.peer.empty() && !(link.session && should_answer_probes(AgentId(one.peer), now));
   });
   claims_.add_problems(id, problems);
+  if (parts_.state.documents().contains(documents::job_file_moves.name_of(id.value()))) {
+    problems.push_back(
+        {.kind = problem_job_files,
+         .message = "files of jobs are still being copied from it; keep its machine running"});
+  }
   if (link.is_down) {
     problems.push_back({.kind = wire::problem_maintenance,
                         .message = machine_down_text(id),

@@ -1,4 +1,6 @@
 // Tests that agents that cannot run tasks are not offered while the problem lasts.
+#include "api/model/format.hpp"
+#include "api/model/job_file_move.hpp"
 #include "master/parts/agent_health.hpp"
 #include "tests/unit/master/world.hpp"
 
@@ -242,6 +244,20 @@ TEST_CASE("an agent that registers anew after failed launches gets a task at onc
   world.hang_up(agent);
   world.agent("a");
   CHECK(offered(world, framework) == std::set<std::string>{"a"});
+}
+
+TEST_CASE("an agent's row says so while the files of jobs are copied from it", "[master][health]") {
+  World world;
+  world.agent("a");
+  world.apply(RaiseFormat{registry::format_of_job_file_moves});
+  const auto& moves = documents::job_file_moves;
+
+  world.apply(moves.write("a", {.to = "b"}, 0));
+  CHECK(problems_of(world, "a").at(0).kind == problem_job_files);
+  CHECK(world.core->held_back_agents(world.at).empty());
+
+  world.apply(RemoveDocument{moves.name_of("a"), moves.find(world.state, "a").revision()});
+  CHECK(problems_of(world, "a").empty());
 }
 
 }  // namespace cluster::master::test

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/job_file_move.hpp"
 #include "api/model/service.hpp"
 
 namespace cluster::operators {
@@ -75,6 +76,8 @@ void ChangeLog::add(const ClusterState& state, const ClusterEvent& event) {
       return;
     case Kind::document_changed:
       if (auto service = service_of_document(event.document)) add(ServiceName(*std::move(service)));
+      if (auto agent = documents::job_file_moves.key_of(event.document))
+        add(AgentId(*std::move(agent)));
       return;
   }
 }
