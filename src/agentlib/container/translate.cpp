@@ -382,6 +382,7 @@ TaskLimits limits_of(const TaskSpec& spec) {
   if (limits.processes_max == 0 && is_isolated(spec.settings)) {
     limits.processes_max = processes_max_of_containers;
   }
+  limits.is_confined = spec.settings.confined;
   limits.cpuset = spec.settings.cpuset;
   limits.cpus_max = Scalar::from_double(spec.settings.cpus_max);
   if (!has_images(spec.settings)) return limits;

@@ -31,6 +31,7 @@ struct TaskLimits {
   Scalar cpus_max{};                              // The quota with `cpu_burst`; 0: none.
   std::vector<std::string> unreadable_devices{};  // Device files of the machine.
   std::vector<std::string> unwritable_devices{};
+  bool is_confined = false;  // It gets only a share of the machine's processes.
 
   Scalar cpus() const { return resources.cpus() + resources.scalar(revocable_cpus); }
   // Returns 0 for no quota. `cpus_max` also applies on an agent that lets all tasks burst.

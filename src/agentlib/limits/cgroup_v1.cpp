@@ -5,6 +5,7 @@
 
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/limits/device_filter.hpp"
+#include "agentlib/limits/process_budget.hpp"
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
@@ -110,7 +111,8 @@ class CgroupsV1 final : public Cgroups {
     if (limits.processes_max > 0) {
       auto pids = join(group, name, limits, "pids");
       if (!pids) return std::move(pids).error();
-      auto set = put(*pids, "pids.max", std::to_string(limits.processes_max));
+      auto set =
+          put(*pids, "pids.max", std::to_string(share_processes(find("pids")->root, limits)));
       if (!set) return set;
     }
     if (limits.cpuset.empty()) return {};

@@ -12,6 +12,7 @@
 
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/limits/device_filter.hpp"
+#include "agentlib/limits/process_budget.hpp"
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
@@ -176,8 +177,8 @@ class CgroupsV2 final : public Cgroups {
       if (auto set = put(directory, "memory.max", std::to_string(bytes)); !set) return set;
       write_control(directory, "memory.swap.max", "0");  // A kernel without swap lacks the file.
     }
-    if (limits.processes_max > 0) {
-      auto set = put_if("pids", directory, "pids.max", std::to_string(limits.processes_max));
+    if (const std::uint64_t processes = share_processes(roots_[0], limits); processes > 0) {
+      auto set = put_if("pids", directory, "pids.max", std::to_string(processes));
       if (!set) return set;
     }
     if (limits.cpuset.empty()) return {};

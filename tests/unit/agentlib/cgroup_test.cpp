@@ -1,7 +1,10 @@
 // Tests how the agent uses the machine's cgroups.
 #include "agentlib/limits/cgroup.hpp"
 
+#include <filesystem>
+#include <fstream>
 #include "agentlib/limits/machine.hpp"
+#include "agentlib/limits/process_budget.hpp"
 #include "cluster/agent.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
@@ -70,6 +73,26 @@ TEST_CASE("cgroup v2 gets all limits of a task", "[agentlib][cgroup]") {
     return;
   }
   MARK_SKIPPED(why);
+}
+
+TEST_CASE("a machine keeps some of its processes for itself", "[agentlib][cgroup]") {
+  TestDirectory directory;
+  const std::string top = directory.path();
+  std::filesystem::create_directories(top + "/cluster/agent");
+  std::ofstream(top + "/cluster/pids.max") << "max";
+  for (const char* file : {"/pid_max", "/threads-max"}) std::ofstream(top + file) << "200000\n";
+  std::ofstream(top + "/pids.max") << "max\n";
+  const std::string lowest = GENERATE("/pid_max", "/threads-max", "/pids.max");
+  std::ofstream(top + lowest) << "32768\n";
+  TaskLimits limits;
+  limits.processes_max = 4'000'000;
+
+  CHECK(share_processes(top + "/cluster/agent", limits, top) == 4'000'000);
+  CHECK(contents_of(top + "/cluster/pids.max") == "28672");
+  limits.is_confined = true;
+  CHECK(share_processes(top + "/cluster/agent", limits, top) == 7168);
+  limits.processes_max = 4096;
+  CHECK(share_processes(top + "/cluster/agent", limits, top) == 4096);
 }
 
 TEST_CASE("a machine keeps some of its memory for itself", "[agentlib]") {
