@@ -24,5 +24,16 @@ TEST_CASE("a secret for S3 may set the parts, the CA and the addressing", "[back
     CHECK_FALSE(is_valid(line));
 }
 
+TEST_CASE("a team's CA bundle does not reveal which files exist", "[backups]") {
+  const auto refusal = [](const std::string& path) {
+    const S3 s3({}, {{"AWS_CA_BUNDLE", path}}, {"127.0.0.0/8"});
+    return s3.download("s3://bucket/file").error().context;  // Without keys, it calls no server.
+  };
+  CHECK_THAT(refusal("/no/such/file"), Catch::Contains("/etc/ssl/certs"));
+  for (const char* path : {"/bin/sh", "/etc/ssl/certs/../../../bin/sh", "ca.pem"})
+    CHECK(refusal(path) == refusal("/no/such/file"));
+  CHECK_THAT(refusal("/etc/ssl/certs/own.pem"), !Catch::Contains("AWS_CA_BUNDLE"));
+}
+
 }  // namespace
 }  // namespace cluster::backups

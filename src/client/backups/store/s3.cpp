@@ -36,6 +36,21 @@ bool is_unfinished_upload(const FileSizes& objects, const std::string& name) {
          !objects.contains(name + manifest_suffix);
 }
 
+// Any other path would let a team find out which files the master's machine has.
+Result<void> check_confined_bundle(const Variables& variables) {
+  const auto bundle = variables.find("AWS_CA_BUNDLE");
+  if (bundle == variables.end()) return {};
+  std::string problem =
+      "AWS_CA_BUNDLE must name a file that an administrator has put into one of these directories "
+      "on each master:";
+  for (const char* directory : {"/etc/ssl/certs/", "/usr/local/share/ca-certificates/",
+                                "/etc/pki/ca-trust/source/anchors/"}) {
+    if (s3_directory_of(bundle->second) == directory) return {};
+    problem.append(" ").append(directory);
+  }
+  return Error{Errc::invalid_argument, std::move(problem)};
+}
+
 // Returns rclone's environment. Variables of its own replace what follows from those of AWS.
 Result<Variables> settings_of_s3(const Variables& variables) {
   Variables given = variables;
@@ -255,6 +270,9 @@ Result<void> S3::clear_marker(const std::string& place) const {
 }
 
 Result<S3::Program> S3::start(std::vector<std::string> arguments, int input) const {
+  if (const bool is_confined = !blocked_ranges_.empty(); is_confined) {
+    if (auto allowed = check_confined_bundle(variables_); !allowed) return allowed.error();
+  }
   if (!agentlib::has_program("rclone")) {
     return Error{Errc::unsupported, "S3 needs the program rclone on this machine (package rclone)"};
   }
