@@ -117,6 +117,18 @@ class ConfinedTasks(team_cluster.TeamTest):
                 self.assertIn(reason, self.bob.refused("submit", "--wait", job))
                 self.assertNotIn("last launch", self.admin("agents").stdout)
 
+    def test_another_team_sees_nothing_of_a_failed_launch(self):
+        self.addCleanup(self.bob, "kill", "early")
+        self.bob("submit", self.file(f'name = "early"\ncommand = ["true"]\ndownloads = ["http://{ADDRESS}:9/merger.tar"]'))
+        until(lambda: "merger" in self.admin("agents").stdout, 60, "the administrator sees it")
+        seen = [self.alice(name, check=False).stdout for name in ("agents", "doctor", "events")]
+        for path in ("agents", "agents?search=merger", "overview"):
+            status, text = self.alice.http("/cluster/v1/" + path)
+            self.assertEqual(status, 200, text)
+            seen.append(text)
+        self.assertNotRegex("".join(seen), "merger|last launch|launches have")
+        self.assertEqual(self.shell("echo runs"), ["runs"])
+
     def test_a_service_works_and_is_hidden_from_another_project(self):
         self.bob("secrets", "set", "--project", "blog", "word", "--file", self.file("sesame"))
         self.bob("deploy", "--wait", self.file('''

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "master/shared_problems.hpp"
+
 namespace cluster::master {
 namespace {
 
@@ -47,10 +49,12 @@ void AgentHealth::launch_failed(const TaskStatus& status, const std::string& own
 
 bool AgentHealth::is_blocked(Time now) const { return is_paused(now) || says_blocked(); }
 
-std::string AgentHealth::caution() const {
+std::string AgentHealth::caution(bool hides_tasks) const {
+  if (failures_ > 0 && hides_tasks) return shared_message({.kind = problem_launches});
   if (failures_ > 0) return "the last launch on it failed: " + why_;
   const auto own = std::ranges::find(reported_, std::string(), &wire::AgentProblem::peer);
-  return own == reported_.end() ? std::string() : own->message;
+  if (own == reported_.end()) return {};
+  return hides_tasks ? shared_message(*own) : own->message;
 }
 
 std::vector<wire::AgentProblem> AgentHealth::problems(Time now) const {
@@ -62,7 +66,7 @@ std::vector<wire::AgentProblem> AgentHealth::problems(Time now) const {
     text += "; the next is tried in " + std::to_string(left.count()) + " s";
   }
   all.push_back(
-      {.kind = "launches", .message = std::move(text), .blocks_launches = is_paused(now)});
+      {.kind = problem_launches, .message = std::move(text), .blocks_launches = is_paused(now)});
   return all;
 }
 

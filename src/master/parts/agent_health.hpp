@@ -4,8 +4,8 @@
 // When a launch fails, the agent gets no offers for a second, and for twice as long after each
 // further failure, up to five minutes. The limit is ten seconds if the task itself may be at fault,
 // because such a task could otherwise block one agent after another for everybody. There is no
-// pause if a server did not answer that has the task's files, or while only the jobs of one owner
-// fail: those have their own backoff, and prefer other agents. The first task that starts ends the
+// pause if a server did not answer that has the task's files, or while only the tasks of one owner
+// fail: jobs have their own backoff, and prefer other agents. The first task that starts ends the
 // pause. None of this is stored: a new leader gets the agent's reports again and learns the rest
 // from new launches.
 #pragma once
@@ -27,7 +27,7 @@ class AgentHealth {
   void report(std::vector<wire::AgentProblem> problems, Time now);
 
   // Records that the agent `dropped` a task. Launches that were already in progress when the pause
-  // began do not extend it. `owner` is the project, service or job; empty for a framework's task.
+  // began do not extend it. A failure without an `owner` always counts against the agent.
   void launch_failed(const TaskStatus&, const std::string& owner, Time now);
   void task_started() {
     failures_ = 0;
@@ -40,7 +40,7 @@ class AgentHealth {
   // True if no resources of the agent may be offered.
   bool is_blocked(Time now) const;
   // Says why other agents are preferable although this one may be offered; empty if they are not.
-  std::string caution() const;
+  std::string caution(bool hides_tasks = false) const;
   // Returns all problems, for people.
   std::vector<wire::AgentProblem> problems(Time now) const;
 

@@ -8,6 +8,7 @@
 
 #include "api/model/pool.hpp"
 #include "api/model/project_scope.hpp"
+#include "cluster/project_names.hpp"
 #include "master/allocator_input.hpp"
 #include "master/machine_maintenance.hpp"
 #include "master/parts/access.hpp"
@@ -17,8 +18,11 @@
 #include "master/parts/reserves.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/parts/tasks.hpp"
+#include "master/shared_problems.hpp"
 #include "master/state/access_control.hpp"
+#include "master/state/access_objects.hpp"
 #include "master/state/resumption.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::master {
 namespace {
@@ -33,13 +37,25 @@ bool has_joined_too_late(const ClusterState& state, const AgentRecord& agent) {
          machine->info.agent.empty() && machine.revision() > registry::restored_at(state);
 }
 
-// See `AgentHealth::launch_failed`.
+bool separates_users(const ClusterState& state) {
+  return registry::AccessControl(state).is_enforced();
+}
+
+// Returns the widest unit that one user's mistake can affect, for `AgentHealth::launch_failed`.
 std::string owner_of_launch(const ClusterState& state, const TaskKey& key) {
   const TaskRecord* task = state.find(key);
-  const JobRecord* job = task != nullptr && task->job ? state.find(task->job->job) : nullptr;
+  if (task == nullptr) return {};
+  const JobRecord* job = task->job ? state.find(task->job->job) : nullptr;
+  if (job == nullptr && !separates_users(state)) return {};
+  const AccessObject object = registry::object_of(state, key);
+  if (const std::string team = registry::team_of(state.tables(), object); !team.empty())
+    return "role " + team;
+  const std::string project =
+      job != nullptr ? project_of(job->spec) : std::string(project_of_name(object.job));
+  if (!project.empty()) return "project " + project;
+  if (separates_users(state) && !object.role.empty() && object.role != "*")
+    return "role " + object.role.substr(0, object.role.find('/'));
   if (job == nullptr) return {};
-  if (const std::string project = project_of(job->spec); !project.empty())
-    return "project " + project;
   return job->spec.service.empty() ? job->spec.id.value() : job->spec.service;
 }
 
@@ -164,14 +180,16 @@ bool Agents::may_have_strays(const AgentId& id) const {
 
 std::map<AgentId, std::string> Agents::held_back(Timestamp at) const {
   std::map<AgentId, std::string> agents;
+  const bool hides_tasks = separates_users(parts_.state);
   for (const auto& [id, link] : agents_) {
     if (!link.strays.empty()) {
-      agents.emplace(
-          id, "it still runs task " + link.strays.begin()->task.value() + ", which was given up");
+      const std::string task = hides_tasks ? "a task" : "task " + link.strays.begin()->task.value();
+      agents.emplace(id, "it still runs " + task + ", which was given up");
     }
     if (!(link.is_held_back || link.is_awaiting || link.is_down) || !link.reconciled) continue;
     for (const wire::AgentProblem& problem : problems_of(id, link, at.now)) {
-      if (problem.blocks_launches) agents.emplace(id, problem.message);
+      if (problem.blocks_launches)
+        agents.emplace(id, hides_tasks ? shared_message(problem) : problem.message);
     }
   }
   for (const auto& [id, record] : parts_.state.agents()) {
@@ -344,7 +362,8 @@ std::map<AgentId, Shared<std::vector<AgentFeature>>> Agents::all_features() cons
 
 std::string Agents::caution(const AgentId& id) const {
   auto entry = agents_.find(id);
-  return entry == agents_.end() ? std::string() : entry->second.health.caution();
+  return entry == agents_.end() ? std::string()
+                                : entry->second.health.caution(separates_users(parts_.state));
 }
 
 void Agents::forgive_silence(Time until) {

@@ -6,6 +6,7 @@
 
 #include "api/rules/spot.hpp"
 #include "master/machine_maintenance.hpp"
+#include "master/shared_problems.hpp"
 
 namespace cluster::planner {
 namespace {
@@ -129,7 +130,9 @@ std::string StageCheck::blocked_by(const AgentId& agent) const {
   const auto problems = live_.problems.find(agent);
   if (problems == live_.problems.end()) return {};
   for (const wire::AgentProblem& problem : problems->second) {
-    if (problem.blocks_launches) return "it gets no tasks at present: " + problem.message;
+    if (!problem.blocks_launches) continue;
+    return "it gets no tasks at present: " +
+           (state_.grants.empty() ? problem.message : master::shared_message(problem));
   }
   return {};
 }

@@ -2,6 +2,7 @@
 #include "api/model/format.hpp"
 #include "api/model/job_file_move.hpp"
 #include "master/parts/agent_health.hpp"
+#include "master/shared_problems.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {
@@ -206,6 +207,47 @@ TEST_CASE("the failed launches of one owner pause no agent", "[master][health]")
   health.task_started();
   health.launch_failed(status, "shop", now);
   CHECK_FALSE(health.is_blocked(now));
+}
+
+TEST_CASE("one user's frameworks pause no agent, and others learn nothing about their tasks",
+          "[master][health]") {
+  World world;
+  const SessionId agent = world.agent("a");
+  world.apply(RaiseFormat{registry::format_of_teams});
+  const auto launch = [&](const std::string& id, const std::string& role) {
+    const SessionId session = world.open(Lane::scheduler);
+    world.scheduler_says(
+        session,
+        wire::Subscribe{
+            .framework = FrameworkId(id), .name = id, .role = role, .failover_timeout = 1min});
+    world.apply_all();
+    world.accept(session, new_offers(world, session).at(0).id, {task_spec("t")});
+    world.apply_all();
+    world.hang_up(session);
+    world.apply_all();
+  };
+  const auto drop = [&](const std::string& id) {
+    TaskStatus status = World::status("t", TaskState::dropped, 1);
+    status.reason = "agent";
+    status.message = "could not mount /private";
+    world.agent_says(agent, wire::AgentUpdate{FrameworkId(id), status});
+    world.apply_all();
+  };
+  launch("first", "blog/a");
+  launch("second", "blog/b");
+  launch("third", "shop");
+  world.apply(SetGrant{{.principal = "*", .rights = {"admin"}}});
+
+  drop("first");
+  drop("second");
+  CHECK(world.core->held_back_agents(world.at).empty());
+  CHECK(shared_problems(problems_of(world, "a")).empty());
+  CHECK(world.core->caution(AgentId("a")) == "launches have failed on it");
+
+  drop("third");
+  CHECK(world.core->held_back_agents(world.at).at(AgentId("a")) == "launches have failed on it");
+  CHECK(shared_problems(problems_of(world, "a")).at(0).message == "launches have failed on it");
+  CHECK_THAT(problems_of(world, "a").at(0).message, Catch::Contains("/private"));
 }
 
 TEST_CASE("launches that fail together make one pause", "[master][health]") {

@@ -7,6 +7,7 @@
 #include "master/history/trouble.hpp"
 #include "master/operator/queries/service_standing.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
+#include "master/shared_problems.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::operators {
@@ -82,11 +83,12 @@ class ChangeReader::Rows {
       for (const HeldResources& one : its->held) held.add(one.resources, one.tasks);
     }
     const ResourceUtilization utilization = core_.utilization_of(id);
+    const auto problems = core_.problems_of(id, at_.now);
     put(id, wire::AgentRow{.record = *agent,
                            .connected = core_.is_connected(id),
                            .used = held.used() - utilization.reclaimed,
                            .tasks = held.tasks(),
-                           .problems = core_.problems_of(id, at_.now),
+                           .problems = sees_all_ ? problems : master::shared_problems(problems),
                            .version = core_.process_of(id).version,
                            .utilization = utilization,
                            .fence_wait = core_.fence_of(id, at_.now).wait,

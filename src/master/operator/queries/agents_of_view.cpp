@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "master/shared_problems.hpp"
+
 namespace cluster::operators {
 
-AgentsOfView::AgentsOfView(const View& view) : view_(view) {
+AgentsOfView::AgentsOfView(const View& view, const registry::CallerRights& rights) : view_(view) {
   for_each_holder(view, [&](const FrameworkId&, const AgentId& agent, const auto& resources) {
     held_.add(agent, resources);
   });
@@ -19,6 +21,11 @@ AgentsOfView::AgentsOfView(const View& view) : view_(view) {
                     .is_connected = connected != view.live.agents.end() && *connected == id,
                     .problems = problems == view.live.problems.end() ? nullptr : &problems->second,
                     .load = load == view.live.utilization.end() ? nullptr : &load->second});
+  }
+  if (rights.allows(Right::view, {})) return;
+  for (AgentOfView& agent : all_) {
+    if (agent.problems != nullptr)
+      agent.problems = &shared_problems_.emplace_back(master::shared_problems(*agent.problems));
   }
 }
 

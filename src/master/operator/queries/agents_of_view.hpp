@@ -2,6 +2,7 @@
 // many thousands of agents, and most answers show few of them. Pure.
 #pragma once
 
+#include <list>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -67,7 +68,7 @@ struct AgentOfView {
 class AgentsOfView {
  public:
   // `view` must outlive this object.
-  explicit AgentsOfView(const View& view);
+  AgentsOfView(const View& view, const registry::CallerRights&);
   AgentsOfView(const AgentsOfView&) = delete;
   AgentsOfView& operator=(const AgentsOfView&) = delete;
 
@@ -78,6 +79,7 @@ class AgentsOfView {
   const View& view_;
   HoldingsById<AgentId> held_;
   std::vector<AgentOfView> all_;
+  std::list<std::vector<wire::AgentProblem>> shared_problems_;
 };
 
 }  // namespace cluster::operators

@@ -29,8 +29,8 @@ bool contains(const std::vector<Name>& sorted, const Name& name) {
   return std::binary_search(sorted.begin(), sorted.end(), name);
 }
 
-wire::AgentRows agent_rows(const View& view, const CallerRights&) {
-  const AgentsOfView agents(view);
+wire::AgentRows agent_rows(const View& view, const CallerRights& rights) {
+  const AgentsOfView agents(view, rights);
   wire::AgentRows response;
   for (const AgentOfView& agent : agents.all()) response.rows.push_back(agents.row(agent));
   return response;

@@ -40,8 +40,9 @@ std::string_view service_of(const AgentOfView& agent) {
 
 }  // namespace
 
-AgentList::AgentList(const operators::View& view, const std::vector<std::string_view>& columns)
-    : columns_(columns), agents_(view) {
+AgentList::AgentList(const operators::View& view, const registry::CallerRights& rights,
+                     const std::vector<std::string_view>& columns)
+    : columns_(columns), agents_(view, rights) {
   for (std::string_view column : columns) readers_.push_back(reader_of(column));
 }
 

@@ -15,7 +15,8 @@ namespace cluster::gateway {
 class AgentList {
  public:
   // `columns` are those of `operators::list_of`. The view must outlive this object.
-  AgentList(const operators::View&, const std::vector<std::string_view>& columns);
+  AgentList(const operators::View&, const registry::CallerRights&,
+            const std::vector<std::string_view>& columns);
 
   // True if the selection needs only fields that can be read.
   bool can_choose(const Selection&) const;

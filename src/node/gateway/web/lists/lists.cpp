@@ -104,12 +104,13 @@ Result<std::string> page_of(const Listing& list, const Parameters& parameters,
 }
 
 // Most pages are made without a row for each agent.
-Result<std::string> agents_page(const Parameters& parameters, const operators::View& view) {
+Result<std::string> agents_page(const Parameters& parameters, const operators::View& view,
+                                const registry::CallerRights& rights) {
   static const Listing none = operators::list_of(wire::AgentRows(), WallTime());
   static const std::vector<std::string_view> columns = columns_of(none);
   const auto wanted = read_selection(parameters, columns);
   if (!wanted) return wanted.error();
-  const AgentList agents(view, columns);
+  const AgentList agents(view, rights, columns);
   if (!agents.can_choose(*wanted)) {
     wire::AgentRows rows;
     for (std::size_t i = 0; i < agents.size(); ++i) rows.rows.push_back(agents.row(i));
@@ -231,7 +232,7 @@ Result<std::string> list_page(std::string_view name, const Parameters& parameter
   if (name == "schedules") return answer_page(wire::GetSchedules{}, wire::ScheduleRows{}, now);
   if (name == "roles") return answer_page(wire::GetRoles{}, wire::RoleRows{});
   if (name == "reservations") return answer_page(wire::GetBookings{}, wire::BookingRows{});
-  if (name == "agents") return agents_page(parameters, view);
+  if (name == "agents") return agents_page(parameters, view, rights);
   if (name == "services") {
     const auto services =
         operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>();

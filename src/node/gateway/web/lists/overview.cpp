@@ -200,7 +200,7 @@ const FieldTable<OverviewResponse>& overview_table() {
 
 std::string overview_json(const operators::View& view, const wire::MasterStatus& masters,
                           const registry::CallerRights& rights) {
-  const operators::AgentsOfView all_agents(view);
+  const operators::AgentsOfView all_agents(view, rights);
   const Agents& agents = all_agents.all();
   OverviewResponse overview;
   std::vector<Problem>& problems = overview.problems;
