@@ -117,6 +117,7 @@ struct RoleDiskUse {
   images @3 :UInt64;
   sandboxes @4 :UInt64;
   setAside @5 :UInt64;
+  arriving @6 :UInt64;
 }
 struct DiskReport {
   number @0 :UInt64;
@@ -131,6 +132,7 @@ struct DiskVerdict {
   number @0 :UInt64;
   exceeded @1 :List(DiskExcess);
   cluttered @2 :List(DiskExcess);
+  overbooked @3 :List(DiskExcess);
 }
 
 struct AgentExecutorMessage {     # In both directions.

@@ -320,7 +320,7 @@ std::unique_ptr<TaskMonitor> AgentInstance::make_monitor(const AgentOptions& opt
           .evict = [this](const TaskKey& key, const std::string& why,
                           bool is_urgent) { driver->evict(key, why, is_urgent); },
           .set_total = [this](const Resources& total) { driver->set_total(total); },
-          .check_quota = [this](const std::string& volume) { return disks->check_quota(volume); },
+          .disks = [this]() -> DiskAccounting& { return *disks; },
           .set_load = [this](const wire::LoadReport& report) { driver->set_load(report); }});
 }
 

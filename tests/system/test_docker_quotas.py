@@ -1,4 +1,7 @@
 """Docker's API in a project whose role has limits."""
+import io
+import tarfile
+
 from docker_api import DockerApiTest
 from harness import until
 from namespaces import run_in_namespaces
@@ -35,6 +38,22 @@ class DockerQuotaTest(DockerApiTest):
         self.call("POST", "/services/create", {"Name": "web", "TaskTemplate": task}, 201)
         self.addCleanup(self.call, "DELETE", "/services/web")
         until(lambda: "mem:32" in self.quota()["used"], 30, "it has half of the limit")
+
+    def test_an_import_stops_at_the_limit(self):
+        def send(mebibytes, status):
+            entry, data = tarfile.TarInfo("zeros"), io.BytesIO()
+            entry.size = mebibytes << 20
+            with tarfile.open(fileobj=data, mode="w:gz") as archive:
+                archive.addfile(entry, io.BytesIO(bytes(entry.size)))
+            return self.transfer("POST", "/images/create?fromSrc=-&repo=zeros", data.getvalue(), status)
+
+        self.cluster("quota", "set", "team", "--limit", "cpus:1;mem:64;disk:20", check=True)
+        self.addCleanup(self.cluster, "quota", "set", "team", "--limit", "cpus:1;mem:64;disk:100", check=True)
+        self.assertIn(b"over its disk limit of 20 MiB", send(30, 403))
+        send(12, 200)
+        self.addCleanup(self.call, "DELETE", "/images/zeros")
+        until(lambda: self.quota()["stored_bytes"] >= 12 << 20, 30, "it counts")
+        self.assertIn(b"over its disk limit of 20 MiB", send(11, 403))
 
     def test_an_imported_image_counts_until_it_is_removed(self):
         def await_images(count):

@@ -81,6 +81,28 @@ class QuotaTest(team_cluster.TeamTest):
         self.deploy("open", "exec sleep 600", "--wait", mem=16, mem_burst=True)
         self.assertIn("mem:176", self.quota()["used"])
 
+    def test_restores_and_copies_stop_at_the_limit(self):
+        def remove_volumes():
+            for volume in self.alice.json("volumes"):
+                self.alice("volumes", "remove", volume["name"])
+            self.await_stored(0)
+
+        self.limit("disk:40")
+        self.addCleanup(remove_volumes)
+        for size in (12, 6):
+            self.alice("run", "--volume", "table:v", "--", "sh", "-c", f"yes | head -c {size}M >v/rows")
+            self.alice("volumes", "backup", "table", f"{size}.tar.zst")
+        shutil.copy(self.alice.home / "12.tar.zst", self.alice.home / "bare.tar.zst")  # It has no manifest.
+        self.await_stored(6)
+        self.limit("disk:10")
+
+        for action, word in (("restore", "12.tar.zst"), ("restore", "bare.tar.zst"), ("snapshot", "now"), ("copy", "twin")):
+            self.assertIn("would bring role team-a over its disk limit of 10 MiB", self.alice.refused("volumes", action, "table", word))
+        self.assertEqual([one.stat().st_size for one in (self.base / "node/agent/volumes").rglob("rows")], [6 * MIB])
+        self.alice("volumes", "restore", "table", "6.tar.zst")
+        self.limit("disk:13")
+        self.alice("volumes", "restore", "table", "bare.tar.zst")
+
     def test_logs_count(self):
         self.limit("disk:2")
         self.assertIn("over its disk limit of 2 MiB", self.alice.refused("run", "--", "sh", "-c", "printf %04000000d 0; exec sleep 600"))

@@ -1,7 +1,7 @@
 """Mutants of the rules by which scheduled backups expire, and count towards disk limits."""
 
 RETENTION = "src/master/controllers/volume_backups/retention.cpp"
-QUOTAS = "src/master/parts/disk_quotas.cpp"
+QUOTAS = "src/api/rules/stored_data.cpp"
 TESTS = ("backups/retention_test",)
 QUOTA_TESTS = ("master/disk_quotas_test",)
 GENERATIONS = "src/master/volume_generations.cpp"

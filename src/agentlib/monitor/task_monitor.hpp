@@ -42,13 +42,15 @@ struct MonitorOptions {
   Duration offer_interval = std::chrono::seconds(30);
 };
 
+class DiskAccounting;
+
 class TaskMonitor {
  public:
   struct Hooks {
     std::function<std::vector<OpenTask>()> open_tasks;
     std::function<void(const TaskKey&, const std::string& why, bool is_urgent)> evict;
     std::function<void(const Resources& total)> set_total;
-    std::function<Result<void>(const std::string& volume)> check_quota{};
+    std::function<DiskAccounting&()> disks{};
     std::function<void(const wire::LoadReport&)> set_load{};
   };
   using OnMeasured = std::function<void(const std::vector<TaskUsage>&)>;
@@ -64,10 +66,7 @@ class TaskMonitor {
   // Answers requests about usage and volumes. Returns false for others.
   bool serve(const wire::AdminBody& request, Answer answer);
   std::vector<TaskKey> users_of(const std::string& volume) const;
-  // See `DiskAccounting`.
-  Result<void> check_quota(const std::string& volume) const {
-    return hooks_.check_quota ? hooks_.check_quota(volume) : Result<void>();
-  }
+  DiskAccounting& disks() const { return hooks_.disks(); }
   // Calls `on_free` once no task uses the volume. New tasks that want it wait until the hold is
   // gone. Without `ends_tasks`, this fails if there are tasks that use it.
   using OnFree = std::function<void(Result<VolumeHold>)>;

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "agentlib/monitor/disk_accounting.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/storage/arrival_files.hpp"
@@ -110,7 +111,8 @@ void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
     if (option != "alone") return on_ready(std::move(entry));
     entry.arguments.emplace_back(last_copy_word);
   } else if (start.kind != Kind::read_volume) {
-    if (auto allowed = monitor_.check_quota(volume); !allowed) return on_ready(allowed.error());
+    if (auto allowed = monitor_.disks().check_quota(volume); !allowed)
+      return on_ready(allowed.error());
     entry.way = exec_write_volume;
     entry.arguments.push_back(place_of_unfinished(path_of("")));
     on_ready = raising_generation(path_of(""), volume, std::move(on_ready));
@@ -133,7 +135,8 @@ void VolumeCopies::prepare_local_copies(const wire::StartExec& start, OnReady on
     const std::string& from = words[i];
     const std::string& to = words[i + 1];
     if (!exists(from)) return on_ready(Error{Errc::not_found, "the agent has no volume " + from});
-    if (auto allowed = monitor_.check_quota(from); !allowed) return on_ready(allowed.error());
+    if (auto allowed = monitor_.disks().check_quota(from); !allowed)
+      return on_ready(allowed.error());
     if (mode == "new" && exists(to)) {
       return on_ready(Error{Errc::invalid_argument, "the agent has a volume " + to + " already"});
     }

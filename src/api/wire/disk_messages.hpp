@@ -40,7 +40,8 @@ struct RoleDiskUse {
   std::uint64_t images = 0;
   std::uint64_t sandboxes = 0;  // This includes logs and writable layers.
   std::uint64_t set_aside = 0;  // The part of `volumes` that is stale, or replaced and unused.
-  CLUSTER_FIELDS(role, job, volumes, images, sandboxes, set_aside)
+  std::uint64_t arriving = 0;   // Restores and copies that are under way will add this.
+  CLUSTER_FIELDS(role, job, volumes, images, sandboxes, set_aside, arriving)
   friend bool operator==(const RoleDiskUse&, const RoleDiskUse&) = default;
 };
 struct DiskReport {
@@ -62,7 +63,8 @@ struct DiskVerdict {
   std::vector<DiskExcess> exceeded{};
   // So much of these roles is set aside that they get no further copies. Their tasks continue.
   std::vector<DiskExcess> cluttered{};
-  CLUSTER_FIELDS(number, exceeded, cluttered)
+  std::vector<DiskExcess> overbooked{};  // The arriving data of these roles does not fit.
+  CLUSTER_FIELDS(number, exceeded, cluttered, overbooked)
   friend bool operator==(const DiskVerdict&, const DiskVerdict&) = default;
 };
 

@@ -1,14 +1,22 @@
 #include "client/images/build.hpp"
 
+#include <algorithm>
+#include <filesystem>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "api/images/image_layout.hpp"
 #include "api/images/image_transfer.hpp"
+#include "api/lists/resource_lists.hpp"
 #include "api/model/built_images.hpp"
+#include "api/rules/stored_data.hpp"
 #include "api/wire/image_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "base/reasons/statement.hpp"
 #include "client/images/buildah.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/steps/on_thread.hpp"
 #include "cluster/project_names.hpp"
 
@@ -55,6 +63,46 @@ Result<void> store_image(const Call& call, const std::string& layout, const Buil
   return {};
 }
 
+// Each replica counts, but not the layers that its agent already has.
+Result<std::uint64_t> bytes_to_store(const Call& call, const std::string& layout,
+                                     const BuiltImageName& image) {
+  auto peers = find_image_peers(call, image);
+  const auto blobs = peers ? agentlib::blobs_of_image(layout, image.digest) : peers.error();
+  if (!blobs) return blobs.error();
+  peers->resize(std::min<std::size_t>(peers->size(), image_replicas));
+  std::uint64_t bytes = 0;
+  for (const wire::ImagePeer& peer : *peers) {
+    Result<wire::LogChunk> stored = wire::LogChunk();
+    for (const std::string& digest : *blobs) {
+      const wire::PutImageBlob probe{.digest = digest};
+      if (stored) stored = call.ask_agent<wire::LogChunk>({peer.id, peer.endpoint}, probe).get();
+      std::error_code error;
+      const auto size = std::filesystem::file_size(agentlib::path_of_blob(layout, digest), error);
+      if (!error && (!stored || !stored->ended)) bytes += size;
+    }
+  }
+  return bytes;
+}
+
+// If the caller cannot read the limit, the leader still refuses images once it is exceeded.
+Result<void> check_image_quota(const Call& call, const std::string& project,
+                               const std::string& layout, const BuiltImageName& image) {
+  if (project.empty() || project == default_project) return {};
+  const auto owner = get_project(call, project).get();
+  const auto rows = owner ? call.ask<wire::RoleRows>(wire::GetRoles()).get() : owner.error();
+  if (!rows) return {};
+  std::vector<RoleInfo> roles;
+  for (const wire::RoleRow& row : rows->rows) roles.push_back(operators::info_of(row));
+  const auto budgets = registry::disk_budgets(roles, owner->role);
+  if (budgets.empty()) return {};
+  const auto bytes = bytes_to_store(call, layout, image);
+  if (!bytes) return bytes.error();
+  for (const registry::DiskBudget& budget : budgets) {
+    if (auto fits = budget.check_room(*bytes); !fits && *bytes > 0) return fits;
+  }
+  return {};
+}
+
 Result<void> set_image_hold(const Call& call, const std::string& project, const std::string& image,
                             const bool& is_held) {
   const wire::HoldImage hold{project.empty() ? std::string(default_project) : project, image,
@@ -73,7 +121,8 @@ Result<BuiltImage> store_held_image(const Call& call, const std::string& project
   const auto size = transfers::size_of_image(layout, image.digest);
   if (!size) return size.error();
   built.bytes = *size;
-  auto done = store_image(call, layout, image, built);
+  auto done = check_image_quota(call, project, layout, image);
+  if (done) done = store_image(call, layout, image, built);
   if (done) done = set_image_hold(call, project, built.image, true);
   if (!done) return done.error();
   return built;

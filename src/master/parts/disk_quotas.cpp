@@ -1,13 +1,14 @@
 #include "master/parts/disk_quotas.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <limits>
 #include <utility>
 
 #include "api/model/built_images.hpp"
 #include "api/model/volume_backups.hpp"
-#include "base/reasons/reasons.hpp"
+#include "api/rules/stored_data.hpp"
 #include "master/parts/agents.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/host_policy.hpp"
@@ -16,24 +17,12 @@
 namespace cluster::master {
 namespace {
 
-// These are multiples of a role's limit. Two backups and a draft of all its volumes must fit.
+using registry::disk_limit_error;
+using registry::disk_limit_text;
+using registry::working_bytes;
+
+// Two backups and a draft of all volumes of a role must fit.
 constexpr double backups_per_disk_limit = 3;
-// Restores are refused above the limit, so they never set more than this aside.
-constexpr double set_aside_per_disk_limit = 2;
-
-// Returns the bytes for which tasks are stopped.
-double working_bytes(const StoredData& data, double limit) {
-  return static_cast<double>(registry::total_bytes(data) - data.backup_bytes) -
-         std::min(static_cast<double>(data.set_aside_bytes), set_aside_per_disk_limit * limit);
-}
-
-std::string disk_limit_text(double bytes) {
-  return Scalar::from_double(bytes / (1 << 20)).to_string() + " MiB";
-}
-
-Error disk_limit_error(const std::string& role, std::string text) {
-  return reasons::quota_exceeded.of(std::move(text)).with("role", role).as(Errc::permission);
-}
 
 // Returns the roles of the copies that a restore has replaced, as long as their agent does not know
 // that.
@@ -106,6 +95,9 @@ void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& 
       verdict.exceeded.push_back({role, std::move(excess)});
     if (std::string clutter = clutter_of(role); !clutter.empty())
       verdict.cluttered.push_back({role, std::move(clutter)});
+    if (!arriving_.contains(role)) continue;
+    if (const auto fits = check_room(role, 0); !fits)
+      verdict.overbooked.push_back({role, fits.error().context});
   }
   effects.send(session, wire::AgentMessage(std::move(verdict)));
 }
@@ -186,18 +178,29 @@ Result<void> DiskQuotas::check_set_aside(const std::string& role) const {
   return {};
 }
 
-Result<void> DiskQuotas::check_new_volume(const std::string& role, std::uint64_t bytes) const {
+Result<void> DiskQuotas::check_new_volume(
+    const std::string& role, std::uint64_t bytes,
+    const std::map<std::string, std::uint64_t>& restoring) const {
   for (std::string_view around = role; !around.empty(); around = rules::role_around(around)) {
-    const std::string name(around);
-    const double limit = limit_of(name);
-    const StoredData data = stored_by(name);
-    if (working_bytes(data, limit) + static_cast<double>(bytes) <= limit) continue;
-    return disk_limit_error(
-        name, "another " + std::to_string((bytes >> 20) + 1) + " MiB would bring role " + name +
-                  " over its disk limit of " + disk_limit_text(limit) + ": it stores " +
-                  registry::stored_text(data) + "; " + registry::disk_excess_advice());
+    std::uint64_t more = bytes;
+    for (const auto& [other, amount] : restoring) {
+      if (rules::is_role_within(other, around)) more += amount;
+    }
+    if (auto fits = check_room(std::string(around), more); !fits) return fits;
   }
   return {};
+}
+
+bool DiskQuotas::is_limited(const std::string& role) const {
+  for (std::string_view around = role; !around.empty(); around = rules::role_around(around)) {
+    if (std::isfinite(limit_of(std::string(around)))) return true;
+  }
+  return false;
+}
+
+Result<void> DiskQuotas::check_room(const std::string& role, std::uint64_t bytes) const {
+  if (const auto found = arriving_.find(role); found != arriving_.end()) bytes += found->second;
+  return registry::DiskBudget{role, limit_of(role), stored_by(role)}.check_room(bytes);
 }
 
 void DiskQuotas::note_images(const JobId& id) {
@@ -264,6 +267,10 @@ void DiskQuotas::replace_uses(const AgentId& agent, std::vector<wire::RoleDiskUs
       total.sandbox_bytes = operation(total.sandbox_bytes, use.sandboxes);
       total.set_aside_bytes = operation(total.set_aside_bytes, use.set_aside);
       if (total == StoredData()) totals_.erase(name);
+      if (use.arriving == 0) continue;
+      std::uint64_t& arriving = arriving_[name];
+      arriving = operation(arriving, use.arriving);
+      if (arriving == 0) arriving_.erase(name);
     }
   };
   for (const wire::RoleDiskUse& use : uses_[agent]) apply(use, std::minus());

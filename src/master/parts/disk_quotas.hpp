@@ -40,8 +40,12 @@ class DiskQuotas {
   BackupPressure pressure_on_backups(const std::string& role, std::uint64_t more = 0) const;
   // Fails if a restore must not set another copy of the role aside.
   Result<void> check_set_aside(const std::string& role) const;
-  // Fails if another volume of this size would bring the role over a limit.
-  Result<void> check_new_volume(const std::string& role, std::uint64_t bytes) const;
+  // Fails if another volume of this size would bring the role over a limit. `restoring` has the
+  // bytes that the leader's other restores will add, by role.
+  Result<void> check_new_volume(const std::string& role, std::uint64_t bytes,
+                                const std::map<std::string, std::uint64_t>& restoring = {}) const;
+  // True if the role, or one around it, has an enforced limit.
+  bool is_limited(const std::string& role) const;
 
  private:
   void note_images(const JobId&);
@@ -49,6 +53,8 @@ class DiskQuotas {
   void send_list(const AgentId&, Effects&) const;
   void replace_uses(const AgentId&, std::vector<wire::RoleDiskUse>);
   StoredData stored_by(const std::string& role) const;
+  // Fails unless these bytes and the arriving ones fit the role's own limit.
+  Result<void> check_room(const std::string& role, std::uint64_t bytes) const;
   // Returns an empty text unless the role is over an enforced limit of its own.
   std::string excess_of(const std::string& role) const;
   // The same for the copies that are set aside.
@@ -63,9 +69,10 @@ class DiskQuotas {
   std::map<JobId, std::vector<wire::DiskOwner>> job_images_;  // Only unfinished jobs are here.
   std::map<AgentId, std::vector<wire::RoleDiskUse>> uses_;
   std::map<std::string, std::map<std::string, std::uint64_t>> backups_;  // By volume and role.
-  std::map<std::string, StoredData> totals_;  // Each includes the roles within its own.
-  std::set<std::string> unsettled_;           // The documents of these roles may be outdated.
-  std::set<std::string> storing_;             // A change of their documents is in progress.
+  std::map<std::string, StoredData> totals_;       // Each includes the roles within its own.
+  std::map<std::string, std::uint64_t> arriving_;  // These do too.
+  std::set<std::string> unsettled_;                // The documents of these roles may be outdated.
+  std::set<std::string> storing_;                  // A change of their documents is in progress.
   std::set<AgentId> unreported_;  // The totals lack these agents, which an earlier leader knew.
   Time awaits_until_{};
 };

@@ -56,9 +56,4 @@ std::string disk_excess_text(const std::string& role) {
   return "role " + role + " is over its disk limit";
 }
 
-std::string disk_excess_advice() {
-  return "remove volumes or snapshots (`cluster volumes`), images or services, or delete files "
-         "with `cluster run --image IMAGE --volume NAME:/v -- rm /v/FILE`";
-}
-
 }  // namespace cluster::registry

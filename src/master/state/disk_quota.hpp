@@ -39,6 +39,5 @@ reasons::Statement launch_obstacle(const ClusterState&, const JobRecord&, const 
 void restrict_over_disk_limit(const ClusterState&, const JobSpec&, const StageSpec&, TaskSettings&);
 
 std::string disk_excess_text(const std::string& role);
-std::string disk_excess_advice();
 
 }  // namespace cluster::registry

@@ -231,8 +231,17 @@ TEST_CASE_METHOD(RetentionWorld, "old backups give way on a full holder", "[back
   history.holder = history.notes.full_agent = "b";
   room["b"] = 3;
   Kept expected{5, 4};
+  bool has_quota = false;
   SECTION("another agent has room") { expected = {5, 4, 3, 2, 1}; }
-  SECTION("the next backup fits nowhere") { room["c"] = 3; }
+  SECTION("the next backup fits nowhere") {
+    room["c"] = 3;
+    has_quota = GENERATE(false, true);
+  }
+  SECTION("tasks do not displace backups that have a quota") {
+    room["b"] = room["c"] = 0;
+    has_quota = true;
+    expected = {5, 4, 3, 2, 1};
+  }
   SECTION("its tasks need the space") { room["b"] = 0; }
   SECTION("only an old one is verified") {
     room["b"] = 0;
@@ -242,8 +251,8 @@ TEST_CASE_METHOD(RetentionWorld, "old backups give way on a full holder", "[back
 
   for (int round = 0; round < 5; ++round) {
     const std::size_t before = kept_with(10).size();
-    thin_for_room(history, known, &volume);
-    thin_for_room(history, known, &volume);
+    thin_for_room(history, known, &volume, has_quota);
+    thin_for_room(history, known, &volume, has_quota);
     CHECK(history.backups.size() + 1 >= before);
     delete_expired();
   }

@@ -117,4 +117,29 @@ TEST_CASE("a disk limit of an earlier version is measured but stops nothing", "[
   CHECK(world.core->view(world.at).stored.at("eng") == StoredData{.volume_bytes = 50 << 20});
 }
 
+TEST_CASE("restores on all agents and in all sub-roles share the room, and stop no task",
+          "[master][quota]") {
+  DiskQuotaWorld world;
+  world.enforce();
+  const SessionId a = world.reporter("a");
+  const SessionId b = world.reporter("b");
+  const auto fits = [&](SessionId agent, const char* role, std::uint64_t mebibytes) {
+    world.agent_says(agent, wire::DiskReport{1, {{.role = role, .arriving = mebibytes << 20}}});
+    const wire::DiskVerdict verdict = world.heard<wire::DiskVerdict>(agent).at(0);
+    CHECK(verdict.exceeded.empty());
+    return verdict.overbooked.empty();
+  };
+
+  CHECK(fits(a, "eng/db", 6));
+  CHECK_FALSE(fits(b, "eng/web", 6));
+  CHECK(fits(a, "eng/db", 0));
+  CHECK(fits(b, "eng/web", 6));
+
+  const DiskQuotas& quotas = world.core->disk_quotas();
+  CHECK(quotas.check_new_volume("eng/web", 3 << 20, {{"sales", 3 << 20}}));
+  CHECK_FALSE(quotas.check_new_volume("eng/web", 3 << 20, {{"eng/db", 3 << 20}}));
+  CHECK(quotas.is_limited("eng/web"));
+  CHECK_FALSE(quotas.is_limited("sales"));
+}
+
 }  // namespace cluster::master::test

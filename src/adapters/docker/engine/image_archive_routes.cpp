@@ -79,7 +79,7 @@ Result<std::string> import_body(Request& request) {
   const auto facts = new_image_facts(request, Json::object());
   if (!facts) return facts.error();
   if (auto fits = check_platform(request.query, *facts); !fits) return fits.error();
-  ImageSpool spool;
+  ImageSpool spool(request);
   const auto layer = spool.add(std::bind_front(copy_tar_body, std::ref(request)));
   return register_image(request, spool, single_layer_image(spool, layer, *facts),
                         {{"Comment", query_text(request.query, "message")}}, "import");
@@ -113,7 +113,7 @@ Result<Reply> commit_container(Request& request) {
       static_cast<void>(lasting_client(request).resume_task(task).get());
       return paused.error();
     }
-    ImageSpool spool;
+    ImageSpool spool(request);
     const auto layer = spool.add(std::bind_front(export_task, std::ref(request), task));
     if (auto resumed = pauses ? set_container_paused(request, *paused, false) : paused; !resumed)
       return resumed.error();
@@ -143,7 +143,7 @@ Result<void> load_body(Request& request, std::string& lines) {
   if (!plain) return plain.error();
   agentlib::TarReader archive(
       [&](char* to, std::size_t size) { return (*plain)->read(to, size, request.stop); });
-  ImageSpool spool;
+  ImageSpool spool(request);
   const auto images = spool.read_archive(archive);
   if (!images) return images.error();
   if (auto complete = (*plain)->finish(request.stop); !complete) return complete;

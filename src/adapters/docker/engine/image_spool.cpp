@@ -17,6 +17,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/whole_file.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -82,6 +83,13 @@ Result<void> copy_to_sink(const agentlib::TarReader::Read& read, const ArchiveSi
   }
 }
 
+ImageSpool::ImageSpool(const Scope& scope) {
+  if (scope.project == default_project) return;
+  const auto project = scope.client.project(scope.project).get();
+  const auto roles = project ? scope.client.roles().get() : project.error();
+  if (roles) budgets_ = registry::disk_budgets(*roles, project->role);
+}
+
 Result<SpooledBlob> ImageSpool::add(
     const std::function<Result<void>(const ArchiveSink&)>& produce) {
   if (!layout_) {
@@ -103,6 +111,11 @@ Result<SpooledBlob> ImageSpool::add(
     if (space && (space->free_bytes < spool_reserve || space->is_full(true)))
       return Error{Errc::disk_full, "the master has no room for the image in " +
                                         layout_->directory + "; use a registry"};
+    bytes_ += part.size();
+    // Agents may have some of its layers, so only `store` can tell whether a smaller image fits.
+    for (const registry::DiskBudget& budget : budgets_) {
+      if (static_cast<double>(bytes_) > budget.limit) return budget.check_room(bytes_);
+    }
     magic += part.substr(0, 4 - magic.size());
     checksum.add(part);
     blob.size += part.size();

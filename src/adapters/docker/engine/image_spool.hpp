@@ -11,6 +11,7 @@
 
 #include "adapters/docker/common/request.hpp"
 #include "agentlib/files/tar_reader.hpp"
+#include "api/rules/stored_data.hpp"
 #include "client/images/buildah.hpp"
 
 namespace cluster::docker {
@@ -32,6 +33,10 @@ struct SpooledImage {
 
 class ImageSpool {
  public:
+  ImageSpool() = default;
+  // This one takes no more than the disk limit of the project's role.
+  explicit ImageSpool(const Scope&);
+
   // Fails with `disk_full` well before the disk is, which may be that of the master's log.
   Result<SpooledBlob> add(const std::function<Result<void>(const ArchiveSink&)>& produce);
   Result<SpooledBlob> add_json(const Json&);
@@ -48,6 +53,8 @@ class ImageSpool {
   Result<void> write_entry(const std::string& name, const SpooledBlob&, const ArchiveSink&) const;
 
   std::unique_ptr<transfers::ImageLayout> layout_;
+  std::vector<registry::DiskBudget> budgets_;
+  std::uint64_t bytes_ = 0;
 };
 
 }  // namespace cluster::docker

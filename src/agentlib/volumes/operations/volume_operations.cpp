@@ -2,12 +2,14 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <future>
 #include <optional>
 #include <set>
 #include <thread>
 
 #include "agentlib/model.hpp"
+#include "agentlib/monitor/disk_accounting.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/arrivals.hpp"
@@ -22,6 +24,8 @@ namespace {
 constexpr std::size_t volume_operations_max = 256;
 constexpr Duration volume_step_wait = std::chrono::seconds(2);
 constexpr Duration volume_client_silence_max = std::chrono::seconds(60);
+// Without a leader, an operation continues after this time.
+constexpr Duration disk_verdict_wait_max = std::chrono::seconds(10);
 
 bool has_volume_id(const std::string& json) {
   const auto identity = parse_volume_identity(json);
@@ -138,7 +142,8 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
                          (request.kind == wire::VolumeOperationKind::stage && !request.replaces);
   if (adds_data && !operations_.contains({session, request.operation})) {
     for (const wire::VolumePart& part : request.parts) {
-      if (auto allowed = monitor_.check_quota(part.volume); !allowed) return allowed.error();
+      if (auto allowed = monitor_.disks().check_quota(part.volume); !allowed)
+        return allowed.error();
     }
   }
   if (operations_.size() >= volume_operations_max) {
@@ -150,7 +155,7 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
       [&host = host_, wake = lifeline_.guard([this] { update(); })] { host.post(wake); });
   operation->heard_at = host_.now();
   operation->thread = start_worker([&channel = operation->channel, request, report = report_,
-                                    options = options_for(operation->channel),
+                                    options = options_for(request, operation->channel),
                                     logger = host_.logger().with_part("volumes")] {
     Result<void> result = VolumeProcedure(request, channel, options).run();
     if (!result) {
@@ -219,7 +224,8 @@ void VolumeOperations::update() {
 }
 
 // The functions run on the operation's thread, which this object outlives.
-ProcedureOptions VolumeOperations::options_for(const OperationChannel& channel) {
+ProcedureOptions VolumeOperations::options_for(const wire::StartVolumeOperation& request,
+                                               const OperationChannel& channel) {
   const auto await_holds = [this, &channel](const std::vector<std::string>& volumes,
                                             IfInUse if_in_use) -> Result<HeldVolumes> {
     const auto promise = std::make_shared<std::promise<Result<HeldVolumes>>>();
@@ -240,7 +246,42 @@ ProcedureOptions VolumeOperations::options_for(const OperationChannel& channel) 
           .supervisor = supervisor_,
           .hold = await_holds,
           .block = block,
-          .ask = ask_};
+          .ask = ask_,
+          .claim = claimer_for(request, channel)};
+}
+
+// The leader checks the restores that it decides itself.
+ClaimSpace VolumeOperations::claimer_for(const wire::StartVolumeOperation& request,
+                                         const OperationChannel& channel) {
+  const bool is_copy = request.kind == wire::VolumeOperationKind::copy;
+  if (!is_copy && request.kind != wire::VolumeOperationKind::restore) return {};
+  std::vector<std::string> roles;
+  for (const wire::VolumePart& part : request.parts) {
+    const bool has_target =
+        is_copy && ::access((directory_ + "/volumes/" + part.target).c_str(), F_OK) == 0;
+    roles.push_back(
+        monitor_.disks().limited_role(has_target ? part.target : part.volume, part.role));
+  }
+  if (std::ranges::all_of(roles, [](const std::string& role) { return role.empty(); })) return {};
+  return [this, &channel, roles](const std::vector<std::uint64_t>& growth) -> Result<SpaceClaim> {
+    constexpr std::chrono::milliseconds interval{50};
+    const auto claim = std::make_shared<DiskClaim>();
+    for (std::size_t i = 0; i < roles.size(); ++i) {
+      if (!roles[i].empty() && growth[i] > 0) claim->bytes[roles[i]] += growth[i];
+    }
+    const auto promise = std::make_shared<std::promise<Result<void>>>();
+    auto verdict = promise->get_future();
+    claim->on_verdict = [promise](Result<void> result) { promise->set_value(std::move(result)); };
+    host_.post(
+        lifeline_.guard([this, weak = std::weak_ptr(claim)] { monitor_.disks().claim(weak); }));
+    for (Duration waited{}; verdict.wait_for(interval) != std::future_status::ready;
+         waited += interval) {
+      if (auto wanted = channel.check(); !wanted) return wanted.error();
+      if (waited >= disk_verdict_wait_max) return SpaceClaim(claim);
+    }
+    if (auto fits = verdict.get(); !fits) return fits.error();
+    return SpaceClaim(claim);
+  };
 }
 
 void VolumeOperations::hold(const std::vector<std::string>& volumes, IfInUse if_in_use,

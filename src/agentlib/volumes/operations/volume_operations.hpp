@@ -39,7 +39,8 @@ class VolumeOperations {
 
   Result<wire::AdminBody> start(runtime::SessionId, const wire::StartVolumeOperation&);
   void step(runtime::SessionId, const wire::StepVolumeOperation&, const Answer&);
-  ProcedureOptions options_for(const OperationChannel&);
+  ProcedureOptions options_for(const wire::StartVolumeOperation&, const OperationChannel&);
+  ClaimSpace claimer_for(const wire::StartVolumeOperation&, const OperationChannel&);
   void hold(const std::vector<std::string>& volumes, IfInUse, const OnHeld&);
   // Answers the steps that are ready or late, and forgets operations that are over.
   void update();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/files/disk_use.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/storage/identity_files.hpp"
 #include "agentlib/storage/staging.hpp"
@@ -79,6 +80,8 @@ Result<void> VolumeProcedure::run() {
 Result<void> VolumeProcedure::copy() {
   Result<void> done = check_sources();
   if (done) done = check_targets();
+  if (done)
+    done = claim_space([this](std::size_t i) { return size_of_files(path_of(sources_[i])); });
   if (done) done = take_snapshots();
   if (done) done = sync_staging(staging_);
   if (done) done = channel_.reach(VolumePhase::captured);
@@ -185,6 +188,7 @@ Result<void> VolumeProcedure::begin_restore() {
   for (const wire::VolumePart& part : request_.parts) bytes += part.disk_bytes;
   Result<void> done = check_targets();
   if (done) done = may_write(bytes);
+  if (done) done = claim_space([this](std::size_t i) { return request_.parts[i].disk_bytes; });
   if (done) done = open_staging();
   if (done) channel_.report(VolumePhase::started);
   return done;
@@ -253,13 +257,24 @@ Result<void> VolumeProcedure::send_archive(const std::string& path) {
   return channel_.send({}, bytes);
 }
 
+// An archive may lack a manifest, or have a wrong one, so its files are measured as they arrive.
 Result<void> VolumeProcedure::unpack(const wire::VolumePart& part) {
-  const auto tar = start(exec_unpack_volume, {staging_ + "/" + target_of(part)},
-                         [this](ByteView, ByteView) { return may_write(0); });
+  using Clock = std::chrono::steady_clock;
+  const auto staged = [this](std::size_t i) { return disk_use(staging_ + "/" + targets_[i]); };
+  Clock::time_point measure_at;
+  const auto watch = [&](ByteView, ByteView) {
+    if (const Clock::time_point began = Clock::now(); began >= measure_at) {
+      if (auto fits = claim_space(staged); !fits) return fits;
+      measure_at = began + std::chrono::milliseconds(50) + 5 * (Clock::now() - began);
+    }
+    return may_write(0);
+  };
+  const auto tar = start(exec_unpack_volume, {staging_ + "/" + target_of(part)}, watch);
   if (!tar) return tar.error();
   if (auto done = receive(part, [&](ByteView data) { return (*tar)->write(data); }); !done)
     return done;
-  return with_complaint((*tar)->finish(), **tar, "unpack the backup of " + part.volume);
+  const auto done = with_complaint((*tar)->finish(), **tar, "unpack the backup of " + part.volume);
+  return done ? claim_space(staged) : done;
 }
 
 Result<void> VolumeProcedure::receive(const wire::VolumePart& part,
@@ -335,6 +350,28 @@ Result<void> VolumeProcedure::switch_targets() {
 Result<void> VolumeProcedure::may_write(std::uint64_t bytes) const {
   const Result<void> wanted = channel_.check();
   return wanted ? check_free_space(directory_, bytes) : wanted;
+}
+
+// A replaced volume is set aside, which has an allowance of its own.
+Result<void> VolumeProcedure::claim_space(
+    const std::function<std::uint64_t(std::size_t)>& size_of) {
+  if (!options_.claim) return {};
+  bool has_grown = false;
+  growth_.resize(targets_.size());
+  for (std::size_t i = 0; i < targets_.size(); ++i) {
+    if (i == replaced_bytes_.size())
+      replaced_bytes_.push_back(disk_use(path_of(targets_[i]) + "/."));
+    const std::uint64_t size = size_of(i);
+    if (size <= replaced_bytes_[i] + growth_[i]) continue;
+    growth_[i] = size - replaced_bytes_[i];
+    has_grown = true;
+  }
+  if (!has_grown) return {};
+  claim_.reset();
+  auto claimed = options_.claim(growth_);
+  if (!claimed) return claimed.error();
+  claim_ = *std::move(claimed);
+  return {};
 }
 
 OnTreeRead VolumeProcedure::while_wanted() const {

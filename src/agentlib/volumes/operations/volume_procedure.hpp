@@ -28,6 +28,11 @@ struct HeldVolumes {
   std::vector<std::string> runs{};  // The run directories of the tasks that share them.
 };
 
+// Reserves this many bytes for each part within the disk limit of its role, for as long as the
+// result exists. It blocks.
+using SpaceClaim = std::shared_ptr<const void>;
+using ClaimSpace = std::function<Result<SpaceClaim>(const std::vector<std::uint64_t>& growth)>;
+
 struct ProcedureOptions {
   std::string agent_directory;
   std::string supervisor;
@@ -36,6 +41,7 @@ struct ProcedureOptions {
   // Keeps these holds until the agent restarts.
   std::function<void(HeldVolumes)> block;
   AskAgent ask{};
+  ClaimSpace claim{};  // Empty: no limit applies.
 };
 
 class VolumeProcedure {
@@ -96,6 +102,8 @@ class VolumeProcedure {
   Result<void> check_roles();
   Result<void> switch_targets();
   Result<void> may_write(std::uint64_t bytes) const;
+  // Fails unless targets of these sizes fit their roles' limits. The argument is a part's index.
+  Result<void> claim_space(const std::function<std::uint64_t(std::size_t)>& size_of);
   OnTreeRead while_wanted() const;
   const std::string& target_of(const wire::VolumePart&) const;
   Result<Command> start(const char* way, std::vector<std::string> arguments,
@@ -112,6 +120,9 @@ class VolumeProcedure {
   std::map<std::string, std::string> roles_;
   std::string staging_;
   HeldVolumes held_;
+  std::vector<std::uint64_t> replaced_bytes_;
+  std::vector<std::uint64_t> growth_;
+  SpaceClaim claim_;
 };
 
 }  // namespace cluster::agentlib

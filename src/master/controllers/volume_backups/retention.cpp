@@ -177,7 +177,8 @@ bool thin_backups(VolumeBackupHistory& history, const BackupFacts& facts, std::u
   return history.backups.size() < count;
 }
 
-void thin_for_room(VolumeBackupHistory& history, const BackupFacts& facts, const LiveVolume* live) {
+void thin_for_room(VolumeBackupHistory& history, const BackupFacts& facts, const LiveVolume* live,
+                   bool has_quota) {
   constexpr std::size_t spared_backups = 2;
   if (history.backups.size() <= spared_backups || awaits_freed_space(history, facts)) return;
   const bool is_blocked = live != nullptr && blocks_next_backup(history, facts, *live);
@@ -185,8 +186,9 @@ void thin_for_room(VolumeBackupHistory& history, const BackupFacts& facts, const
   auto oldest = history.backups.end();
   std::size_t newer = 0;
   for (auto one = history.backups.begin(); one != history.backups.end(); ++one) {
-    const bool is_in_the_way =
-        room_on_holder(facts, one->holder) == 0 || (is_blocked && one->holder == history.holder);
+    const bool is_in_the_way = room_on_holder(facts, one->holder) == 0
+                                   ? !has_quota
+                                   : is_blocked && one->holder == history.holder;
     if (is_in_the_way && newer >= spared_backups && !needed.contains(one->number)) oldest = one;
     if (one->bypassed_by == 0 && can_restore_now(facts, *one)) newer += 1;
   }

@@ -22,7 +22,10 @@ void expire_backups(VolumeBackupHistory&, const BackupFacts&, std::uint32_t keep
 bool thin_backups(VolumeBackupHistory&, const BackupFacts&, std::uint32_t keep_min);
 // Lets the oldest backup on a holder expire if its tasks need the space, or if the next backup fits
 // nowhere else. Two stay, and it waits for reports in the same way. `live` may be null.
-void thin_for_room(VolumeBackupHistory&, const BackupFacts&, const LiveVolume* live);
+// Backups that a quota bounds give way only to their successors, because the tasks may be
+// anybody's.
+void thin_for_room(VolumeBackupHistory&, const BackupFacts&, const LiveVolume* live,
+                   bool has_quota);
 // Records the policy's `keep`. A lower one ends the protection of bypassed backups.
 void note_keep(VolumeBackupHistory&, std::uint32_t keep);
 // Records the result of deleting an expired backup. `problem` is empty after a success.

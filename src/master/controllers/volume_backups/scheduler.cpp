@@ -70,7 +70,8 @@ void apply_retention(VolumeBackupHistory& history, const BackupFacts& facts,
   }
   expire_backups(history, facts, keep);
   thin_for_quota(history, facts, quotas);
-  thin_for_room(history, facts, live);
+  thin_for_room(history, facts, live,
+                quotas.is_limited(charged_role(facts.state, history.volume, history.identity)));
   std::erase_if(history.expired, [&](const StoredVolumeBackup& one) {
     return !one.holder.empty() && facts.is_gone(AgentId(one.holder));
   });

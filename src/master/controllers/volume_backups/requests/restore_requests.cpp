@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -166,14 +167,13 @@ bool fulfils_request(const ClusterState& state, const VolumeRecovery& active,
   });
 }
 
-// Returns the size of the role's new volumes that are still being restored.
-std::uint64_t bytes_of_arriving_volumes(const ClusterState& state, const std::string& role) {
-  std::uint64_t bytes = 0;
+// Returns the size of the new volumes that are still being restored, by role.
+std::map<std::string, std::uint64_t> bytes_of_arriving_volumes(const ClusterState& state) {
+  std::map<std::string, std::uint64_t> bytes;
   for (const auto& other : documents::volume_recoveries.all(state)) {
     if (!other->is_active() || !other->has_new_name) continue;
     for (const RecoveredVolume& one : other->volumes) {
-      if (protection::charged_role(state, one.volume, one.identity) == role)
-        bytes += one.backup.bytes;
+      bytes[protection::charged_role(state, one.volume, one.identity)] += one.backup.bytes;
     }
   }
   return bytes;
@@ -187,8 +187,8 @@ Result<void> check_restore_quota(const Call& call, const VolumeRecovery& plan) {
     for (const RecoveredVolume& one : all) {
       const std::string role = protection::charged_role(call.state, one.volume, one.identity);
       if (plan.has_new_name)
-        return quotas.check_new_volume(
-            role, one.backup.bytes + bytes_of_arriving_volumes(call.state, role));
+        return quotas.check_new_volume(role, one.backup.bytes,
+                                       bytes_of_arriving_volumes(call.state));
       if (part.from != part.to) continue;
       if (auto fits = quotas.check_set_aside(role); !fits) return fits;
     }
