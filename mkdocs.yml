@@ -88,6 +88,7 @@ nav:
           - Task network: operations/task-network.md
           - Firewalls and NAT: operations/firewalls.md
           - Cluster size: operations/cluster-size.md
+          - Shares of limits: operations/shares.md
           - Network partitions: operations/partitions.md
           - Node pools: operations/pools.md
           - Several clusters: operations/migration.md

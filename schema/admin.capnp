@@ -842,6 +842,9 @@ struct AdminMessage {
     getTeams @193 :Text;
     changeTeam @194 :Text;
     teams @195 :Text;
+    getLimits @198 :Text;
+    setShares @199 :Text;
+    limitList @200 :Text;
   }
 }
 

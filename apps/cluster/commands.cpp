@@ -109,6 +109,7 @@ void add_commands(CliCommand program, std::string_view only) {
   ADD(masters);
   ADD(frameworks);
   ADD(roles);
+  ADD(limits);
   ADD(demand);
   ADD(audit);
   ADD(can_i);

@@ -178,3 +178,20 @@ func (c *Client) Diagnose(ctx context.Context, options ...DiagnoseOptions) ([]Fi
 	given := withOptions(arguments{}, options)
 	return invoke[[]Finding](ctx, c, "diagnose", given)
 }
+
+// Limits lists the cluster's limits, and how much of their shares the visible teams use.
+func (c *Client) Limits(ctx context.Context, options ...LimitListOptions) (LimitList, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[LimitList](ctx, c, "limits", given)
+}
+
+// SetShares changes how much of these limits a team may use. A lower share refuses only growth.
+func (c *Client) SetShares(
+	ctx context.Context,
+	change ShareChange,
+	options ...ChangeOptions,
+) error {
+	given := withOptions(arguments{"change": change}, options)
+	_, err := invoke[any](ctx, c, "set_shares", given)
+	return err
+}

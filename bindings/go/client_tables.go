@@ -213,6 +213,8 @@ var methods = map[string]methodTraits{
 	"event_history":                 {kind: readMethod},
 	"watch_event_history":           {kind: watchMethod, resumeArgument: "after", resumeField: "position"},
 	"diagnose":                      {kind: readMethod},
+	"limits":                        {kind: readMethod},
+	"set_shares":                    {kind: keyedMethod},
 }
 
 // The index is the Code.

@@ -79,3 +79,17 @@ func (g ProjectAPI) RemoveTeam(
 ) error {
 	return g.client.RemoveTeam(ctx, name, options...)
 }
+
+// Limits lists the cluster's limits, and how much of their shares the visible teams use.
+func (g ProjectAPI) Limits(ctx context.Context, options ...LimitListOptions) (LimitList, error) {
+	return g.client.Limits(ctx, options...)
+}
+
+// SetShares changes how much of these limits a team may use. A lower share refuses only growth.
+func (g ProjectAPI) SetShares(
+	ctx context.Context,
+	change ShareChange,
+	options ...ChangeOptions,
+) error {
+	return g.client.SetShares(ctx, change, options...)
+}

@@ -72,6 +72,8 @@ type TeamStatus struct {
 	// It includes the highest class and the usage.
 	Quota          RoleInfo `json:"quota"`
 	OutranksOthers bool     `json:"outranks_others"`
+	// Lists of teams leave it empty.
+	Shares []ShareUsage `json:"shares"`
 }
 
 type RemoveTeamOptions struct {

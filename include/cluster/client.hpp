@@ -37,6 +37,7 @@
 #include "cluster/client/images.hpp"
 #include "cluster/client/job_search.hpp"
 #include "cluster/client/jobs.hpp"
+#include "cluster/client/limits.hpp"
 #include "cluster/client/log_search.hpp"
 #include "cluster/client/login_link.hpp"
 #include "cluster/client/logs.hpp"
@@ -762,6 +763,11 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Finds problems and says how to fix them, the most urgent first. An outage is a finding, not an
   // error.
   Op<std::vector<Finding>> diagnose(DiagnoseOptions query = defaults_of<DiagnoseOptions>()) const;
+  // Lists the cluster's limits, and how much of their shares the visible teams use.
+  Op<LimitList> limits(LimitListOptions filter = defaults_of<LimitListOptions>()) const;
+  // Changes how much of these limits a team may use. A lower share refuses only growth.
+  Op<void> set_shares(ShareChange change,
+                      ChangeOptions options = defaults_of<ChangeOptions>()) const;
 
  private:
   friend struct ClientAccess;

@@ -73,8 +73,8 @@ MasterNode::~MasterNode() {
     controllers_.reset();
     authority_.reset();
     surroundings_.reset();
-    operators_.reset();
     relay_.reset();
+    operators_.reset();
     master_.reset();
     keeper_.reset();
     keys_.reset();
@@ -104,7 +104,6 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                               if (forward) forward(key, status);
                               if (controllers_) controllers_->on_report(key, status);
                             }});
-  relay_ = std::make_unique<MasterRelay>(host_, listener_, *master_);
   digests_ =
       std::make_unique<MasterDigests>(host_, *log_, registry_,
                                       MasterDigestOptions{.interval = options.digest_interval,
@@ -149,6 +148,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                                 .ping_interval = ping_interval_of(options),
                                 .version = options.version,
                                 .process = ::getpid()});
+  relay_ = std::make_unique<MasterRelay>(host_, listener_, *master_, *operators_);
   start_controllers(options);
   if (options.keeper) {
     keeper_ = std::make_unique<forming::Keeper>(host_, listener_, *log_, *options.keeper);

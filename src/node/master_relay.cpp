@@ -6,13 +6,31 @@ namespace {
 // Agents find a new leader within this time. Until then, clients are told to try again.
 constexpr Duration agents_return_within = std::chrono::seconds(3);
 
+relay::HubLimits relay_limits_with_shares(operators::Service& service) {
+  using registry::SharedLimit;
+  relay::HubLimits limits;
+  limits.take_share = [&service](const Caller& caller,
+                                 const AgentId& agent) -> Result<std::shared_ptr<void>> {
+    const auto of_all = service.take_share(caller, {.limit = SharedLimit::relays});
+    if (!of_all) return of_all.error();
+    const auto of_agent =
+        service.take_share(caller, {.limit = SharedLimit::agent_relays, .place = agent.value()});
+    if (!of_agent) return of_agent.error();
+    return std::shared_ptr<void>(
+        std::make_shared<registry::ShareHolds>(registry::ShareHolds{*of_all, *of_agent}));
+  };
+  return limits;
+}
+
 }  // namespace
 
 MasterRelay::MasterRelay(runtime::Host& host, runtime::ListenerId listener,
-                         master::MasterDriver& master)
-    : master_(master), hub_(host, listener, [this](const AgentId& agent, relay::Ticket ticket) {
-        invite(agent, ticket);
-      }) {
+                         master::MasterDriver& master, operators::Service& service)
+    : master_(master),
+      hub_(
+          host, listener,
+          [this](const AgentId& agent, relay::Ticket ticket) { invite(agent, ticket); },
+          relay_limits_with_shares(service)) {
   master_.on_leading(lifeline_.guard([this, &host](bool) { leading_since_ = host.now(); }));
 }
 

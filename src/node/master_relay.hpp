@@ -4,12 +4,13 @@
 
 #include "api/admin/relay/hub.hpp"
 #include "master/driver.hpp"
+#include "master/operator/service.hpp"
 
 namespace cluster::node {
 
 class MasterRelay {
  public:
-  MasterRelay(runtime::Host&, runtime::ListenerId, master::MasterDriver&);
+  MasterRelay(runtime::Host&, runtime::ListenerId, master::MasterDriver&, operators::Service&);
 
   Metrics metrics() const { return hub_.metrics(); }
 

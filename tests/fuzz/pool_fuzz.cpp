@@ -23,6 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(parse_pool_document<PoolStatusRecord>(text));
   static_cast<void>(parse_pool_document<PoolMachineRecord>(text));
   static_cast<void>(parse_size_limits(text));
+  static_cast<void>(parse_shares_record(text));
   static_cast<void>(parse_job_ages(text));
   const auto output = parse_provider_output("list", text);
   CLUSTER_CHECK(output || !output.error().context.empty(), "an error says why");

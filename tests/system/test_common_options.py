@@ -37,7 +37,7 @@ def commands(text):
 ARGUMENTS = {
     "volumes recover": "ghost", "volumes cancel-restore": "ghost",
     "agents label": "ghost a=b", "apis disable": "ecs", "apis enable": "ecs", "ca set": "--lifetime 1h", "can-i": "run",
-    "cp": "ghost:a b", "deploy": "web.toml", "exec": "ghost true", "import": "compose.yaml",
+    "cp": "ghost:a b", "limits set": "jobs=9", "deploy": "web.toml", "exec": "ghost true", "import": "compose.yaml",
     "join-tokens create": "user ghost --rights view", "kv compact": "1", "kv leases remove": "1", "logs": "ghost",
     "masters remove": "9", "members add": "127.0.0.1:9", "members move": "9 127.0.0.1:9", "members promote": "9",
     "members remove": "9", "members replace": "8 9", "members transfer": "9", "migrate": "ghost --abort",
@@ -52,7 +52,7 @@ REJECTING = commands("""
     agents deactivate, agents drain, agents gone, agents label, agents maintain, agents reactivate, agents remove,
     apis disable, backup, backup-schedule remove, backup-schedule set, ca import, ca rotate, ca set, export,
     frameworks remove, identities remove, identities revoke, join-tokens remove, kv compact, kv leases remove,
-    kv namespace, kv namespaces remove, masters remove, members add, members move, members promote, members remove,
+    limits set, kv namespace, kv namespaces remove, masters remove, members add, members move, members promote, members remove,
     members replace, members transfer, migrate, pools pause, pools remove, pools remove-machine, pools resume,
     pools set, projects create, projects remove, projects set, projects show, quota remove, quota set,
     reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
@@ -60,7 +60,7 @@ REJECTING = commands("""
 # Released scripts pass the option to these, whose result is the same for all projects.
 WARNING = commands("""
     agents, apis, apis enable, audit, backup-schedule, build, ca, ca show, demand, dns, doctor, elect, frameworks,
-    identities, ingress, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
+    identities, ingress, limits, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
     kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
     identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
     teams, tokens show, kv show, kv leases show, kv namespaces show, migrations show""")

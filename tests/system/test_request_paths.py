@@ -88,6 +88,8 @@ STEPS = [
     ("remove_pool", "pool-@", {}, "pools remove pool-@"),
     ("set_secret", "s-@", {"value": "eA=="}, "secrets set s-@"),
     ("remove_secret", "s-@", {}, "secrets remove s-@"),
+    ("set_shares", "", {"shares": {"secrets": 7}}, "limits set secrets=7"),
+    "limits set secrets=default",
     ("set_grant", "", {"principal": "u-@", "rights": ["view"]}, "rights grant u-@ view"),
     ("create_token", "", {"principal": "u-@"}, "tokens make u-@"),
     ("remove_token", "<tokens u-@>", {}, "tokens remove <tokens u-@>"),

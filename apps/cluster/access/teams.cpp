@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "access/limits.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
@@ -119,6 +120,8 @@ int cmd_show_team(const Client& client, const TeamCommand& options) {
   if (team->outranks_others) std::puts("its classes and priorities count against other teams");
   std::puts("");
   print(list_of(team->members, wall_now()), false);
+  std::puts("");
+  print_team_shares(team->shares);
   std::fflush(stdout);
   report_team_state(*team);
   return 0;

@@ -243,6 +243,8 @@ METHOD_KINDS = {
     "event_history": "read",
     "watch_event_history": "watch",
     "diagnose": "read",
+    "limits": "read",
+    "set_shares": "keyed",
 }
 
 RESUMED = {"events": ("cursor", "cursor"), "watch_event_history": ("after", "position")}

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/client/access_records.hpp"
+#include "cluster/client/limits.hpp"
 #include "cluster/client/roles.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
@@ -73,7 +74,8 @@ struct TeamStatus {
   std::vector<GrantRecord> members{};  // Without the right "permissions": only the caller's grants.
   RoleInfo quota{};                    // It includes the highest class and the usage.
   bool outranks_others = false;
-  CLUSTER_FIELDS(name, id, role, state, projects, members, quota, outranks_others)
+  std::vector<ShareUsage> shares{};  // Lists of teams leave it empty.
+  CLUSTER_FIELDS(name, id, role, state, projects, members, quota, outranks_others, shares)
 };
 
 struct RemoveTeamOptions {

@@ -145,6 +145,10 @@ class ServedRequest final : public Exchange {
     author_ = gateway::audit_name(*caller);
     if (const auto token = registry::parse_token(sender_.token); token && is_authenticated_)
       author_ += " (token " + std::string(token->id) + ")";
+    const auto share = parts.operators.take_share(
+        *caller, {.limit = registry::SharedLimit::api_requests, .place = enabled_.name});
+    if (!share) return share.error();
+    share_ = *share;
     if (!identity.is_unscoped) {
       auto project = select_project(state, *caller, identity.project);
       if (!project) return audited(parts, *caller, project.error());
@@ -250,6 +254,7 @@ class ServedRequest final : public Exchange {
   std::string author_;  // Its name in the audit trail.
   mutable std::atomic<bool> is_write_audited_ = false;
   ProjectRecord project_;
+  registry::ShareHold share_;
   using UsedRights = std::map<Right, ProjectRecord>;  // Node thread only.
   const std::shared_ptr<UsedRights> used_rights_ = std::make_shared<UsedRights>();
   bool is_authenticated_ = false;

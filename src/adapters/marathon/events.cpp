@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <utility>
 
 #include "adapters/marathon/pages.hpp"
@@ -94,8 +95,12 @@ void MarathonEvents::open(std::shared_ptr<gateway::HttpStream> stream, const Cal
                           std::vector<std::string> types, const std::string& from,
                           const std::string& project) {
   if (listeners_.size() >= listeners_max) {
-    listeners_.front().stream->close();
-    listeners_.pop_front();
+    std::map<std::string, std::size_t> counts;  // The project with the most loses its oldest.
+    for (const auto& one : listeners_) ++counts[one.project];
+    const auto evicted = std::ranges::max_element(
+        listeners_, {}, [&](const auto& one) { return counts.at(one.project); });
+    evicted->stream->close();
+    listeners_.erase(evicted);
   }
   if (!has_listeners()) begin();
   const std::uint64_t id = ++last_id_;

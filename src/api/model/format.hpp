@@ -104,6 +104,7 @@ inline constexpr std::uint32_t format_of_host_ports = 12;  // Frameworks' tasks 
 inline constexpr std::uint32_t format_of_batch_changes = 12;
 inline constexpr std::uint32_t format_of_schedule_health = 12;
 inline constexpr std::uint32_t format_of_audit_gaps = 12;
+inline constexpr std::uint32_t format_of_shares = 12;
 inline constexpr std::uint32_t format_of_job_file_moves = 12;
 inline constexpr std::uint32_t format_of_skipped_work = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;

@@ -16,6 +16,7 @@ constexpr char compressed_chunk = 'z';
 constexpr char manifest_chunk = 'm';
 constexpr std::size_t chunk_checksum_size = 64;
 constexpr std::size_t chunk_time_size = 8;
+constexpr std::uint64_t chunk_account_flag = std::uint64_t{1} << 63;  // It is set in the time.
 
 }  // namespace
 
@@ -73,10 +74,11 @@ std::string document_of_chunk(std::string_view role, std::string_view checksum) 
 }
 
 Bytes encode_stored_chunk(const StoredChunk& stored) {
-  const auto time = static_cast<std::uint64_t>(stored.stored_at.time_since_epoch().count());
+  auto time = static_cast<std::uint64_t>(stored.stored_at.time_since_epoch().count());
+  if (!stored.account.empty()) time |= chunk_account_flag;
   std::string value;
   for (std::size_t i = 0; i < chunk_time_size; ++i) value += static_cast<char>(time >> (8 * i));
-  return Bytes(ByteView(value.append(stored.chunk)));
+  return Bytes(ByteView(value.append(stored.account).append(stored.chunk)));
 }
 
 StoredChunk decode_stored_chunk(ByteView value) {
@@ -85,8 +87,19 @@ StoredChunk decode_stored_chunk(ByteView value) {
   for (std::size_t i = 0; i < chunk_time_size; ++i) {
     time |= std::uint64_t{static_cast<unsigned char>(value[i])} << (8 * i);
   }
+  value.remove_prefix(chunk_time_size);
+  // A time before 1970 has both of the highest bits.
+  const bool has_account = time >> 62 == chunk_account_flag >> 62;
+  if (has_account) time -= chunk_account_flag;
+  const ByteView account = value.substr(0, has_account ? chunk_checksum_size : 0);
   return {.stored_at = WallTime(WallTime::duration(static_cast<std::int64_t>(time))),
-          .chunk = value.substr(chunk_time_size)};
+          .chunk = value.substr(account.size()),
+          .account = account};
+}
+
+std::string_view account_of_chunk(std::string_view name, ByteView value) {
+  const std::string_view account = decode_stored_chunk(value).account;
+  return account.empty() ? name.substr(name.find('/') + 1, chunk_checksum_size) : account;
 }
 
 std::size_t stored_chunk_size(ByteView value) {

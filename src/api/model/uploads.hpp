@@ -40,9 +40,13 @@ std::string document_of_chunk(std::string_view role, std::string_view checksum =
 struct StoredChunk {
   WallTime stored_at{};
   ByteView chunk{};
+  // The hexadecimal SHA-256 of the team's role, if the chunk's role is below it. Since format 12.
+  std::string_view account{};
 };
 Bytes encode_stored_chunk(const StoredChunk&);
 StoredChunk decode_stored_chunk(ByteView value);
+// Returns the SHA-256 of the role for whose share the document counts.
+std::string_view account_of_chunk(std::string_view name, ByteView value);
 // Small chunks count as larger ones, which limits the number of documents.
 std::size_t stored_chunk_size(ByteView value);
 

@@ -14,6 +14,7 @@
 #include "api/wire/image_messages.hpp"
 #include "api/wire/input_messages.hpp"
 #include "api/wire/job_file_messages.hpp"
+#include "api/wire/limit_messages.hpp"
 #include "api/wire/maintenance_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/migration_messages.hpp"
@@ -38,14 +39,14 @@ using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests,
                 ProtectionRequests, ProjectRequests, PoolRequests, MigrationRequests, ImageQueries,
-                EventRequests, ReceiptRequests, MaintenanceRequests, JobFileQueries,
-                TeamRequests>::List;
+                EventRequests, ReceiptRequests, MaintenanceRequests, JobFileQueries, TeamRequests,
+                LimitRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
                 ScheduleAnswers, IdentityAnswers, BackupAnswers, ProtectionAnswers, ProjectAnswers,
                 PoolAnswers, MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
-                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers, TeamAnswers>::List;
+                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers, TeamAnswers, LimitAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -21,6 +21,12 @@ inline constexpr Name task_token_stale{"task_token_stale"};
 inline constexpr Kind<2> no_such_object{"no_such_object", "no {kind} {name}"};
 // Its class or priority is too high for `role`, or it does not bound a resource that has a limit.
 inline constexpr Name over_role_limit{"over_role_limit"};
+// A team, or a user outside teams, has used up its share of one of the cluster's limits.
+inline constexpr Kind<3> share_exceeded{
+    "share_exceeded", "{owner} would exceed its share of {share} for the limit {limit}"};
+// The cluster has nearly reached a limit, so no team can use more of it.
+inline constexpr Kind<1> limit_reserved{
+    "limit_reserved", "the rest of the cluster's limit {limit} is reserved for administrators"};
 // The project `project` accepts no changes, because it moves to another cluster or has moved.
 inline constexpr Name project_migrating{"project_migrating"};
 // Another service or job has published the port.

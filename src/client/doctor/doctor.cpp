@@ -17,6 +17,7 @@
 #include "client/doctor/acme_findings.hpp"
 #include "client/doctor/directories.hpp"
 #include "client/doctor/ingress_findings.hpp"
+#include "client/doctor/limit_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
 #include "client/doctor/trouble_findings.hpp"
@@ -49,6 +50,7 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the host privileges", advise_host_enforcement},
     {"the sizes of services", advise_sizes},
     {"the pools", check_pools},
+    {"the limits", check_shared_limits},
     {"the recent events", check_recent_trouble},
     {"the waiting jobs", check_long_waits},
     {"the schedules", check_failing_schedules},

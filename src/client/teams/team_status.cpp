@@ -6,6 +6,7 @@
 #include "api/lists/amounts.hpp"
 #include "api/lists/common_fields.hpp"
 #include "api/lists/resource_lists.hpp"
+#include "api/wire/limit_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/team_messages.hpp"
 #include "base/reasons/reasons.hpp"
@@ -46,6 +47,11 @@ Op<TeamStatus> get_team(Call call, std::string name) {
   auto teams = co_await list_teams(call, name);
   if (!teams) co_return teams.error();
   if (teams->empty() || name.empty()) co_return reasons::not_found("team", name);
+  const wire::GetLimits query{name};
+  const auto limits = co_await call.ask<LimitList>(query);
+  // A caller may see one of the team's projects without seeing its role.
+  if (!limits && limits.error().code != Errc::not_found) co_return limits.error();
+  if (limits) teams->front().shares = limits->shares;
   co_return std::move(teams->front());
 }
 

@@ -5,11 +5,15 @@
 #include <string_view>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/schedule.hpp"
 #include "api/model/uploads.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/bytes/sha256.hpp"
 #include "base/text/base64.hpp"
+#include "master/state/shared_limits.hpp"
 #include "master/state/task_inputs.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -68,6 +72,16 @@ std::vector<ClusterCommand> next_upload_removals(const ClusterState& state,
   return removals;
 }
 
+// Returns half of each team's share, by the account of its chunks.
+std::map<std::string, std::int64_t, std::less<>> room_for_kept_uploads(const ClusterState& state) {
+  std::map<std::string, std::int64_t, std::less<>> room;
+  if (state.format() < registry::format_of_shares) return room;
+  const registry::SharedLimitRow& row = registry::limit_row(registry::SharedLimit::upload_mib);
+  for (const std::string& team : registry::team_roles(state.tables()))
+    room[sha256_hex(team)] = registry::team_share(state, row.id, team) * row.unit() / 2;
+  return room;
+}
+
 }  // namespace
 
 UploadCollector::UploadCollector(const ClusterState& state, Time now) : state_(state) {
@@ -111,13 +125,18 @@ std::vector<const DocumentRecord*> UploadCollector::unwanted_chunks(WallTime now
   std::vector<const DocumentRecord*> removals;
   std::map<std::string_view, std::size_t> of_roles;
   std::size_t total = 0;
+  auto room = room_for_kept_uploads(state_);
   for (const auto& [until, chunk] : chunks) {
     std::size_t& of_role =
         of_roles[std::string_view(chunk->name).substr(0, chunk->name.rfind('/'))];
-    const bool fits = of_role < role_upload_size_max / 2 && total < total_upload_size_max / 2;
+    const auto team = room.find(account_of_chunk(chunk->name, chunk->value.view()));
+    const bool fits = of_role < role_upload_size_max / 2 && total < total_upload_size_max / 2 &&
+                      (team == room.end() || team->second > 0);
     if (until == WallTime::max() || (until != WallTime{} && fits)) {
-      of_role += stored_chunk_size(chunk->value.view());
-      total += stored_chunk_size(chunk->value.view());
+      const std::size_t size = stored_chunk_size(chunk->value.view());
+      of_role += size;
+      total += size;
+      if (team != room.end()) team->second -= static_cast<std::int64_t>(size);
     } else if (removals.size() < collection_batch) {
       removals.push_back(chunk);
     }

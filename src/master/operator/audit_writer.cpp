@@ -6,6 +6,7 @@
 #include "base/reasons/sentences.hpp"
 #include "master/operator/access.hpp"
 #include "master/state/command_codec.hpp"
+#include "master/state/shared_limits.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -18,8 +19,7 @@ constexpr Duration time_of_refusal = std::chrono::seconds(10);
 void AuditWriter::refused(const Request& request, const std::string& why, const std::string& what) {
   const Time now = host_.now();
   std::erase_if(busy_until_, [now](const auto& user) { return user.second <= now; });
-  // A user can start any number of tasks, so these count as one.
-  const std::string user = request.caller.workload ? "tasks of jobs" : request.caller.name;
+  const std::string user = registry::allowance_key(state_, request.caller);
   Time& until = busy_until_.try_emplace(user, now).first->second;
   if (until - now > (refusals_at_once - 1) * time_of_refusal) return;
   until += time_of_refusal;

@@ -31,8 +31,12 @@ Bytes encode_response(std::uint64_t request, wire::AdminBody body) {
 }  // namespace
 
 RequestListener::RequestListener(runtime::Host& host, runtime::ListenerId listener, Handler handler,
-                                 ListenerLimits limits)
-    : host_(host), listener_(listener), handler_(std::move(handler)), limits_(limits) {
+                                 ListenerLimits limits, TakeShare take_share)
+    : host_(host),
+      listener_(listener),
+      handler_(std::move(handler)),
+      limits_(limits),
+      take_share_(std::move(take_share)) {
   alarm_ = host_.make_alarm([this] { close_silent(); });
   alarm_->set(host_.now() + limits_.silence_max);
   host_.transport().serve(listener_, runtime::Lane::admin, this);
@@ -44,14 +48,18 @@ RequestListener::~RequestListener() {
 
 void RequestListener::on_open(SessionId id, const Endpoint& peer) {
   const runtime::PeerIdentity& identity = host_.transport().peer(id);
-  if (sessions_.size() >= limits_.sessions_max) {
+  const Caller caller = caller_of_session(identity, peer.host);
+  const Result<registry::ShareHold> share =
+      take_share_ ? take_share_(caller) : registry::ShareHold();
+  if (!share || sessions_.size() >= limits_.sessions_max) {
     ++counts_.sessions_refused;
     return host_.transport().close(id);
   }
   sessions_[id] = {.who = name_of(identity, peer),
-                   .caller = caller_of_session(identity, peer.host),
+                   .caller = caller,
                    .is_plain = !identity.is_authenticated,
-                   .heard = host_.now()};
+                   .heard = host_.now(),
+                   .share = *share};
 }
 
 void RequestListener::on_close(SessionId id, const Error&) {

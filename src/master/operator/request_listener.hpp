@@ -11,6 +11,7 @@
 #include <string>
 
 #include "master/operator/request.hpp"
+#include "master/state/share_ledger.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 
@@ -28,8 +29,10 @@ struct ListenerLimits {
 class RequestListener final : private runtime::SessionHandler {
  public:
   using Handler = std::function<void(Request, Reply)>;
+  using TakeShare = std::function<Result<registry::ShareHold>(const Caller&)>;  // For a session.
 
-  RequestListener(runtime::Host&, runtime::ListenerId, Handler, ListenerLimits = {});
+  RequestListener(runtime::Host&, runtime::ListenerId, Handler, ListenerLimits = {},
+                  TakeShare = {});
   RequestListener(const RequestListener&) = delete;
   RequestListener& operator=(const RequestListener&) = delete;
   ~RequestListener() override;  // Closes the sessions. Later replies are ignored.
@@ -51,6 +54,7 @@ class RequestListener final : private runtime::SessionHandler {
     Time heard{};
     std::size_t open = 0;  // Requests without a response.
     std::stop_source gone{};
+    registry::ShareHold share{};
   };
 
   bool accepts_anonymous() const override { return true; }
@@ -65,6 +69,7 @@ class RequestListener final : private runtime::SessionHandler {
   const runtime::ListenerId listener_;
   const Handler handler_;
   const ListenerLimits limits_;
+  const TakeShare take_share_;
   std::map<runtime::SessionId, Session> sessions_;
   Counts counts_;
   std::unique_ptr<runtime::Alarm> alarm_;

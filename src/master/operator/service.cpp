@@ -17,6 +17,7 @@
 #include "master/operator/port_admission.hpp"
 #include "master/operator/queries/state_metrics.hpp"
 #include "master/operator/queries/visible_counts.hpp"
+#include "master/operator/request_shares.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/operator/requests/requests.hpp"
 #include "master/state/access_control.hpp"
@@ -130,7 +131,10 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
       listener_(
           host, listener,
           [this](Request request, Reply reply) { handle(std::move(request), std::move(reply)); },
-          options_.listener),
+          options_.listener,
+          [this](const Caller& peer) {
+            return take_share(peer, {registry::SharedLimit::connections});
+          }),
       thread_(host) {
   alarm_ = host_.make_alarm([this] {
     if (requests_) {
@@ -162,7 +166,7 @@ void Service::lead(bool leading) {
   if (leading) {
     requests_ = std::make_unique<Requests>(
         parts_.registry.state(), options_.limits, parts_.secrets,
-        [&host = host_] { return host.random_seed(); }, table_);
+        [&host = host_] { return host.random_seed(); }, table_, shares_);
   } else {
     for (const auto& read : std::exchange(readers_, {})) read(nullptr);
   }
@@ -227,6 +231,7 @@ void Service::handle(Request request, Reply reply) {
             handle(std::move(request), reply);
           }));
     }
+    if (!hold_request_share(*shares_, parts_.registry.state(), request, reply)) return;
     reply = checked_after_wait(host_, parts_, lifeline_, sender, request, std::move(reply));
     if (request.body.is<wire::GetChanges>()) {
       return changes_.on(std::move(request), std::move(reply));
@@ -277,6 +282,7 @@ void Service::answer_here(Request request, Reply reply, bool is_current) {
     return reply(wire::MetricsAnswer{parts_.metrics ? parts_.metrics() : Metrics{}});
   }
   if (registry::is_about_keys(body)) {
+    if (!hold_request_share(*shares_, parts_.registry.state(), request, reply)) return;
     reply = checked_after_wait(host_, parts_, lifeline_, sender, request, std::move(reply));
     return parts_.keys->answer(body, [reply = std::move(reply)](Result<wire::AdminBody> result) {
       reply(result ? *std::move(result) : wire::Failure{std::move(result).error()});

@@ -35,6 +35,7 @@
 #include "master/operator/request.hpp"
 #include "master/operator/request_listener.hpp"
 #include "master/replica/driver.hpp"
+#include "master/state/share_ledger.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::registry {
@@ -107,6 +108,13 @@ class Service {
   // A part that examines rights itself waits for this first: see `CatchUpGate::after_start`.
   void after_start(std::function<void()> then) { gate_.after_start(std::move(then)); }
 
+  // Takes a part of an identified caller's share, for something that stays open at this master.
+  Result<registry::ShareHold> take_share(const Caller& caller, registry::ShareClaim claim) {
+    claim.owner = registry::share_owner(parts_.registry.state(), caller);
+    return shares_->take(parts_.registry.state(), claim);
+  }
+  const registry::ShareLedger& shares() const { return *shares_; }
+
   // Counts and audits a request that a gateway has denied by itself. Its body is not used.
   void record_refusal(const Request& request, const std::string& what, const std::string& why) {
     ++denied_;
@@ -163,6 +171,7 @@ class Service {
   const ServiceParts parts_;
   const RequestTable& table_;
   const ServiceOptions options_;
+  const std::shared_ptr<registry::ShareLedger> shares_ = std::make_shared<registry::ShareLedger>();
   CatchUpGate gate_;
   LogRequests log_requests_;
   AuditWriter audit_;

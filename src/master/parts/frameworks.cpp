@@ -20,6 +20,7 @@
 #include "master/saturating.hpp"
 #include "master/state/framework_teams.hpp"
 #include "master/state/resumption.hpp"
+#include "master/state/share_ledger.hpp"
 
 namespace cluster::master {
 namespace {
@@ -89,6 +90,13 @@ void Frameworks::subscribe(Timestamp at, SessionId id, const wire::Subscribe& ca
     return end_session(at, id, Errc::not_found,
                        "no framework " + call.framework.value() + "; subscribe without an id",
                        effects);
+  }
+  if (!record && known == frameworks_.end()) {
+    const auto fits = registry::ShareLedger().take(
+        parts_.state,
+        {.limit = registry::SharedLimit::frameworks,
+         .owner = registry::share_owner(parts_.state, AccessObject{.role = call.role})});
+    if (!fits) return end_session(at, id, fits.error().code, fits.error().context, effects);
   }
 
   const std::string_view project = project_of_framework(call.framework.value());

@@ -528,7 +528,9 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
         registry::problem_of_quota(parts_.state, frameworks.role_of(framework), spec.resources);
   }
   if (problem.empty() && !spec.job) {
-    if (auto fits = registry::check_growth(parts_.state, {.tasks = 1}); !fits)
+    const registry::ClusterSize growth{.tasks = 1,
+                                       .object = {.role = frameworks.role_of(framework)}};
+    if (auto fits = registry::check_growth(parts_.state, growth); !fits)
       problem = fits.error().context;
   }
   if (problem.empty() && !spec.job && spec.settings.mem_burst &&

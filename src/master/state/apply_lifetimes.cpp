@@ -65,6 +65,8 @@ void RegistryApply::trim_history() {
   TaskHistory& history = tables_.history;
   if (history.size() <= state_.limits_.ended_tasks_kept) return;
   const std::size_t oldest = history.size() - state_.limits_.ended_tasks_kept - 1;
+  if (state_.format_ >= registry::format_of_shares)
+    state_.history_shares_.choose_leaving(history, oldest);
   const TaskRecord& task = history[oldest];
   if (task.job && registry::lists_failure(state_.find(task.job->job), task.key.task)) {
     drop_kept_failure(task.key.task);  // A task of an earlier job may have had the id.

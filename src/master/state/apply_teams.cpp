@@ -74,6 +74,7 @@ void RegistryApply::forget_team(const std::string& team) {
   }
   tables_.history = std::move(kept);
   index_history(state_);
+  state_.history_shares_ = {};
 
   const auto is_its_job = [&](const JobRecord& job) {
     return is_terminal(job.state) && rules::is_role_within(role_of(job.spec), team);

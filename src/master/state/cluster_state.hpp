@@ -23,6 +23,7 @@
 #include "cluster/state_machine.hpp"
 #include "cluster/types.hpp"
 #include "master/state/ended_jobs.hpp"
+#include "master/state/history_shares.hpp"
 #include "master/state/receipt_index.hpp"
 #include "master/state/tables.hpp"
 #include "master/state/tasks_of_agents.hpp"
@@ -30,7 +31,7 @@
 namespace cluster {
 
 struct RegistryLimits {
-  // Acknowledged tasks in the history; the oldest are removed first, unless a job lists them.
+  // Acknowledged tasks in the history; `HistoryShares` chooses which go, unless a job lists them.
   std::size_t ended_tasks_kept = 20'000;
   std::size_t ended_jobs_kept = 1'000;  // Since format 12 these are large ones: see `EndedJobs`.
   // Agents that hold tasks, reservations or volumes, or are out of service, do not count.
@@ -197,6 +198,7 @@ class ClusterState {
   std::set<std::pair<WallTime, FrameworkId>> removed_frameworks_;
   EndedJobs ended_jobs_;
   std::set<TaskId> kept_failures_;  // The history has these before its latest `ended_tasks_kept`.
+  HistoryShares history_shares_;
   ReceiptIndex receipt_index_;
   std::size_t audit_refusals_ = 0;
 

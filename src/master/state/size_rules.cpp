@@ -4,74 +4,86 @@
 #include "api/model/job.hpp"
 #include "api/model/size_limits.hpp"
 #include "base/metrics/metrics.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::registry {
 namespace {
 
 struct LimitedQuantity {
-  const char* name;
-  const char* description;
+  SharedLimit limit;
   std::int64_t ClusterSize::*size;
-  std::uint32_t SizeLimitsRecord::*stored;
-  std::uint32_t tested;
 
-  std::int64_t limit(const ClusterState& state) const {
-    const std::uint32_t value = documents::size_limits.find(state).or_empty().*stored;
-    return value == 0 ? tested : value;
-  }
+  std::string name() const { return std::string(limit_row(limit).name); }
 };
 
 constexpr LimitedQuantity limited_quantities[] = {
-    {"agents", "registered agents", &ClusterSize::agents, &SizeLimitsRecord::agents, 10'000},
-    {"services", "services", &ClusterSize::services, &SizeLimitsRecord::services, 10'000},
-    {"instances", "service instances", &ClusterSize::instances, &SizeLimitsRecord::instances,
-     150'000},
-    {"jobs", "unfinished jobs", &ClusterSize::jobs, &SizeLimitsRecord::jobs, 50'000},
-    {"tasks", "unfinished tasks", &ClusterSize::tasks, &SizeLimitsRecord::tasks, 1'000'000},
+    {SharedLimit::agents, &ClusterSize::agents},
+    {SharedLimit::services, &ClusterSize::services},
+    {SharedLimit::instances, &ClusterSize::instances},
+    {SharedLimit::jobs, &ClusterSize::jobs},
+    {SharedLimit::tasks, &ClusterSize::tasks},
 };
 
 }  // namespace
 
 Result<void> check_growth(const ClusterState& state, const ClusterSize& growth) {
-  if (state.format() < format_of_size_limits) return {};  // Nobody could raise a limit yet.
-  const ClusterSize size = size_of_cluster(state);
+  ShareLedger empty;
+  const auto held = hold_growth(state, growth, empty);
+  return held ? Result<void>() : held.error();
+}
+
+Result<ShareHolds> hold_growth(const ClusterState& state, const ClusterSize& growth,
+                               ShareLedger& ledger) {
+  ShareHolds holds;
+  if (state.format() < format_of_size_limits) return holds;  // Nobody could raise a limit yet.
   for (const LimitedQuantity& one : limited_quantities) {
     const std::int64_t more = growth.*one.size;
-    if (more <= 0 || size.*one.size + more <= one.limit(state)) continue;
-    return Error{
-        Errc::too_large,
-        "the cluster's limit for " + std::string(one.description) + " is " +
-            std::to_string(one.limit(state)) + ", and " + std::to_string(more) +
-            " more would exceed it; remove some, or start the masters with a higher --max-" +
-            one.name};
+    if (more <= 0) continue;
+    const std::int64_t limit = cluster_limit(state, one.limit);
+    if (size_of_cluster(state).*one.size + more > limit) {
+      return Error{
+          Errc::too_large,
+          "the cluster's limit for " + std::string(limit_row(one.limit).description) + " is " +
+              std::to_string(limit) + ", and " + std::to_string(more) +
+              " more would exceed it; remove some, or start the masters with a higher --max-" +
+              one.name()};
+    }
+    const ShareOwner owner = share_owner(state, growth.object);
+    if (!owner.needs_share()) continue;
+    const auto held = ledger.take(state, {.limit = one.limit, .owner = owner, .amount = more});
+    if (!held) return held.error();
+    holds.push_back(*held);
   }
-  return {};
+  return holds;
 }
 
 ClusterSize growth_by_job(const JobSpec& job) {
-  ClusterSize growth{.jobs = 1};
+  ClusterSize growth{.jobs = 1, .object = object_of(job)};
   for (const StageSpec& stage : job.stages) growth.tasks += is_array(stage) ? 1 : stage.instances;
   if (job.kind == JobKind::service) growth.instances = growth.tasks;
   return growth;
 }
 
 ClusterSize growth_by_service(const ClusterState& state, const std::string& name,
-                              std::uint32_t instances) {
+                              std::uint32_t instances, const std::vector<JobSpec>& versions) {
   const auto known = documents::services.find(state, name);
   const std::int64_t more = std::int64_t{instances} - (known ? known->instances : 0);
-  return {.services = known.exists() ? 0 : 1, .instances = more, .tasks = more};
+  AccessObject object = known ? object_of(state.tables(), *known) : AccessObject{.job = name};
+  if (!versions.empty()) object.role = role_of(versions.back());
+  return {.services = known.exists() ? 0 : 1, .instances = more, .tasks = more, .object = object};
 }
 
 Metrics size_metrics(const ClusterState& state) {
   const ClusterSize size = size_of_cluster(state);
   Metrics metrics;
   for (const LimitedQuantity& one : limited_quantities) {
-    metrics.push_back(gauge(labelled("cluster_master_size", "kind", one.name),
+    metrics.push_back(gauge(labelled("cluster_master_size", "kind", one.name()),
                             "Objects that count towards a size limit.", size.*one.size));
   }
   for (const LimitedQuantity& one : limited_quantities) {
-    metrics.push_back(gauge(labelled("cluster_master_size_limit", "kind", one.name),
-                            "Further objects of this kind are refused.", one.limit(state)));
+    metrics.push_back(gauge(labelled("cluster_master_size_limit", "kind", one.name()),
+                            "Further objects of this kind are refused.",
+                            cluster_limit(state, one.limit)));
   }
   return metrics;
 }

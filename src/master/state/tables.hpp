@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/model/receipt_record.hpp"
 #include "api/model/records.hpp"
@@ -86,6 +87,16 @@ class RowHistory {
   void move_front_to(RowHistory& other) {
     other.rows_.push_back(std::move(slot(*this, 0)));
     pop_front();
+  }
+  // Moves the first `count` chosen rows from `first` on to that place. There must be so many.
+  void move_forward(std::size_t first, std::size_t count, auto is_chosen) {
+    std::vector<std::shared_ptr<const Row>> passed;
+    std::size_t to = first;
+    for (std::size_t i = first; to < first + count; ++i) {
+      auto row = std::move(slot(*this, i));
+      (is_chosen(*row) ? slot(*this, to++) : passed.emplace_back()).swap(row);
+    }
+    for (auto& row : passed) slot(*this, to++) = std::move(row);
   }
   // `old` must be one of the rows. Copies of the history keep it.
   void replace(const Row* old, Row row) {

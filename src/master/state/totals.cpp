@@ -71,6 +71,13 @@ ClusterSize size_of_cluster(const ClusterState& state) {
       .tasks = static_cast<std::int64_t>(state.open_tasks()) + jobs[sum_waiting_outside_arrays]};
 }
 
+ClusterSize size_of_job(const JobRecord& job) {
+  const RowAmounts amounts = summand_of_job(job).amounts;
+  return {.instances = amounts[sum_unversioned_instances],
+          .jobs = amounts[sum_unversioned_jobs],
+          .tasks = amounts[sum_launched] + amounts[sum_waiting_outside_arrays]};
+}
+
 std::int64_t count_registered_agents(const ClusterState& state) {
   return state.agents().sums(agent_sum).total[0];
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/access.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::registry {
@@ -18,8 +19,10 @@ struct ClusterSize {
   std::int64_t instances = 0;
   std::int64_t jobs = 0;
   std::int64_t tasks = 0;
+  AccessObject object{};  // A change counts for the share of this object's team.
 };
 ClusterSize size_of_cluster(const ClusterState&);
+ClusterSize size_of_job(const JobRecord&);
 std::int64_t count_registered_agents(const ClusterState&);
 
 // Has an entry for every state.

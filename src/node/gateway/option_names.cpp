@@ -53,7 +53,7 @@ constexpr std::string_view command_options =
     "socket sort stage state stderr stdout step stop stopped supervisor tail take-over target tcp "
     "time-max time-zone timeout timestamps to token trusted-proxy ttl tty until upload user uses "
     "value var var-file verbose version volume volumes voters vxlan-port wait weight who "
-    "index wireguard-port witness workload wrap-docker yes zk ";
+    "index team wireguard-port witness workload wrap-docker yes zk ";
 
 // The text after a dot is the key of a value, as in "param.date".
 std::string plain_option_name(std::string_view name) {

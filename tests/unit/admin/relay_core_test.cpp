@@ -116,6 +116,20 @@ TEST_CASE_METHOD(HubUnderTest, "a peer without a certificate cannot act as an ag
   CHECK(say(agent, Attach{ticket}, "agent:a").closes.empty());
 }
 
+TEST_CASE_METHOD(HubUnderTest, "a relayed connection holds a share until it ends", "[relay]") {
+  const std::shared_ptr<void> share = std::make_shared<int>();
+  const auto take = [&](const Caller&, const AgentId&) -> Result<std::shared_ptr<void>> {
+    if (share.use_count() > 1) return Error{Errc::overloaded, "the share is used up"};
+    return share;
+  };
+  core = HubCore([] { return std::uint64_t{1}; }, {.take_share = take});
+
+  CHECK(say(client, request, "alice").invitations.size() == 1);
+  CHECK(say(third, request, "bob").closes == std::vector{third});
+  after(std::chrono::minutes(1));
+  CHECK(share.use_count() == 1);
+}
+
 TEST_CASE_METHOD(HubUnderTest, "clients without a certificate leave room for others", "[relay]") {
   for (std::uint64_t id = 10; id < 10 + HubLimits().of_agent_max; ++id) {
     core.on_open({}, SessionId(id), {.name = anonymous_peer, .from = std::to_string(id)});

@@ -42,9 +42,9 @@ Candidates completing(const std::string& line) {
 
 TEST_CASE("every kind of object can be listed, shown and removed", "[app][grammar]") {
   // Every other plural is a kind. These are parts of other objects, or no objects of a cluster.
-  const std::set<std::string> others{"apis",      "certs",  "dns",     "events",     "ingress",
-                                     "instances", "logs",   "metrics", "migrations", "outputs",
-                                     "routes",    "status", "versions"};
+  const std::set<std::string> others{"apis",      "certs",  "dns",    "events",  "ingress",
+                                     "instances", "limits", "logs",   "metrics", "migrations",
+                                     "outputs",   "routes", "status", "versions"};
   std::size_t kinds = 0;
   for (const auto& [path, command] : all_commands()) {
     const bool is_plural =

@@ -5,6 +5,8 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/schedule.hpp"
 #include "api/model/team.hpp"
+#include "base/random.hpp"
+#include "cluster/project_names.hpp"
 #include "master/state/digest.hpp"
 #include "master/state/event_rules.hpp"
 #include "master/state/job_files.hpp"
@@ -31,6 +33,7 @@ struct LifetimeWorld {
     StageSpec stage = stage_of("main", tasks);
     stage.attempts_max = attempts;
     stage.settings.role = role;
+    stage.settings.project = project_of_name(id);
     stage.settings.keep_going = true;
     apply(SubmitJob{job_of(id, JobKind::batch, {stage}), wall});
   }
@@ -105,6 +108,35 @@ TEST_CASE("a workflow of thousands of jobs is kept once all masters are upgraded
   LifetimeWorld world({}, format);
   for (int i = 0; i < 2100; ++i) world.add("rule-" + std::to_string(i), "lab");
   CHECK(world.state.jobs().size() == (format == 12 ? 2100 : 1000));
+}
+
+TEST_CASE("a large array leaves the ended tasks of a modest project", "[lifetime][shares]") {
+  const std::uint32_t format = GENERATE(11U, 12U);
+  LifetimeWorld world({.ended_tasks_kept = 40}, format);
+  world.add("shop~report", "shop", TaskState::finished, 5);
+  const std::string first = world.state.history().front().key.task.value();
+
+  world.add("blog~sweep", "blog", TaskState::finished, 200);
+
+  CHECK(world.has_task(first) == (format == 12));
+  CHECK(world.state.history().size() == 40);
+}
+
+TEST_CASE("a master that restarts evicts the same ended tasks", "[lifetime][shares]") {
+  const std::uint64_t seed = GENERATE(1U, 2U, 3U);
+  CAPTURE(seed);
+  Random random(seed);
+  LifetimeWorld steady({.ended_tasks_kept = 40, .ended_jobs_kept = 2});
+  LifetimeWorld restarted(steady.limits);
+  for (int i = 0; i < 60; ++i) {
+    const std::string project = "p" + std::to_string(random.below(5));
+    const TaskState end = random.chance(1, 4) ? TaskState::failed : TaskState::finished;
+    const auto tasks = static_cast<std::uint32_t>(1 + random.below(12));
+    for (LifetimeWorld* world : {&steady, &restarted})
+      world->add(project + "~j" + std::to_string(i), project, end, tasks);
+    if (random.chance(1, 3)) restarted.reload();
+    REQUIRE((steady.state.history() == restarted.state.history()));
+  }
 }
 
 TEST_CASE("a flood erases neither the jobs nor the failures of a modest role", "[lifetime]") {

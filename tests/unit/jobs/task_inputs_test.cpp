@@ -3,7 +3,9 @@
 
 #include "api/model/failure_hook.hpp"
 #include "api/model/lost_outputs.hpp"
+#include "api/model/project.hpp"
 #include "api/model/schedule.hpp"
+#include "api/model/size_limits.hpp"
 #include "api/model/uploads.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
@@ -59,14 +61,18 @@ struct InputWorld : JobWorld {
     apply(EndTask{{jobs_framework(), status.task}, status});
   }
   // Returns a job whose upload is stored, and takes `padding` more bytes.
-  JobSpec uploaded(const std::string& id, std::size_t padding = 0) {
+  JobSpec uploaded(const std::string& id, std::size_t padding = 0,
+                   const std::string& account = {}) {
     JobSpec job = job_of(id, JobKind::batch, {stage_of("s", 1)});
     for (const Bytes& chunk : split_upload(id)) {
       const std::string checksum = sha256_hex(chunk.view());
       const std::string value =
           std::string(chunk.view()) + std::string(std::exchange(padding, 0), 'x');
-      apply(SetDocument{
-          document_of_chunk("", checksum), encode_stored_chunk({wall, value}), 0, {}, wall});
+      apply(SetDocument{document_of_chunk("", checksum),
+                        encode_stored_chunk({wall, value, account}),
+                        0,
+                        {},
+                        wall});
       job.stages[0].settings.uploads = {{.source = id, .digest = checksum}};
     }
     return job;
@@ -264,6 +270,28 @@ TEST_CASE("uploads of ended jobs stay until their space is needed", "[jobs][inpu
   world.collect_after(std::chrono::minutes(2));
 
   CHECK_FALSE(world.has_uploads(ended));
+  CHECK(world.has_uploads(large));
+}
+
+TEST_CASE("uploads of ended jobs give way within their team's share", "[jobs][inputs][shares]") {
+  InputWorld world;
+  if (world.state.format() < 12) world.apply(RaiseFormat{12, "test"});
+  world.apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
+  world.apply(documents::projects.write("blog", {.name = "blog", .role = "blog"}, 0));
+  world.apply(documents::shares.write("blog", {.shares = {{"upload_mib", 1}}}, 0));
+  const JobSpec own = world.uploaded("own", 0, sha256_hex("blog"));
+  const JobSpec other = world.uploaded("other");
+  world.submit(own);
+  world.submit(other);
+  world.run();
+  world.collect_after(std::chrono::hours(2));
+  CHECK(world.has_uploads(own));
+
+  const JobSpec large = world.uploaded("large", 1 << 20, sha256_hex("blog"));
+  world.collect_after(std::chrono::minutes(2));
+
+  CHECK_FALSE(world.has_uploads(own));
+  CHECK(world.has_uploads(other));
   CHECK(world.has_uploads(large));
 }
 

@@ -98,6 +98,7 @@ inline MemberRows member_lists() {
           {common, wire::GetUsageHistory{.since = now - hour, .until = now + hour}},
           {common, wire::GetHostPrivileges{}},
           {common, wire::GetLapsedWorkloads{}},
+          {common, wire::GetLimits{}},
           {common, wire::GetStatus{}},
           {common, wire::GetMembers{}},
           {common, wire::GetAgents{}},

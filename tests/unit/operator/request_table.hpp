@@ -71,6 +71,8 @@ inline std::vector<TableRow> request_table() {
       {"lapsed workloads", wire::GetLapsedWorkloads{}, viewers},
       {"host privileges", wire::GetHostPrivileges{}, viewers},
       {"host policy", wire::SetHostPolicy{}, admins},
+      {"limits", wire::GetLimits{}, viewers},
+      {"shares", wire::SetShares{}, admins},
       {"metrics", wire::GetMetrics{}, whole_viewers},
       {"agents", wire::GetAgents{}, viewers},
       {"frameworks", wire::GetFrameworks{}, viewers},

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pylibcluster._groups import Alias, Group
 from pylibcluster._calls.projects import ProjectsCalls
+from pylibcluster._calls.masters import MastersCalls
 
 
 class ProjectApi(Group):
@@ -35,3 +36,7 @@ class ProjectApi(Group):
     #: removes its quota. Its data stays by default. An interrupted call can be repeated. It needs
     #: the rights of "admin".
     remove_team = Alias(ProjectsCalls.remove_team)
+    #: Lists the cluster's limits, and how much of their shares the visible teams use.
+    limits = Alias(MastersCalls.limits)
+    #: Changes how much of these limits a team may use. A lower share refuses only growth.
+    set_shares = Alias(MastersCalls.set_shares)

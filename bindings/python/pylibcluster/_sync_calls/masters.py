@@ -325,3 +325,36 @@ class MastersCalls(SyncCaller):
         `directories`: Also inspects these directories of nodes on this machine, running or not.
         """
         return self._call(list[api.Finding], "diagnose", timeout, {"directories": directories})
+
+    def limits(self, *, team: str = "", timeout: Seconds | None = None) -> api.LimitList:
+        """Lists the cluster's limits, and how much of their shares the visible teams use.
+
+        `team`: Lists all shares of this team. Empty: the shares of all teams that are in use or
+        were changed.
+        """
+        return self._call(api.LimitList, "limits", timeout, {"team": team})
+
+    def set_shares(
+        self,
+        change: api.ShareChange,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Changes how much of these limits a team may use. A lower share refuses only growth.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        self._call(object, "set_shares", timeout, {
+            "change": change,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })

@@ -152,6 +152,7 @@ from pylibcluster.api._jobs import (
     StageOutcome,
     TaskResult,
 )
+from pylibcluster.api._limits import LimitInfo, LimitList, LimitSharing, ShareChange, ShareUsage
 from pylibcluster.api._log_search import LogBatch, TaskLogLine
 from pylibcluster.api._login_link import LoginLink
 from pylibcluster.api._logs import LogEvent, LogEventKind
@@ -280,12 +281,13 @@ __all__ = [
     "InstanceInfo", "InstancePortInfo", "JobCount", "JobFailure", "JobHandle", "JobInfo", "JobKind",
     "JobNetwork", "JobRef", "JobResults", "JobSearch", "JobSettings", "JobSpec", "JobState",
     "JobTaskInfo", "JobTaskState", "JoinTokenInfo", "LapsedWorkload", "LaunchPhase", "Leadership",
-    "LinuxNamespace", "LogBatch", "LogEvent", "LogEventKind", "LogRange", "LoginLink",
-    "LostVolumeAction", "LostVolumeInfo", "MachineReplacement", "MaintenanceWindow", "MasterBackup",
-    "MasterInfo", "MasterPeer", "MemberAddress", "MemberChange", "MemberInfo", "MemberRole",
-    "MembershipInfo", "Metric", "MetricKind", "MigrationEvent", "MigrationInfo", "MigrationState",
-    "MigrationStep", "MissedRuns", "NetworkMode", "NetworkSettings", "NetworkUsage", "NewJoinToken",
-    "NewMember", "NewToken", "NodeState", "NodeStatus", "NodeStatusAgentPart", "NodeStatusOther",
+    "LimitInfo", "LimitList", "LimitSharing", "LinuxNamespace", "LogBatch", "LogEvent",
+    "LogEventKind", "LogRange", "LoginLink", "LostVolumeAction", "LostVolumeInfo",
+    "MachineReplacement", "MaintenanceWindow", "MasterBackup", "MasterInfo", "MasterPeer",
+    "MemberAddress", "MemberChange", "MemberInfo", "MemberRole", "MembershipInfo", "Metric",
+    "MetricKind", "MigrationEvent", "MigrationInfo", "MigrationState", "MigrationStep",
+    "MissedRuns", "NetworkMode", "NetworkSettings", "NetworkUsage", "NewJoinToken", "NewMember",
+    "NewToken", "NodeState", "NodeStatus", "NodeStatusAgentPart", "NodeStatusOther",
     "OptionalApiInfo", "PermissionCheck", "PlacementOperator", "PlacementRule", "PlannedStep",
     "PoolInfo", "PoolMachineInfo", "PoolMachineState", "PoolMachineType", "PoolSpec", "PoolState",
     "PortMapping", "PrivilegedWorkload", "ProcessInfo", "ProcessLimit", "ProcessMetrics",
@@ -297,18 +299,18 @@ __all__ = [
     "RunOverlap", "ScalingDecision", "ScalingInfo", "ScalingMetric", "ScalingRule",
     "ScalingRuleInfo", "ScalingSettings", "ScalingStep", "ScheduleInfo", "ScheduleSettings",
     "Seconds", "SecretInfo", "SecretUse", "ServiceAlias", "ServiceAliasPort", "ServiceDeployment",
-    "ServiceInfo", "ServiceSettings", "ServiceVersion", "SkippedAgent", "SpecChange", "StageCause",
-    "StageCondition", "StageDownload", "StageFiles", "StageInfo", "StageOutcome", "StageResults",
-    "StageSpec", "StandardInput", "StoredData", "Submitter", "TaskClass", "TaskContainer",
-    "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
-    "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
-    "TeamInfo", "TeamMember", "TeamState", "TeamStatus", "TerminalSize", "TokenInfo", "TypedReason",
-    "Upload", "UsageHistory", "UsagePoint", "UsageReport", "VersionCount", "VersionDiff",
-    "VolumeBackupInfo", "VolumeBackupLeftover", "VolumeBackupObstacle", "VolumeBackupPolicy",
-    "VolumeBackupSpace", "VolumeBackupState", "VolumeInfo", "VolumeKind", "VolumeList",
-    "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeProtection", "VolumeProtectionList",
-    "VolumeRecoveryPoint", "VolumeRef", "VolumeRestoreInfo", "VolumeRestoreList", "VolumeResult",
-    "VolumeState", "WaitingTasks"
+    "ServiceInfo", "ServiceSettings", "ServiceVersion", "ShareChange", "ShareUsage", "SkippedAgent",
+    "SpecChange", "StageCause", "StageCondition", "StageDownload", "StageFiles", "StageInfo",
+    "StageOutcome", "StageResults", "StageSpec", "StandardInput", "StoredData", "Submitter",
+    "TaskClass", "TaskContainer", "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine",
+    "TaskPressure", "TaskResult", "TaskSettings", "TaskSpec", "TaskState", "TaskTotals",
+    "TaskTransition", "TaskUsage", "TeamInfo", "TeamMember", "TeamState", "TeamStatus",
+    "TerminalSize", "TokenInfo", "TypedReason", "Upload", "UsageHistory", "UsagePoint",
+    "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeBackupLeftover",
+    "VolumeBackupObstacle", "VolumeBackupPolicy", "VolumeBackupSpace", "VolumeBackupState",
+    "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState",
+    "VolumeProtection", "VolumeProtectionList", "VolumeRecoveryPoint", "VolumeRef",
+    "VolumeRestoreInfo", "VolumeRestoreList", "VolumeResult", "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pylibcluster._records import OpenEnum
 from pylibcluster.api._access_records import GrantRecord
+from pylibcluster.api._limits import ShareUsage
 from pylibcluster.api._roles import RoleInfo
 
 
@@ -50,3 +51,5 @@ class TeamStatus:
     #: It includes the highest class and the usage.
     quota: RoleInfo = field(default_factory=RoleInfo)
     outranks_others: bool = False
+    #: Lists of teams leave it empty.
+    shares: list[ShareUsage] = field(default_factory=list)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/client/defaults.hpp"
+#include "cluster/client/limits.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/client/projects.hpp"
 #include "cluster/client/teams.hpp"
@@ -80,6 +81,16 @@ class ProjectApi {
       std::string name,
       RemoveTeamOptions removal = defaults_of<RemoveTeamOptions>()) const {
     return client_.remove_team(std::move(name), std::move(removal));
+  }
+  // Lists the cluster's limits, and how much of their shares the visible teams use.
+  Op<LimitList> limits(LimitListOptions filter = defaults_of<LimitListOptions>()) const {
+    return client_.limits(std::move(filter));
+  }
+  // Changes how much of these limits a team may use. A lower share refuses only growth.
+  Op<void> set_shares(
+      ShareChange change,
+      ChangeOptions options = defaults_of<ChangeOptions>()) const {
+    return client_.set_shares(std::move(change), std::move(options));
   }
 
  private:

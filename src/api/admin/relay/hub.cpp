@@ -18,7 +18,7 @@ Hub::Hub(runtime::Host& host, runtime::ListenerId listener, Invite invite, HubLi
     : host_(host),
       listener_(listener),
       invite_(std::move(invite)),
-      core_([&host] { return host.random_seed(); }, limits),
+      core_([&host] { return host.random_seed(); }, std::move(limits)),
       alarm_(host.make_alarm([this] { on_tick(); })) {
   host_.transport().serve(listener_, runtime::Lane::relay, this);
 }

@@ -21,7 +21,7 @@ void decrement(std::map<std::string, std::size_t>& counts, const std::string& ke
 }  // namespace
 
 HubCore::HubCore(std::function<std::uint64_t()> random, HubLimits limits)
-    : random_(std::move(random)), limits_(limits) {}
+    : random_(std::move(random)), limits_(std::move(limits)) {}
 
 void HubCore::on_open(Time now, SessionId id, Caller caller) {
   sessions_[id] = {.caller = std::move(caller), .deadline = now + limits_.opening_max};
@@ -67,6 +67,11 @@ void HubCore::connect(Time now, SessionId id, const Connect& request, HubEffects
   if (connections_ > limits_.connections_max / divisor || of_caller > limits_.of_caller_max ||
       of_agent > limits_.of_agent_max / divisor) {
     return close(id, {Errc::overloaded, "too many connections are relayed; try again"}, effects);
+  }
+  if (limits_.take_share) {
+    const auto share = limits_.take_share(client.caller, request.agent);
+    if (!share) return close(id, share.error(), effects);
+    client.share = *share;
   }
   while (!client.ticket || tickets_.contains(client.ticket)) client.ticket = Ticket(random_());
   tickets_[client.ticket] = id;

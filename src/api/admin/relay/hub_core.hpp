@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,8 @@ struct HubLimits {
   std::size_t of_agent_max = 256;
   Duration opening_max = std::chrono::seconds(4);  // For the first message, and for Attach.
   Duration silence_max = std::chrono::minutes(2);  // A client may be silent this long.
+  // It may refuse a connection. Its result is kept while the connection exists.
+  std::function<Result<std::shared_ptr<void>>(const Caller&, const AgentId&)> take_share{};
 };
 
 // Performed in the order of the members.
@@ -58,6 +61,7 @@ class HubCore {
     Connect request{};  // Names an agent only if this is a client's session.
     Ticket ticket{};    // Set while the agent is awaited.
     SessionId partner{};
+    std::shared_ptr<void> share{};
   };
 
   void connect(Time now, SessionId, const Connect&, HubEffects&);

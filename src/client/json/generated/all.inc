@@ -27,6 +27,7 @@ namespace cluster::client_json {
 #include "client/json/generated/job_search.inc"
 #include "client/json/generated/job_counts.inc"
 #include "client/json/generated/jobs.inc"
+#include "client/json/generated/limits.inc"
 #include "client/json/generated/log_search.inc"
 #include "client/json/generated/login_link.inc"
 #include "client/json/generated/logs.inc"
@@ -202,6 +203,11 @@ template const Shape& public_shape<TaskResult>();
 template const Shape& public_shape<JobResults>();
 template const Shape& public_shape<StageDownload>();
 template const Shape& public_shape<OutputsOptions>();
+template const Shape& public_shape<ShareUsage>();
+template const Shape& public_shape<LimitInfo>();
+template const Shape& public_shape<LimitList>();
+template const Shape& public_shape<LimitListOptions>();
+template const Shape& public_shape<ShareChange>();
 template const Shape& public_shape<TaskLogLine>();
 template const Shape& public_shape<LogBatch>();
 template const Shape& public_shape<LogSearchOptions>();

@@ -210,3 +210,5 @@
 {.name = "event_history"},
 {.name = "watch_event_history"},
 {.name = "diagnose", .local_options = "directories"},
+{.name = "limits"},
+{.name = "set_shares"},

@@ -186,4 +186,20 @@ static void add_masters_calls(std::vector<Method>& table) {
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.diagnose(take<DiagnoseOptions>(given, 0)), done);
   };
+
+  method = &add_method(table, "limits", subject,
+      "Lists the cluster's limits, and how much of their shares the visible teams use.");
+  add_parameter<LimitListOptions>(*method);
+  method->result = &type_of<LimitList>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.limits(take<LimitListOptions>(given, 0)), done);
+  };
+
+  method = &add_method(table, "set_shares", subject,
+      "Changes how much of these limits a team may use. A lower share refuses only growth.");
+  add_parameter<ShareChange>(*method, "change");
+  add_parameter<ChangeOptions>(*method);
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.set_shares(take<ShareChange>(given, 0), take<ChangeOptions>(given, 1)), done);
+  };
 }

@@ -60,6 +60,7 @@ static void describe(Type& type, const TeamStatus& plain) {
       "Without the right \"permissions\": only the caller's grants.");
   add(type, plain.quota, "quota", "It includes the highest class and the usage.");
   add(type, plain.outranks_others, "outranks_others", "");
+  add(type, plain.shares, "shares", "Lists of teams leave it empty.");
 }
 
 static void describe(Type& type, const RemoveTeamOptions& plain) {

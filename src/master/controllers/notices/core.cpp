@@ -7,6 +7,7 @@
 #include "api/model/host_privileges.hpp"
 #include "base/check.hpp"
 #include "cluster/text.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::notices {
 namespace {
@@ -56,7 +57,10 @@ NoticeCore::NoticeCore(const ClusterState& state, master::KeyQueue& keys, Time n
     position_ = stored->position;
     for (const FailureNotice& notice : stored->open) {
       keys_.wake(notice.id, now);
-      notices_.emplace(notice.id, Live{.notice = notice, .position = position_in(notice.id)});
+      const auto share = take_share(notice.id.substr(0, notice.id.rfind('-')));
+      notices_.emplace(notice.id, Live{.notice = notice,
+                                       .position = position_in(notice.id),
+                                       .share = share ? *share : nullptr});
     }
   }
   const std::uint64_t dealt_with = position_;
@@ -80,7 +84,8 @@ void NoticeCore::on(Time now, const std::vector<ClusterEvent>& events) {
 void NoticeCore::note(Time now, const JobRecord& job) {
   if (!is_able_ || !has_failed(job) || job.spec.settings.on_failure.empty()) return;
   position_ = std::max(position_, job.revision);
-  if (notices_.size() >= tuning_.notices_max) {
+  const auto share = take_share(job.spec.id.value());
+  if (!share || notices_.size() >= tuning_.notices_max) {
     ++given_up_;
     logger_.warning("a failed job's URL is not called: too many others wait", "job",
                     job.spec.id.value());
@@ -89,8 +94,16 @@ void NoticeCore::note(Time now, const JobRecord& job) {
   FailureNotice notice = notice_of(job);
   const std::string id = notice.id;
   const bool is_new =
-      notices_.emplace(id, Live{.notice = std::move(notice), .position = job.revision}).second;
+      notices_
+          .emplace(id, Live{.notice = std::move(notice), .position = job.revision, .share = *share})
+          .second;
   if (is_new) keys_.wake(id, now);
+}
+
+Result<registry::ShareHold> NoticeCore::take_share(const std::string& job) {
+  return shares_.take(
+      state_, {.limit = registry::SharedLimit::webhooks,
+               .owner = registry::share_owner(state_, registry::object_of(state_, JobId(job)))});
 }
 
 void NoticeCore::on_answer(master::Timestamp at, const std::string& notice,

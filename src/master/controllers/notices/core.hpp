@@ -20,6 +20,7 @@
 #include "master/control/key_queue.hpp"
 #include "master/effects.hpp"
 #include "master/state/cluster_state.hpp"
+#include "master/state/share_ledger.hpp"
 
 namespace cluster::notices {
 
@@ -59,9 +60,11 @@ class NoticeCore {
     FailureNotice notice;
     std::uint64_t position = 0;  // In the log, where the job failed.
     Duration pause{};            // After the last call; 0: none has failed in this term.
+    registry::ShareHold share{};
   };
 
   void note(Time now, const JobRecord&);
+  Result<registry::ShareHold> take_share(const std::string& job);
   void store(master::Timestamp, NoticeEffects&);
 
   const ClusterState& state_;
@@ -70,8 +73,9 @@ class NoticeCore {
   const NoticeTuning tuning_;
   bool is_able_ = true;                  // False: a newer version manages the document.
   std::map<std::string, Live> notices_;  // By id.
-  std::uint64_t position_ = 0;           // See `NoticeRecord`.
-  Time rest_until_{};                    // The document is not stored again before.
+  registry::ShareLedger shares_;
+  std::uint64_t position_ = 0;  // See `NoticeRecord`.
+  Time rest_until_{};           // The document is not stored again before.
   // In this term.
   std::uint64_t delivered_ = 0;
   std::uint64_t given_up_ = 0;

@@ -124,6 +124,11 @@ void make_token(const Call& call, const wire::MakeTokenRequest& make) {
       .expires_at = call.at.wall + std::chrono::duration_cast<WallTime::duration>(make.lifetime),
       .made_by = call.request.who};
   if (!call.is_valid(problem_of(token))) return;
+  const Caller holder{.name = token.principal, .groups = token.groups};
+  if (!call.has_share({.limit = registry::SharedLimit::tokens,
+                       .owner = registry::share_owner(call.state, holder),
+                       .now = call.at.wall}))
+    return;
   if (shows_local_user(token)) end_earlier_sessions(call, token.principal);
   const std::string text = registry::make_token(id, secret);
   call.propose(

@@ -11,6 +11,7 @@
 #include "master/operator/requests/abandoned_jobs.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
+#include "master/state/share_ledger.hpp"
 
 namespace cluster::operators {
 
@@ -33,6 +34,7 @@ struct Backlog {
 
   const RequestLimits limits;
   AbandonedJobs abandoned;
+  const std::shared_ptr<registry::ShareLedger> shares;
   std::vector<Query> queries{};  // They can be answered now.
   std::vector<WaitingQuery> waiting{};
   // The number of changes that are being committed. Their results may outlive this object.

@@ -31,9 +31,10 @@ void Call::propose(std::string what, ClusterCommand command, OnRefused on_refuse
   ++*backlog.changes;
   effects.propose(std::move(command),
                   [changes = backlog.changes, reply = reply, on_refused = std::move(on_refused),
-                   guard = guard, origin = std::move(origin), done = std::move(done)](
+                   held = holds, guard = guard, origin = std::move(origin), done = std::move(done)](
                       master::Timestamp, const Result<void>& result, master::Effects& more) {
                     --*changes;
+                    for (const registry::ShareHold& one : held) one->release();
                     if (result) return reply(done);
                     if (result.error().outcome == Outcome::maybe)
                       return reply(wire::Failure{result.error()});
@@ -53,6 +54,7 @@ void Call::change_document(std::string document, std::string what,
                                                              .make = std::move(make),
                                                              .reply = reply,
                                                              .pending = backlog.changes,
+                                                             .shares = backlog.shares,
                                                              .is_dry_run = request.is_dry_run,
                                                              .guard = guard}),
              at, effects);
@@ -99,9 +101,16 @@ bool Call::has_feature(FeatureId feature) const {
 }
 
 bool Call::may_grow(const registry::ClusterSize& growth) const {
-  const auto fits = registry::check_growth(state, growth);
-  if (!fits) reply(wire::Failure{fits.error()});
-  return fits.has_value();
+  const auto held = registry::hold_growth(state, growth, *backlog.shares);
+  if (held) holds.insert(holds.end(), held->begin(), held->end());
+  if (!held) fail(held.error());
+  return held.has_value();
+}
+
+bool Call::has_share(const registry::ShareClaim& claim) const {
+  const auto held = backlog.shares->take(state, claim);
+  held ? holds.push_back(*held) : fail(held.error());
+  return held.has_value();
 }
 
 bool Call::is_allowed(const JobSpec& job) const {

@@ -43,6 +43,7 @@ struct Call {
   bool has_feature(FeatureId) const;                         // This master was built with it.
   bool is_allowed(const JobSpec&) const;                     // The roles' limits allow this job.
   bool may_grow(const registry::ClusterSize& growth) const;  // The size limits allow it.
+  bool has_share(const registry::ShareClaim&) const;         // The team's share allows it.
 
   const Request& request;
   const Reply& reply;
@@ -55,6 +56,8 @@ struct Call {
   const RandomSource& random;  // Empty: no token can be made.
   const Guard& guard;
   const RequestTable& table;
+  // `may_grow` and `has_share` add these, and `propose` keeps them until the command is applied.
+  mutable registry::ShareHolds holds{};
 };
 
 }  // namespace cluster::operators

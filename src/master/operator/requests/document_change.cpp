@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "master/state/revisions.hpp"
+#include "master/state/share_usage.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -18,6 +19,20 @@ ClusterCommand command_to_store(const DocumentChange& change, const DocumentReco
                      .replaces = known == nullptr ? 0 : known->revision,
                      .jobs = std::move(made.jobs),
                      .at = at};
+}
+
+Result<registry::ShareHolds> hold_shares_for(const DocumentChange& change,
+                                             const ChangedDocument& made, bool is_new) {
+  auto holds = registry::hold_growth(change.state, made.growth, *change.shares);
+  if (!holds || !is_new || !made.value) return holds;
+  const AccessObject object =
+      registry::owner_of_document({.name = change.document, .value = *made.value});
+  const auto held =
+      change.shares->take(change.state, {.limit = registry::SharedLimit::documents,
+                                         .owner = registry::share_owner(change.state, object)});
+  if (!held) return held.error();
+  holds->push_back(*held);
+  return holds;
 }
 
 // Commands are applied in order, so the result of the last one covers all.
@@ -40,6 +55,8 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
   const DocumentRecord* known = change->state.documents().get(change->document);
   auto made = change->make(known);
   if (!made) return change->reply(wire::Failure{std::move(made).error()});
+  const auto holds = hold_shares_for(*change, *made, known == nullptr);
+  if (!holds) return change->reply(wire::Failure{holds.error()});
   const bool is_same = known == nullptr ? !made->value : made->value == known->value;
   const wire::AdminBody response = made->response;
   if (change->is_dry_run) return change->reply(response);
@@ -56,9 +73,10 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
           audited(change->who, change->what, at.wall,
                   command_to_store(*change, known, *std::move(made), at.wall), change->from),
           response),
-      [change, response, consequences](master::Timestamp now, const Result<void>& result,
-                                       master::Effects& more) {
+      [change, response, consequences, held = *holds](
+          master::Timestamp now, const Result<void>& result, master::Effects& more) {
         --*change->pending;
+        for (const registry::ShareHold& one : held) one->release();
         if (result && consequences)
           return respond_after(consequences(), change->reply, response, more);
         if (result) return change->reply(response);

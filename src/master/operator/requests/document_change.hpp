@@ -13,6 +13,7 @@
 #include "master/operator/request.hpp"
 #include "master/operator/requests/guard.hpp"
 #include "master/state/cluster_state.hpp"
+#include "master/state/size_rules.hpp"
 
 namespace cluster::operators {
 
@@ -23,6 +24,7 @@ struct ChangedDocument {
   // Called once the document is stored. The response waits for these commands, which the state may
   // refuse.
   std::function<std::vector<ClusterCommand>()> consequences{};
+  registry::ClusterSize growth{};  // It does not include the document itself.
 };
 
 // One change until it is applied or refused.
@@ -38,6 +40,7 @@ struct DocumentChange {
   Make make;
   Reply reply;
   std::shared_ptr<std::size_t> pending;  // Counts the changes that are being committed.
+  std::shared_ptr<registry::ShareLedger> shares;
   bool is_dry_run = false;
   Guard guard{};
   int tries = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/model/uploads.hpp"
@@ -64,25 +65,36 @@ void put_upload_chunk(const Call& call, const wire::PutUploadChunk& put) {
   const DocumentRecord* known = call.state.documents().get(name);
   std::string problem = known == nullptr ? problem_of_upload_space(call.state, put.role) : "";
   if (!problem.empty()) return call.fail(Errc::too_large, std::move(problem));
+  const auto owner = registry::share_owner(call.state, AccessObject{.role = put.role});
+  const bool is_subrole = owner.needs_share() && owner.team != put.role &&
+                          call.state.format() >= registry::format_of_shares;
+  const std::string account = is_subrole ? sha256_hex(owner.team) : "";
+  const Bytes value = encode_stored_chunk({call.at.wall, put.data.view(), account});
+  if (known == nullptr &&
+      !call.has_share({.limit = registry::SharedLimit::upload_mib,
+                       .owner = owner,
+                       .amount = static_cast<std::int64_t>(stored_chunk_size(value.view()))}))
+    return;
   // A known chunk gets a new time, so that it stays until its job is submitted. Chunks would flood
   // the audit trail, which records that submission.
   ++*call.backlog.changes;
-  call.effects.propose(SetDocument{.name = name,
-                                   .value = encode_stored_chunk({call.at.wall, put.data.view()}),
-                                   .replaces = known == nullptr ? 0 : known->revision,
-                                   .jobs = {},
-                                   .at = call.at.wall},
-                       [&state = call.state, changes = call.backlog.changes, reply = call.reply,
-                        name](master::Timestamp, const Result<void>& result, master::Effects&) {
-                         --*changes;
-                         // Another client may have stored the same chunk. Clients repeat the
-                         // request otherwise.
-                         const bool is_stored =
-                             result || (result.error().outcome != Outcome::maybe &&
-                                        state.documents().contains(name));
-                         reply(is_stored ? wire::AdminBody(wire::Done{})
-                                         : failure(Errc::overloaded, result.error().context));
-                       });
+  call.effects.propose(
+      SetDocument{.name = name,
+                  .value = value,
+                  .replaces = known == nullptr ? 0 : known->revision,
+                  .jobs = {},
+                  .at = call.at.wall},
+      [&state = call.state, changes = call.backlog.changes, reply = call.reply, name,
+       held = call.holds](master::Timestamp, const Result<void>& result, master::Effects&) {
+        --*changes;
+        for (const registry::ShareHold& one : held) one->release();
+        // Another client may have stored the same chunk. Clients repeat the
+        // request otherwise.
+        const bool is_stored = result || (result.error().outcome != Outcome::maybe &&
+                                          state.documents().contains(name));
+        reply(is_stored ? wire::AdminBody(wire::Done{})
+                        : failure(Errc::overloaded, result.error().context));
+      });
 }
 
 RequestNeeds needs_for(const Context& context, const wire::ReadTaskInput& read) {

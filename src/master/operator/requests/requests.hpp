@@ -23,14 +23,16 @@ class Requests {
  public:
   // `state` must outlive this object and all results of its proposals. Without `secrets`, no secret
   // can be stored, and without `random` no token made.
-  explicit Requests(const ClusterState& state, RequestLimits limits = {},
-                    std::shared_ptr<SecretBox> secrets = nullptr, RandomSource random = {},
-                    const RequestTable& table = complete_requests())
+  explicit Requests(
+      const ClusterState& state, RequestLimits limits = {},
+      std::shared_ptr<SecretBox> secrets = nullptr, RandomSource random = {},
+      const RequestTable& table = complete_requests(),
+      std::shared_ptr<registry::ShareLedger> shares = std::make_shared<registry::ShareLedger>())
       : state_(state),
         table_(table),
         secrets_(std::move(secrets)),
         random_(std::move(random)),
-        backlog_{limits, AbandonedJobs(state)},
+        backlog_{limits, AbandonedJobs(state), std::move(shares)},
         receipts_(state) {}
   Requests(const Requests&) = delete;
   Requests& operator=(const Requests&) = delete;

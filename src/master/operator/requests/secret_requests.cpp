@@ -86,6 +86,11 @@ void set_secret(const Call& call, const wire::SetSecretRequest& set) {
             .denial(caller, registry::host_needs_of_secret(call.state, caller, set.name));
     if (!denial.empty()) return call.fail(denial.as(Errc::permission));
   }
+  if (!call.state.secrets().contains(set.name) &&
+      !call.has_share(
+          {.limit = registry::SharedLimit::secrets,
+           .owner = registry::share_owner(call.state, registry::object_of_secret(set.name))}))
+    return;
   auto value = call.secrets->seal(set.name, set.value.view());
   if (!value) return call.reply(wire::Failure{std::move(value).error()});
   call.propose("set secret " + set.name,

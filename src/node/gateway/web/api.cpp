@@ -332,12 +332,17 @@ void WebApi::change(const WebRoute& route, const WebCall& call) {
   if (!rights.allows_some(Right::view) && !rights.allows_some(Right::run)) {
     return call.refuse(access.denial_without_object(call.caller, Right::run).as(Errc::permission));
   }
-  // A user can start any number of tasks, so these count as one.
-  const std::string user = call.caller.workload ? "tasks of jobs" : call.caller.name;
+  const auto share = parts_.operators.take_share(
+      call.caller,
+      {.limit = registry::SharedLimit::job_file_mib,
+       .amount = static_cast<std::int64_t>(WaitingFiles::cost_of(call.request.body.size()))});
+  if (!share) return call.refuse(share.error());
+  const std::string user = registry::allowance_key(parts_.registry.state(), call.caller);
   if (!waiting_files_.add(user, call.request.body.size()))
     return call.refuse(Errc::overloaded, "too many job files wait to be read; try again later");
   const auto shared = std::make_shared<const WebCall>(call);
-  auto then = lifeline_.guard([this, shared, user](Result<WebChange> parsed) {
+  auto then = lifeline_.guard([this, shared, user, held = *share](Result<WebChange> parsed) {
+    held->release();
     waiting_files_.remove(user, shared->request.body.size());
     perform(*shared, std::move(parsed));
   });

@@ -30,12 +30,12 @@ class WaitingFiles {
     if (by_user_.at(user) == 0) by_user_.erase(user);
   }
 
- private:
   // A request also has headers. The parser refuses a file that is too large, with a better message.
   static std::size_t cost_of(std::size_t size) {
     return std::clamp<std::size_t>(size, 16 << 10, user_bytes_max);
   }
 
+ private:
   std::map<std::string, std::size_t> by_user_;
   std::size_t total_ = 0;
 };

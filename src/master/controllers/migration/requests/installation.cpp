@@ -27,6 +27,7 @@ registry::ClusterSize growth_by(const ClusterState& state, const std::vector<Wor
   for (const Workload& one : workloads) {
     if (one.schedule) continue;
     const auto growth = registry::growth_by_service(state, one.job.name, one.instances);
+    sum.object = {.role = role_of(one.job)};
     sum.services += growth.services;
     sum.instances += growth.instances;
     sum.tasks += growth.tasks;

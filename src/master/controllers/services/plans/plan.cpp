@@ -114,8 +114,8 @@ Result<void> deploy(Simulation& simulation, const wire::DeployRequest& request,
                                   {.by = "plan", .at = simulation.now()});
   if (!changed) return std::move(changed).error();
   if (changed->is_same) return {};
-  const auto growth =
-      registry::growth_by_service(simulation.state(), job.name, changed->record.instances);
+  const auto growth = registry::growth_by_service(simulation.state(), job.name,
+                                                  changed->record.instances, changed->jobs);
   if (auto fits = registry::check_growth(simulation.state(), growth); !fits) return fits;
   if (known)
     rejection =

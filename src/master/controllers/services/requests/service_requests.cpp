@@ -76,7 +76,8 @@ DocumentChange::Make make_document(const Call& call, const Body& request, std::s
     if (!known && known.error().code != Errc::not_found) return known.error();
     auto made = make(known ? &known->record : nullptr);
     if (!made) return std::move(made).error();
-    const auto growth = registry::growth_by_service(state, name, made->record.instances);
+    const auto growth =
+        registry::growth_by_service(state, name, made->record.instances, made->jobs);
     if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
     if (known) {
       std::string problem = problem_of_growth(state, known->record, *made);
@@ -88,6 +89,7 @@ DocumentChange::Make make_document(const Call& call, const Body& request, std::s
     }
     ChangedDocument changed{.value =
                                 made->is_same ? document->value : Bytes(to_json(made->record))};
+    changed.growth = growth;
     if (wants_version)
       changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
     changed.jobs = std::move(made->jobs);

@@ -3,6 +3,7 @@
 #include <utility>
 #include "client/start.hpp"
 #include "cluster/text.hpp"
+#include "master/operator/service.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/calls/by_name.hpp"
 #include "node/gateway/web/calls/caller_backend.hpp"
@@ -13,7 +14,6 @@
 namespace cluster::gateway {
 namespace {
 
-constexpr std::size_t open_calls_max = 1000;
 constexpr std::size_t unread_values_max = 1u << 20;  // In bytes.
 constexpr Duration reader_poll_interval = std::chrono::milliseconds(10);
 constexpr Duration default_call_timeout = std::chrono::hours(1);
@@ -28,6 +28,7 @@ struct ClientCalls::Exchange {
   Client client;
   ExecStep exec_step = ExecStep::none;
   std::string exec_session{};
+  registry::ShareHold share{};
   std::optional<Stream<std::string>> values{};
   std::shared_ptr<HttpStream> out{};
   const char* empty_result = "{}";
@@ -49,9 +50,12 @@ ClientCalls::~ClientCalls() {
 }
 
 void ClientCalls::start(const WebRoute& route, const WebCall& call) {
-  if (open_.size() + exec_sessions_.size() >= open_calls_max) {
+  constexpr auto limit = registry::SharedLimit::http_calls;
+  if (parts_.operators.shares().held(limit) >= registry::limit_row(limit).standard) {
     return call.refuse(Errc::overloaded, "too many requests are open; try again later");
   }
+  const auto share = parts_.operators.take_share(call.caller, {.limit = limit});
+  if (!share) return call.refuse(share.error());
   const ExchangeId id = ++last_id_;
   const bool is_reader = route.exec_step == ExecStep::read;
   const bool has_session = is_reader || route.exec_step == ExecStep::control;
@@ -66,7 +70,8 @@ void ClientCalls::start(const WebRoute& route, const WebCall& call) {
                .owner = *owner,
                .client = (*owner)->client().with_project(call.parameter("project")),
                .exec_step = route.exec_step,
-               .exec_session = session});
+               .exec_session = session,
+               .share = *share});
   Exchange& exchange = *open_[id];
   if (route.handler == WebHandler::backup) {
     exchange.reply.reset();
@@ -187,7 +192,8 @@ void ClientCalls::finish(ExchangeId id, Result<std::string> json) {
 void ClientCalls::update_exec_session(const Exchange& exchange, const Result<std::string>& json) {
   if (exchange.exec_step == ExecStep::none) return;
   if (exchange.exec_step == ExecStep::start) {
-    if (json) exec_sessions_.add(record_from_json<ExecSession>(*json)->id, exchange.owner);
+    if (json)
+      exec_sessions_.add(record_from_json<ExecSession>(*json)->id, exchange.owner, exchange.share);
     return;
   }
   // Abandoned input would stay in this master's memory for as long as the command does not read.

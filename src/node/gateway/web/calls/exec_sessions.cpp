@@ -28,8 +28,9 @@ void CallerClient::close() { connection_->close(); }
 ExecSessions::ExecSessions(runtime::Host& host)
     : host_(host), alarm_(host.make_alarm([this] { expire(); })) {}
 
-void ExecSessions::add(const std::string& id, std::shared_ptr<CallerClient> client) {
-  sessions_[id] = {std::move(client), host_.now() + exec_reader_wait_max};
+void ExecSessions::add(const std::string& id, std::shared_ptr<CallerClient> client,
+                       registry::ShareHold share) {
+  sessions_[id] = {std::move(client), host_.now() + exec_reader_wait_max, std::move(share)};
   expire();
 }
 

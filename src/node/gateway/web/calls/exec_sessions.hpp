@@ -9,6 +9,7 @@
 #include "api/model/access.hpp"
 #include "client/call.hpp"
 #include "cluster/client.hpp"
+#include "master/state/share_ledger.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {
@@ -38,18 +39,18 @@ class ExecSessions {
   ExecSessions& operator=(const ExecSessions&) = delete;
 
   // The session is removed after 30 seconds, unless it has a reader by then.
-  void add(const std::string& id, std::shared_ptr<CallerClient>);
+  void add(const std::string& id, std::shared_ptr<CallerClient>, registry::ShareHold);
   // Fails with `not_found` also for the session of another caller. A session has one reader, which
   // must remove it.
   Result<std::shared_ptr<CallerClient>> join(const std::string& id, const Caller& sender,
                                              bool is_reader);
   void remove(const std::string& id) { sessions_.erase(id); }
-  std::size_t size() const { return sessions_.size(); }
 
  private:
   struct Entry {
     std::shared_ptr<CallerClient> client;
     Time expires_at;  // `time_never` once it has a reader.
+    registry::ShareHold share;
   };
 
   void expire();
