@@ -25,7 +25,8 @@ class AdminGenerator : public RandomValues {
         wire::JobFileQueries, wire::JobFileAnswers,
         NamedTypes<Named<"searchJobs", wire::SearchJobs>, Named<"getBookings", wire::GetBookings>,
                    Named<"changeBooking", wire::ChangeBookingRequest>,
-                   Named<"bookings", wire::BookingRows>>,
+                   Named<"bookings", wire::BookingRows>,
+                   Named<"lapsedWorkloads", wire::LapsedWorkloadRows>>,
         wire::LimitRequests, wire::LimitAnswers>;
     const Shape& bodies = shape_of<wire::AdminBody>();
     std::vector<wire::AdminMessage> messages;

@@ -26,7 +26,7 @@ std::map<std::string, bool> validity_of_users(const ClusterView& state) {
 }
 
 bool submitter_may_run(const ClusterView& state, const Submitter& user, const AccessObject& job) {
-  if (state.grants.empty() || std::ranges::count(user.project_rights, "run") > 0) return true;
+  if (state.grants.size() == 0 || std::ranges::count(user.project_rights, "run") > 0) return true;
   const Caller caller{.name = user.name, .groups = user.groups};
   return std::ranges::any_of(state.grants, [&](const auto& row) {
     return registry::AccessControl::concerns(row.second, caller) &&
@@ -48,7 +48,7 @@ wire::LapsedWorkloadRows lapsed_workload_rows(const View& view,
       const bool is_revoked =
           has_key.contains(user.name)
               ? !has_key.at(user.name)
-              : state.documents.contains(registry::revoked_user_document(user.name));
+              : state.documents.get(registry::revoked_user_document(user.name)) != nullptr;
       if (is_revoked || !submitter_may_run(state, user, object))
         found[name] = {
             .kind = kind, .name = name, .submitter = user.name, .is_revoked = is_revoked};
