@@ -22,7 +22,7 @@ const standing = (agent) => (agent.state === "registered" ? agent.service : agen
 function agentBadge(agent) {
   const state = standing(agent);
   if (agent.problems?.some(({ kind }) => kind === "job_files")) return badge(state, "still copying files");
-  if (state === "drained" && agent.problem) return badge(state, "check before removal");
+  if (state === "drained" && agent.problem && !agent.problems) return badge(state, "check before removal");
   return state === "active" && agent.problem ? badge("waiting", "", "degraded") : badge(state);
 }
 

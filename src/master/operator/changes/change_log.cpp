@@ -77,7 +77,7 @@ void ChangeLog::add(const ClusterState& state, const ClusterEvent& event) {
     case Kind::document_changed:
       if (auto service = service_of_document(event.document)) add(ServiceName(*std::move(service)));
       if (auto agent = documents::job_file_moves.key_of(event.document))
-        add(AgentId(*std::move(agent)));
+        add(master::LiveChange{.agent = AgentId(*std::move(agent))});
       return;
   }
 }
