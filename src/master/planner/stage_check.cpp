@@ -132,7 +132,7 @@ std::string StageCheck::blocked_by(const AgentId& agent) const {
   for (const wire::AgentProblem& problem : problems->second) {
     if (!problem.blocks_launches) continue;
     return "it gets no tasks at present: " +
-           (state_.grants.empty() ? problem.message : master::shared_message(problem));
+           (state_.grants.size() == 0 ? problem.message : master::shared_message(problem));
   }
   return {};
 }
