@@ -514,6 +514,7 @@ struct SetQuota {
   importance @6 :Registry.ImportanceLimit;
   setsClass @7 :Bool;
   setsPriority @8 :Bool;
+  keepsOthers @9 :Bool;           # Since format 12.
 }
 
 struct SetSecret {

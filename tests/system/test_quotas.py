@@ -12,6 +12,7 @@ MIB = 1 << 20
 
 class QuotaTest(team_cluster.TeamTest):
     def limit(self, amounts):
+        self.admin("quota", "remove", "team-a")
         self.admin("quota", "set", "team-a", "--limit", amounts)
 
     def quota(self):

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli.hpp"
 #include "client.hpp"
@@ -28,6 +29,7 @@ struct QuotaOptions {
   std::optional<std::string> limit;
   std::optional<std::string> class_max;
   std::optional<std::string> priority_max;
+  std::vector<std::string> unlimited;
 };
 
 int cmd_show_quota(const QuotaOptions& options) {
@@ -48,7 +50,9 @@ int cmd_show_quota(const QuotaOptions& options) {
 }
 
 Result<QuotaChange> quota_change_of(const QuotaOptions& options) {
-  QuotaChange quota{.remove_priority_max = options.priority_max == "none"};
+  QuotaChange quota{.remove_priority_max = options.priority_max == "none",
+                    .keep_others = true,
+                    .unlimited = options.unlimited};
   if (auto known = read_class_max(options.class_max, quota.class_max); !known) return known.error();
   if (options.priority_max && !quota.remove_priority_max) {
     const auto priority = parse_whole_number(*options.priority_max, 0, 1'000'000);
@@ -64,7 +68,8 @@ Result<QuotaChange> quota_change_of(const QuotaOptions& options) {
 }
 
 int cmd_set_quota(const QuotaOptions& options) {
-  if (!options.guarantee && !options.limit && !options.class_max && !options.priority_max) {
+  if (!options.guarantee && !options.limit && !options.class_max && !options.priority_max &&
+      options.unlimited.empty()) {
     return fail(Error{Errc::invalid_argument,
                       "say what to set: --guarantee 'cpus:4;mem:8GiB', --limit cpus:10, "
                       "--class-max batch, --priority-max 100, or several of them"});
@@ -126,13 +131,15 @@ void add_quota(CliCommand program) {
   set.option("--limit", options->limit,
              "The limit for all of them together: 'cpus:100;gpus:8', or none")
       .not_empty();
+  set.option("--unlimited", options->unlimited, "Remove the limit for this resource; repeatable");
   set.option("--class-max", options->class_max,
              "The highest class of their jobs: best-effort, batch, production, or none")
       .suggests({"production", "batch", "best-effort", "none"})
       .not_empty();
   set.option("--priority-max", options->priority_max, "The highest priority of their jobs, or none")
       .not_empty();
-  set.flag("--force", options->change.force, "Also guarantee more than the registered agents have");
+  set.flag("--force", options->change.force,
+           "Also guarantee more than the registered agents have, or name a resource that none has");
   quota.footer(
       "Examples:\n"
       "  cluster quota set eng --guarantee cpus:40 --limit 'cpus:100;gpus:8'\n"
@@ -140,6 +147,7 @@ void add_quota(CliCommand program) {
       "  cluster quota set ads --class-max batch --priority-max 100\n"
       "  cluster quota show eng\n"
       "  cluster quota remove eng\n\n"
+      "Resources that `set` does not name keep their amounts.\n"
       "A job names its role: role = \"eng/search\" in its file, or `cluster run --role`.\n"
       "docs/operations/quotas-and-priorities.md explains fair sharing and preemption.");
 }

@@ -62,7 +62,11 @@ struct QuotaChange {
   std::optional<TaskClass> class_max{};                      // `standard` allows any class.
   std::optional<std::uint32_t> priority_max{};               // At most 1,000,000.
   bool remove_priority_max = false;
-  CLUSTER_FIELDS(guarantee, limit, class_max, priority_max, remove_priority_max)
+  // True: resources that a non-empty map does not name keep their amounts. False: they lose them.
+  bool keep_others = false;
+  std::vector<std::string> unlimited{};  // These resources lose their limit. Needs `keep_others`.
+  CLUSTER_FIELDS(guarantee, limit, class_max, priority_max, remove_priority_max, keep_others,
+                 unlimited)
 };
 
 // Asks for whole agents. Either `count` or `resources` is required.

@@ -72,8 +72,9 @@ struct SetQuotaRequest {
   ImportanceLimit importance{};
   bool sets_class = false;  // False: the limit for the class stays as it is.
   bool sets_priority = false;
+  bool keeps_others = false;  // The amounts change the present ones; see `changed_amounts`.
   CLUSTER_FIELDS(role, guarantee, limit, keeps_guarantee, keeps_limit, is_forced, importance,
-                 sets_class, sets_priority)
+                 sets_class, sets_priority, keeps_others)
   friend bool operator==(const SetQuotaRequest&, const SetQuotaRequest&) = default;
 };
 // Performs an operation on an agent's reservations or volumes. The response is Done.
@@ -243,10 +244,13 @@ inline RequestDescriptor descriptor_of(const SetQuotaRequest& request) {
       (request.sets_priority && request.importance.has_priority);
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::agents),
+          .format = request.keeps_others ? 12U : 0U,
           .leader_format = limits_importance ? 9U : 0U,
           .row = {RowTable::roles, request.role},
           .routes = {"Roles and frameworks", routes}};
 }
+// A client sets it only once the masters know it, which may be between two attempts.
+inline void normalize_for_receipt(SetQuotaRequest& request) { request.keeps_others = false; }
 
 inline RequestDescriptor descriptor_of(const RemoveFrameworkRequest&) {
   static constexpr MethodRoute routes[] = {{.http = "POST frameworks/{framework}/remove",

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/calendar/deadline.hpp"
+#include "api/lists/amounts.hpp"
 #include "api/rules/row_digests.hpp"
 #include "base/reasons/reasons.hpp"
 #include "client/agents/plain_calls.hpp"
@@ -58,6 +59,26 @@ Op<RoleInfo> change_role(Call call, Result<wire::AdminBody> request, RoleInfo re
   co_return unreadable_result(role.error());
 }
 
+// Older masters replace all amounts, so the client adds those that stay.
+Op<RoleInfo> change_quota(Call call, Result<wire::AdminBody> request, RoleInfo requested,
+                          ChangeOptions options) {
+  if (!request) co_return request.error();
+  wire::SetQuotaRequest set = request->get<wire::SetQuotaRequest>();
+  Result<bool> is_known = true;
+  if (set.keeps_others) is_known = co_await masters_know(call, *request);
+  if (!is_known) co_return is_known.error();
+  if (!*is_known) {
+    const auto role = co_await get_role(call, set.role);
+    if (!role && role.error().code != Errc::not_found) co_return role.error();
+    const RoleInfo present = role ? *role : RoleInfo();
+    set.guarantee = operators::changed_amounts(present.guarantee, set.guarantee);
+    set.limit = operators::changed_amounts(present.limit, set.limit);
+    set.keeps_others = false;
+    request = wire::AdminBody(std::move(set));
+  }
+  co_return co_await change_role(call, request, requested, options);
+}
+
 wire::SetQuotaRequest quota_removal(std::string role) {
   return {.role = std::move(role), .sets_class = true, .sets_priority = true};
 }
@@ -95,7 +116,8 @@ Result<wire::AdminBody> weight_request(const RoleInfo& role) {
 
 Result<wire::AdminBody> quota_request(const RoleInfo& role, const QuotaChange& change, bool force) {
   const bool sets_priority = change.priority_max || change.remove_priority_max;
-  if (!change.guarantee && !change.limit && !change.class_max && !sets_priority) {
+  const bool sets_limit = change.limit || !change.unlimited.empty();
+  if (!change.guarantee && !sets_limit && !change.class_max && !sets_priority) {
     return Error{Errc::invalid_argument,
                  "the change is empty; set guarantee, limit, class_max or priority_max"};
   }
@@ -106,18 +128,27 @@ Result<wire::AdminBody> quota_request(const RoleInfo& role, const QuotaChange& c
     return Error{Errc::invalid_argument,
                  "priority_max is at most " + std::to_string(role_priority_max)};
   }
+  operators::Amounts limit = role.limit;
+  for (const std::string& name : change.unlimited) {
+    if (!change.keep_others) return Error{Errc::invalid_argument, "unlimited needs keep_others"};
+    if (role.limit.contains(name))
+      return Error{Errc::invalid_argument, name + " cannot both have a limit and be unlimited"};
+    if (!change.limit || !role.limit.empty()) limit[name] = Scalar::max();
+  }
+  const bool has_amounts = !role.guarantee.empty() || !limit.empty();
   return wire::AdminBody(
       wire::SetQuotaRequest{.role = role.name,
                             .guarantee = role.guarantee,
-                            .limit = role.limit,
+                            .limit = std::move(limit),
                             .keeps_guarantee = !change.guarantee,
-                            .keeps_limit = !change.limit,
+                            .keeps_limit = !sets_limit,
                             .is_forced = force,
                             .importance = {.task_class = role.class_max,
                                            .has_priority = role.priority_max.has_value(),
                                            .priority = role.priority_max.value_or(0)},
                             .sets_class = change.class_max.has_value(),
-                            .sets_priority = sets_priority});
+                            .sets_priority = sets_priority,
+                            .keeps_others = change.keep_others && has_amounts});
 }
 
 Op<std::vector<AgentReservation>> list_reservations(Call call, std::string within) {
@@ -174,7 +205,7 @@ Op<RoleInfo> Client::set_quota(std::string role, QuotaChange quota, ChangeOption
   if (quota.guarantee) requested.guarantee = std::move(*quota.guarantee);
   if (quota.limit) requested.limit = std::move(*quota.limit);
   auto request = calls::quota_request(requested, quota, options.force);
-  return calls::start(*this, calls::change_role, std::move(request), std::move(requested),
+  return calls::start(*this, calls::change_quota, std::move(request), std::move(requested),
                       std::move(options));
 }
 

@@ -166,8 +166,10 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
       return incomplete(stored.error());
   }
   if (sets_team_quota(team)) {
-    const QuotaChange quota{
-        .guarantee = team.guarantee, .limit = team.limit, .class_max = team.class_max};
+    const QuotaChange quota{.guarantee = team.guarantee,
+                            .limit = team.limit,
+                            .class_max = team.class_max,
+                            .keep_others = true};
     if (const auto set = client.set_quota(project->role, quota).get(); !set)
       return incomplete(set.error());
   }

@@ -37,6 +37,29 @@ TEST_CASE("changes of an agent yield it, and respect its revision", "[client][op
   CHECK(value_of(client.remove_agent("host-0")).state == AgentPresence::gone);
 }
 
+TEST_CASE("a quota changes in parts, and only for resources that exist", "[client][operating]") {
+  EmbeddedCluster cluster(1, 1);
+  const Client client = cluster.connect();
+  const auto set = [&](const char* limit, QuotaChange change = {.keep_others = true},
+                       bool force = false) {
+    change.limit = value_of(parse_amounts(limit));
+    const auto role = client.set_quota("eng", change, {.force = force}).get();
+    return role ? amounts_text(role->limit) : role.error().context;
+  };
+
+  CHECK(set("cpus:1;mem:256") == "cpus:1;mem:256");
+  CHECK(set("cpus:2") == "cpus:2;mem:256");
+  CHECK(set("gpus:0", {.keep_others = true, .unlimited = {"mem"}}) == "cpus:2;gpus:0");
+  CHECK(set("cpus:3", {}) == "cpus:3");
+
+  CHECK(set("cpu:1").find("did you mean cpus?") != std::string::npos);
+  CHECK(set("memory:256").find("did you mean mem?") != std::string::npos);
+  CHECK(set("jobs:10").find("`cluster limits`") != std::string::npos);
+  CHECK(set("fpgas:1", {.keep_others = true}, true) == "cpus:3;fpgas:1");
+  CHECK(set("fpgas:2") == "cpus:3;fpgas:2");
+  CHECK(set("none") == amounts_text({}));
+}
+
 TEST_CASE("changes of roles and secrets yield what they have made", "[client][operating]") {
   EmbeddedCluster cluster(1, 2);
   const Client client = cluster.connect();

@@ -1,5 +1,8 @@
 // Changes of quotas and weights. What roles are guaranteed must exist, and roles cannot guarantee
 // more to those within them than they have themselves.
+#include <algorithm>
+#include <set>
+#include <string_view>
 #include <utility>
 
 #include "api/lists/amounts.hpp"
@@ -8,6 +11,8 @@
 #include "api/wire/resource_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "cluster/text.hpp"
+#include "cluster/usage.hpp"
 #include "master/operator/queries/role_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/disk_quota.hpp"
@@ -86,6 +91,49 @@ std::string problem_of_quota_request(const ClusterState& state, const SetQuota& 
   return problem_of_guarantee(state, quota, before, is_forced);
 }
 
+// Other systems have names such as "memory", "requests.cpu" and "nvidia.com/gpu".
+std::string meant_resource(const std::string& name, const std::set<std::string>& known) {
+  constexpr std::pair<std::string_view, const char*> marks[] = {
+      {"cpu", "cpus"}, {"core", "cpus"}, {"mem", "mem"}, {"gpu", "gpus"}, {"storage", "disk"}};
+  for (const auto& [part, meant] : marks) {
+    if (name.find(part) != std::string::npos) return meant;
+  }
+  return nearest(name, {known.begin(), known.end()});
+}
+
+// A name that the quota has already passes, so that it can be repeated and removed.
+std::string problem_of_resource_names(const ClusterState& state, const Amounts& amounts,
+                                      const Amounts& present) {
+  std::set<std::string> known{"cpus", "mem", "disk", "gpus", "ports"};
+  const auto is_known = [&](const auto& part) {
+    return known.contains(part.first) || present.contains(part.first) ||
+           part.first == revocable_cpus || part.first == revocable_mem;
+  };
+  if (std::ranges::all_of(amounts, is_known)) return "";
+  for (const auto& [name, amount] : total_of_agents(state.tables())) known.insert(name);
+  const auto unknown = std::ranges::find_if_not(amounts, is_known);
+  if (unknown == amounts.end()) return "";
+  std::string text =
+      "no agent offers an amount of \"" + unknown->first + "\", so its quota would do nothing; ";
+  if (const std::string meant = meant_resource(unknown->first, known); !meant.empty())
+    text += "did you mean " + meant + "? ";
+  text += text.ends_with("? ") ? "A quota counts" : "a quota counts";
+  for (const std::string& name : known) text += " " + name + ",";
+  return text +
+         " and `cluster limits` bounds objects such as jobs. For a resource of future agents, use "
+         "`cluster quota set --force`";
+}
+
+std::string problem_of_resource_names(const ClusterState& state, const wire::SetQuotaRequest& set,
+                                      const RoleRecord& present) {
+  if (set.is_forced) return "";
+  if (amount_in(set.guarantee, "ports") > amount_in(present.guarantee, "ports"))
+    return "ports can be limited, but not guaranteed; reserve them on agents instead";
+  const std::string problem = problem_of_resource_names(state, set.limit, present.limit);
+  return problem.empty() ? problem_of_resource_names(state, set.guarantee, present.guarantee)
+                         : problem;
+}
+
 std::string class_text(const ImportanceLimit& most) {
   const bool has_class = most.task_class != TaskClass::standard;
   return has_class ? std::string(word_of(most.task_class)) : "any";
@@ -103,7 +151,11 @@ std::string audit_text(const wire::SetQuotaRequest& set) {
                           !set.keeps_limit && most == ImportanceLimit();
   if (is_removal) return "remove the quota of role " + set.role;
   add("guarantee", set.guarantee, set.keeps_guarantee);
-  add("limit", set.limit, set.keeps_limit);
+  const Amounts limit = set.keeps_others ? changed_amounts({}, set.limit) : set.limit;
+  add("limit", limit, set.keeps_limit || (limit.empty() && !set.limit.empty()));
+  for (const auto& [name, amount] : set.limit) {
+    if (!limit.contains(name)) text += (text.empty() ? "unlimited " : " and unlimited ") + name;
+  }
   const auto add_text = [&](const char* what, const std::string& value) {
     text += (text.empty() ? "" : " and ") + std::string(what) + " at most " + value;
   };
@@ -131,9 +183,15 @@ void mark_disk_limit(const Call& call, const SetQuota& quota) {
 void set_quota(const Call& call, const wire::SetQuotaRequest& set) {
   SetQuota quota{.role = set.role, .guarantee = set.guarantee, .limit = set.limit};
   const RoleRecord* known = call.state.roles().get(set.role);
-  if (set.keeps_guarantee) quota.guarantee = known == nullptr ? Amounts() : known->guarantee;
-  if (set.keeps_limit) quota.limit = known == nullptr ? Amounts() : known->limit;
-  if (known != nullptr) quota.importance = known->importance;
+  const RoleRecord present = known == nullptr ? RoleRecord() : *known;
+  if (!call.is_valid(problem_of_resource_names(call.state, set, present))) return;
+  if (set.keeps_others) {
+    quota.guarantee = changed_amounts(present.guarantee, set.guarantee);
+    quota.limit = changed_amounts(present.limit, set.limit);
+  }
+  if (set.keeps_guarantee) quota.guarantee = present.guarantee;
+  if (set.keeps_limit) quota.limit = present.limit;
+  quota.importance = present.importance;
   if (set.sets_class) quota.importance.task_class = set.importance.task_class;
   if (set.sets_priority) {
     quota.importance.has_priority = set.importance.has_priority;
@@ -142,7 +200,7 @@ void set_quota(const Call& call, const wire::SetQuotaRequest& set) {
   std::erase_if(quota.guarantee, [](const auto& part) { return part.second == Scalar(); });
   if (!call.is_valid(problem_of_quota_request(call.state, quota, set.is_forced))) return;
   call.propose(audit_text(set), quota);
-  if (!set.keeps_limit) mark_disk_limit(call, quota);
+  if (!set.keeps_limit && set.limit.contains("disk")) mark_disk_limit(call, quota);
 }
 
 std::string audit_text(const wire::SetWeightRequest& set) {

@@ -231,7 +231,7 @@ Result<WebChange> quota_of_role(const WebCall& call) {
   if (!guarantee) return invalid("guarantee: " + guarantee.error().context);
   auto limit = operators::parse_amounts(body->limit.value_or(""));
   if (!limit) return invalid("limit: " + limit.error().context);
-  QuotaChange quota;
+  QuotaChange quota{.keep_others = body->keep_others};
   if (body->guarantee) quota.guarantee = *std::move(guarantee);
   if (body->limit) quota.limit = *std::move(limit);
   WebChange change = call_on_object(call, "set_quota",

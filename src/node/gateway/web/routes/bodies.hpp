@@ -42,7 +42,8 @@ struct QuotaBody {
   std::optional<std::string> guarantee{};
   std::optional<std::string> limit{};
   bool force = false;
-  CLUSTER_FIELDS(guarantee, limit, force)
+  bool keep_others = false;
+  CLUSTER_FIELDS(guarantee, limit, force, keep_others)
 };
 struct TokenBody {
   std::string principal{};

@@ -46,8 +46,9 @@ void add_role_routes(RouteTable& table) {
       .body(shape_of<WeightBody>(), "weight");
   table.post("roles/{role}/quota", "set_quota", "Set the guarantee or limit of a role")
       .note(
-          "Amounts are written as `cpus:40;mem:64GiB`; one that is missing stays as it is. `force` "
-          "guarantees more than the agents have.")
+          "Amounts are written as `cpus:40;mem:64GiB`; a missing `guarantee` or `limit` stays. "
+          "Resources that they do not name lose their amounts, unless `keep_others` is set. "
+          "`force` allows more than the agents have, and resources that none has.")
       .sends(wire::SetQuotaRequest())
       .changes(quota_of_role)
       .body(shape_of<QuotaBody>());
