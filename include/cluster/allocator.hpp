@@ -224,6 +224,10 @@ class Allocator {
   Resources available(const AgentId&) const;        // Neither granted nor in use.
   Resources allocated(const FrameworkId&) const;    // Held in all roles, summed over all agents.
   std::vector<RoleUse> role_uses() const;  // Roles that use something, or have a weight or a quota.
+  // These count the elements of the ranges `ports`: those of all agents, and those that are granted
+  // to or used by a role and the roles within it. The allocator's own quotas bound only scalars.
+  std::uint64_t total_ports() const;
+  std::uint64_t ports_of(const std::string& role) const;
   Metrics metrics() const;
 
  private:

@@ -102,6 +102,10 @@ double Allocator::dominant_share(const FrameworkId& id) const {
 Resources Allocator::available(const AgentId& id) const { return impl_->core.available(id); }
 Resources Allocator::allocated(const FrameworkId& id) const { return impl_->core.allocated(id); }
 std::vector<RoleUse> Allocator::role_uses() const { return impl_->core.role_uses(); }
+std::uint64_t Allocator::total_ports() const { return impl_->core.total_ports(); }
+std::uint64_t Allocator::ports_of(const std::string& role) const {
+  return impl_->core.ports_of(role);
+}
 Metrics Allocator::metrics() const { return impl_->core.metrics(); }
 
 }  // namespace cluster

@@ -128,6 +128,16 @@ Resources to_resources(const ResourceVector& bag, const Names& names) {
   return resources;
 }
 
+std::uint64_t ports_in(const ResourceVector& bag) {
+  std::uint64_t count = 0;
+  for (const auto& [name, value] : bag.others.values()) {
+    const auto* ranges = std::get_if<Ranges>(&value);
+    if (ranges == nullptr || name != "ports") continue;
+    for (const Interval& range : *ranges) count += range.end - range.first;
+  }
+  return count;
+}
+
 bool is_empty(const ResourceVector& bag) { return is_empty(bag.scalars) && bag.others.empty(); }
 
 bool covers(const ResourceVector& whole, const ResourceVector& part) {

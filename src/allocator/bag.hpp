@@ -58,6 +58,7 @@ Amounts to_amounts(const std::map<std::string, Scalar>&, Names&);
 ResourceVector to_bag(const Resources&, Names&);
 Resources to_resources(const ResourceVector&, const Names&);
 
+std::uint64_t ports_in(const ResourceVector&);
 bool is_empty(const ResourceVector&);
 bool covers(const ResourceVector& whole, const ResourceVector& part);
 ResourceVector common(const ResourceVector&, const ResourceVector&);  // The part that both contain.

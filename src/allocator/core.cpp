@@ -44,6 +44,7 @@ void Core::add_agent(const AgentId& id, const Resources& total,
   agent.total = to_bag(total, names_);
   agent.free = agent.total;
   roles_.change_total(agent.total.scalars, add);
+  total_ports_ += ports_in(agent.total);
   change_usable(agent, add);
   all_stale_ = true;
   may_have_gained_ = true;
@@ -77,6 +78,7 @@ void Core::remove_agent(const AgentId& id) {
   }
   change_usable(agent, subtract);
   roles_.change_total(agent.total.scalars, subtract);
+  total_ports_ -= ports_in(agent.total);
   all_stale_ = true;
   may_have_gained_ = true;
   if (are_rooms_watched_) removed_rooms_.insert(id);
@@ -136,6 +138,7 @@ void Core::add_framework(const FrameworkId& id, const std::string& role) {
   framework.role = roles_.acquire(role);
   framework.fresh = true;
   roles_.change_use(framework.role, framework.own, framework.own_evictable, add);
+  roles_.change_ports(framework.role, 0, framework.own_ports);
   may_have_gained_ = true;
   mark_stale(slot);
 }
@@ -209,6 +212,7 @@ void Core::leave_role(FrameworkSlot slot) {
   framework.withheld = false;
   framework.exhausted = false;
   roles_.change_use(framework.role, framework.own, framework.own_evictable, subtract);
+  roles_.change_ports(framework.role, framework.own_ports, 0);
   roles_.release(framework.role);
   framework.role = {};
   may_have_gained_ = true;

@@ -73,6 +73,8 @@ class Core {
   Resources available(const AgentId&) const;
   Resources allocated(const FrameworkId&) const;
   std::vector<RoleUse> role_uses() const;
+  std::uint64_t total_ports() const { return total_ports_; }
+  std::uint64_t ports_of(const std::string& role) const;
   Metrics metrics() const;
 
  private:
@@ -113,6 +115,7 @@ class Core {
   void hold(AgentSlot, const Holder&, const ResourceVector&);
   ResourceVector release(AgentSlot, const Holder&, const ResourceVector&);  // Returns the rest.
   void change_sums(AgentEntry&, const Holder&, const Amounts&, Change);
+  void change_ports(const Holding&, std::uint64_t before);
   void change_usable(const AgentEntry&, Change);
   void recompute_others(AgentEntry&);
   void mark_room(AgentSlot);
@@ -168,6 +171,7 @@ class Core {
   Roles roles_;
   Filters filters_;
   Amounts best_effort_;  // The sum over all agents.
+  std::uint64_t total_ports_ = 0;
   std::uint64_t next_age_ = 1;
   Time now_ = Time::min();  // The time of the last `allocate`.
 

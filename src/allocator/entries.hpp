@@ -84,6 +84,7 @@ struct FrameworkEntry {
   Amounts own;                      // On the account of its own role.
   Amounts own_evictable;            // The part of `own` that can be evicted.
   Amounts foreign;                  // On the account of roles that it named.
+  std::uint64_t own_ports = 0;      // They count for its own role.
   SlotMap<AgentSlot, bool> agents;  // It holds something there.
   // `OfferSize`. An empty one means none.
   ResourceVector least;

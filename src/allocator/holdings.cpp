@@ -63,7 +63,9 @@ void Core::hold(AgentSlot agent_slot, const Holder& holder, const ResourceVector
     if (holder.role) roles_.acquire(holder.role);
   }
   add(at->bag.scalars, bag.scalars);
+  const std::uint64_t ports = ports_in(at->bag);
   add_compatible(at->bag.others, bag.others);
+  change_ports(*at, ports);
   change_sums(agent, holder, bag.scalars, add);
 
   subtract(agent.free.scalars, bag.scalars);
@@ -97,7 +99,9 @@ ResourceVector Core::release(AgentSlot agent_slot, const Holder& holder,
 
   change_usable(agent, subtract);
   subtract(at->bag.scalars, back.scalars);
+  const std::uint64_t ports = ports_in(at->bag);
   at->bag.others -= back.others;
+  change_ports(*at, ports);
   change_sums(agent, holder, back.scalars, subtract);
   if (is_empty(at->bag)) {
     agent.holdings.erase(at);
@@ -140,6 +144,20 @@ void Core::change_sums(AgentEntry& agent, const Holder& holder, const Amounts& a
   const RoleSlot role = holder.role ? holder.role : framework.role;
   if (role) roles_.change_use(role, amounts, evictable, change);
   mark_stale(holder.framework);
+}
+
+void Core::change_ports(const Holding& holding, std::uint64_t before) {
+  const std::uint64_t after = ports_in(holding.bag);
+  if (after == before) return;
+  const Holder& holder = holding.holder;
+  FrameworkEntry& framework = frameworks_[holder.framework];
+  if (!holder.role) framework.own_ports += after - before;
+  roles_.change_ports(holder.role ? holder.role : framework.role, before, after);
+}
+
+std::uint64_t Core::ports_of(const std::string& role) const {
+  const RoleSlot slot = roles_.find(role);
+  return slot ? roles_[slot].ports : 0;
 }
 
 void Core::change_usable(const AgentEntry& agent, Change change) {

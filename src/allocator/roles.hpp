@@ -31,9 +31,10 @@ struct RoleEntry {
 
   // Sums over all agents. `use`, `evictable` and `offers` include the roles within it.
   Amounts use;
-  Amounts evictable;  // The part of `use` that can be evicted.
-  Amounts within;     // The part of `use` that the roles within it have.
-  Amounts guests;     // Held on its account by frameworks that named it.
+  Amounts evictable;        // The part of `use` that can be evicted.
+  Amounts within;           // The part of `use` that the roles within it have.
+  Amounts guests;           // Held on its account by frameworks that named it.
+  std::uint64_t ports = 0;  // This includes the roles within it.
 
   Amounts guarantee;
   Amounts limit;
@@ -69,6 +70,9 @@ class Roles {
   void change_use(RoleSlot, const Amounts& use, const Amounts& evictable, Change);
   void change_guests(RoleSlot role, const Amounts& use, Change change) {
     change(roles_[role].guests, use);
+  }
+  void change_ports(RoleSlot role, std::uint64_t before, std::uint64_t after) {
+    for (; role; role = roles_[role].parent) roles_[role].ports += after - before;
   }
   void count_offer(RoleSlot);
   void change_total(const Amounts& amounts, Change change) {

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "api/model/fencing.hpp"
+#include "cluster/allocator.hpp"
 #include "master/live_view.hpp"
 #include "master/parts/absences.hpp"
 #include "master/parts/parts.hpp"
@@ -109,6 +110,9 @@ class Core {
   ReservedUse& reserved_use();
   // Takes back what frameworks were offered of the agent.
   void withdraw_offers(Timestamp, const AgentId&, Effects&);
+  std::vector<Grant> overdue_offers(Time now) const;
+  void rescind_overdue_offers(Timestamp, const AgentId&, Effects&);
+  std::uint64_t offered_ports(const std::string& role) const;
   void launch_claimed(Timestamp, const FrameworkId&, const AgentId&, const TaskSpec&,
                       const Account&, Effects&, const std::vector<Reservation>& reserved = {});
   void evict(const TaskKey&, const std::string& why, Effects&);

@@ -74,6 +74,13 @@ ReservedUse& Core::reserved_use() { return parts_.reserves.use(); }
 void Core::withdraw_offers(Timestamp at, const AgentId& agent, Effects& effects) {
   parts_.offers.rescind_of(at, agent, effects);
 }
+std::vector<Grant> Core::overdue_offers(Time now) const { return parts_.offers.overdue(now); }
+void Core::rescind_overdue_offers(Timestamp at, const AgentId& agent, Effects& effects) {
+  parts_.offers.rescind_overdue(at, agent, effects);
+}
+std::uint64_t Core::offered_ports(const std::string& role) const {
+  return parts_.offers.offered_ports(role);
+}
 void Core::launch_claimed(Timestamp at, const FrameworkId& framework, const AgentId& agent,
                           const TaskSpec& task, const Account& account, Effects& effects,
                           const std::vector<Reservation>& reserved) {

@@ -116,6 +116,34 @@ class TeamFrameworkTest(team_cluster.TeamTest):
         for user in (self.alice, self.bob):
             until(lambda user=user: json.loads(user.http("/v2/apps/web")[1])["app"]["tasksRunning"], 40, "the app runs")
 
+    def test_an_offer_outside_projects_yields_to_waiting_work(self):
+        hung = Framework(self, self.dave)
+        offer = hung.offer()
+        self.alice("run", "--set", "resources=ports:[31900-31900]", "--", "true")
+        self.assertEqual(hung.take("RESCIND")["offer_id"], offer["id"])
+
+    def test_ports_count_in_the_quota_and_reservations_are_audited_and_hidden(self):
+        def ports(first, last, **more):
+            return {"name": "ports", "type": "RANGES", "ranges": {"range": [{"begin": first, "end": last}]}, **more}
+
+        def reserve(first, last):
+            return {"type": "RESERVE", "reserve": {"resources": [ports(first, last, role="harbour", reservation={"principal": "spark"})]}}
+
+        self.admin("teams", "create", "harbour")
+        member = self.invite("hana", "developer", "--project", "harbour")
+        framework = Framework(self, member, role="harbour")
+        self.assertIn("limit of 500 ports", framework.launch("all", resources=[ports(31000, 31800)])["message"])
+        self.admin("quota", "set", "harbour", "--limit", "ports:10")
+        operations = [reserve(31100, 31105), reserve(31200, 31205)]
+        self.assert_runs(framework.launch("few", before=operations, resources=[ports(31300, 31303)]))
+        self.assertIn("it uses 10 and asks for 1", framework.launch("more", resources=[ports(31400, 31400)])["message"])
+
+        [entry] = [row for row in self.admin.json("audit") if row["what"].startswith("reserve ports")]
+        self.assertEqual((entry["who"], entry["what"].split()[1]), ("hana", "ports:[31100-31105]"))
+        for user in (self.admin, member, self.alice):
+            for text in (user.http("/slaves")[1], user.http("/cluster/v1/agents")[1], user("agents", "--json").stdout):
+                self.assertEqual("harbour" in text, user is not self.alice, text)
+
     def test_the_id_of_the_marathon_api_is_taken(self):
         self.assertIn("choose another", Framework(self, self.dave, framework_id="jobs-marathon").error)
 

@@ -117,7 +117,10 @@ bool JobCore::add_blockage(const StageKey& stage, const JobClass& its_class, boo
     failure.refusal = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
     blockage.is_lasting = false;
   } else if (!failure.refusal.empty()) {
-    return false;  // The reason may be this job's own, and no trigger tells when it ends.
+    // No trigger tells when the reason ends. Unless ports are lacking, it may be this job's own.
+    blockage.is_lasting = false;
+    return its_class.is_refined && !its_class.precedence.is_service && !blockage.preempts &&
+           !refusal_of_ports(stage, round.market).empty();
   }
   if (has_ties(spec.settings)) {
     if (!its_class.is_refined && awaits_group_commit(spec, round)) {

@@ -116,6 +116,9 @@ class JobCore {
     return backlog > tuning_.backlog_max && now < placed_at_ + tuning_.backlog_wait_max;
   }
   void place(Time now, const Market&, JobEffects&);
+  // Call it after `place`. Returns the agents whose overdue offers hold back waiting instances, and
+  // have to be rescinded. No framework gets these agents until the next round is over.
+  std::vector<AgentId> claim_overdue_offers(Time now, const Market&);
 
   // Returns the first `limit` instances that are to be launched but are not yet, for one job or for
   // all, with the reason in `why`. The jobs, services and tasks in `named` come first, so that no
@@ -179,6 +182,10 @@ class JobCore {
 
   // placement_network.cpp
   Resources resources_with_ports(const StageKey&, const AgentRecord&, bool has_address, Round&);
+  master::PortQuota port_quota_of(const StageKey&, const Market&) const;
+  // Says why the role may not have the ports that the stage's next launch needs on any agent.
+  std::string refusal_of_ports(const StageKey&, const Market&) const;
+  bool refuse_for_quota(const StageKey&, std::string why);  // Returns false if `why` is empty.
   // True if the task needs an address there; agents without the task network map ports instead.
   bool needs_address(const StageSpec&, const AgentRecord&) const;
   void give_address(TaskSpec&, const SubnetAddress&, const StageKey&, std::uint32_t index);
@@ -299,6 +306,8 @@ class JobCore {
   Time next_round_ = time_never;  // When waiting instances may find a place without any news.
   Time placed_at_ = Time::min();  // When the last round began.
   Time kill_at_ = time_never;
+  std::vector<AgentId> claimed_offers_;  // The last result of `claim_overdue_offers`.
+  Time offers_due_at_{};                 // Overdue offers are not examined earlier.
 
   struct Counts {
     std::uint64_t placed = 0;

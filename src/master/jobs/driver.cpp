@@ -225,17 +225,22 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   };
   JobEffects wanted;
   wanted.launches.reserve(2 * last_launches_);  // Moving a spec takes long.
-  const Market market{.allocator = core.allocator(),
-                      .facts_of = facts_of,
-                      .has_time =
-                          [&] {
-                            const bool is_full = wanted.launches.size() >= launches_of_full_round;
-                            return host_.now() < begun + (is_full ? full_round_max : round_max);
-                          },
-                      .volumes = &core.volume_reports(),
-                      .reserved = &core.reserved_use()};
+  const Market market{
+      .allocator = core.allocator(),
+      .facts_of = facts_of,
+      .has_time =
+          [&] {
+            const bool is_full = wanted.launches.size() >= launches_of_full_round;
+            return host_.now() < begun + (is_full ? full_round_max : round_max);
+          },
+      .volumes = &core.volume_reports(),
+      .reserved = &core.reserved_use(),
+      .offered_ports = [&](const std::string& role) { return core.offered_ports(role); },
+      .overdue_offers = [&] { return core.overdue_offers(at.now); }};
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
+  for (const AgentId& agent : core_.claim_overdue_offers(at.now, market))
+    core.rescind_overdue_offers(at, agent, effects);
   last_launches_ = wanted.launches.size();
   effects.actions.reserve(effects.actions.size() + last_launches_);
   for (const JobLaunch* one : by_agent(wanted.launches)) {

@@ -247,7 +247,8 @@ std::optional<GatheredRoom> JobCore::search_room(Time now, const JobClass& its_c
   const std::optional<AgentId> home = homes_.home_of(job.spec, index, stage.second);
   const bool has_reservation = home && !volumes_of(job.spec, index).empty();
   if (has_reservation || is_best_effort(spec) || !room_maker_.what_for(stage).empty() ||
-      !registry::launch_obstacle(registry_, job, spec).empty())
+      !registry::launch_obstacle(registry_, job, spec).empty() ||
+      !refusal_of_ports(stage, market).empty())
     return std::nullopt;
 
   const ClassWait& wait = *waits_.find(its_class);

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/reasons/reasons.hpp"
+#include "base/task/task_ports.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/kept_files.hpp"
@@ -232,8 +233,8 @@ std::optional<std::vector<AgentRoom*>> JobCore::rooms_beyond_quota(const StageKe
   const auto refusal = allocator.refusal_of({jobs_framework(), AgentId(), spec.resources, account});
   const bool is_refused = refusal && !refusal->is_of_agent;
   std::string why = is_refused ? refusal->why : why_limit_is_kept(stage, spec, allocator);
-  if (why.empty()) return std::vector<AgentRoom*>();
-  refused_[stage] = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
+  if (why.empty() && round.gang.empty()) why = refusal_of_ports(stage, round.market);
+  if (!refuse_for_quota(stage, std::move(why))) return std::vector<AgentRoom*>();
   if (!is_refused) return std::nullopt;
   const std::set<AgentId> allowed = agents_within_quota(spec, account, rooms_, allocator);
   if (allowed.empty()) return std::nullopt;
@@ -282,6 +283,9 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     }
     Resources need = resources_with_ports(stage, *agent, address.has_value(), round);
     AgentResources parts = split_need(spec, need, rooms_.find(agent->id)->reserved);
+    if (const std::uint64_t ports = count_ports(parts.unreserved);
+        ports > 0 && refuse_for_quota(stage, port_quota_of(stage, round.market).refusal(ports)))
+      return std::nullopt;
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
     const bool is_refused = !claim_parts(agent->id, parts, account, round.market);

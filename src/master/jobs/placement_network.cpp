@@ -1,4 +1,9 @@
 // Chooses the ports and the address of a task that is placed.
+#include <algorithm>
+#include <utility>
+
+#include "api/model/job_reserves.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/gangs.hpp"
@@ -46,10 +51,37 @@ Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord
       network.ports.empty() ? spec.resources : *with_mapped_ports(spec.resources, network, free);
   if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
   // Tasks behind one router need no mappings for each other, but published ports do.
-  if (maps_ports && record.spec.kind == JobKind::service)
-    need = with_spare_ports(spec.settings, spec.resources, free,
-                            has_address ? count_ports(agent.total) / 10 : 0);
-  return need;
+  if (!maps_ports || record.spec.kind != JobKind::service) return need;
+  need = with_spare_ports(spec.settings, spec.resources, free,
+                          has_address ? count_ports(agent.total) / 10 : 0);
+  if (port_quota_of(stage, round.market).can_spare(count_ports(need))) return need;
+  return with_spare_ports(spec.settings, spec.resources, free, count_ports(free));
+}
+
+master::PortQuota JobCore::port_quota_of(const StageKey& stage, const Market& market) const {
+  const JobRecord& job = instances_.record(stage.first);
+  const auto& ready = instances_.jobs().at(stage.first).stages[stage.second].ready;
+  const bool is_restart = job.spec.kind == JobKind::service && !ready.empty() &&
+                          job.tasks[stage.second][*ready.begin()].attempt > 0;
+  return master::port_quota_of(registry_, market.allocator, market.offered_ports,
+                               role_of(job.spec.stages[stage.second]), !is_restart);
+}
+
+std::string JobCore::refusal_of_ports(const StageKey& stage, const Market& market) const {
+  const StageSpec& spec = instances_.record(stage.first).spec.stages[stage.second];
+  const auto each =
+      std::max<std::uint64_t>(count_ports(spec.resources), spec.settings.network.ports.size());
+  // Reserved ports count already, and only the agent tells how many of them the task gets.
+  if (each == 0 || uses_reserved(spec)) return {};
+  return port_quota_of(stage, market)
+      .refusal(each * (spec.settings.gang ? count_waiting(stage) : 1));
+}
+
+bool JobCore::refuse_for_quota(const StageKey& stage, std::string why) {
+  if (why.empty()) return false;
+  const StageSpec& spec = instances_.record(stage.first).spec.stages[stage.second];
+  refused_[stage] = reasons::quota_exceeded.of(std::move(why)).with("role", role_of(spec));
+  return true;
 }
 
 bool JobCore::needs_address(const StageSpec& stage, const AgentRecord& agent) const {

@@ -78,6 +78,7 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
       (is_refused || !is_within_guarantee(spec, round.market.allocator)))
     return false;
   if (!room_maker_.is_due(now, stage, waiting)) return false;
+  if (!refusal_of_ports(stage, round.market).empty()) return false;
   if (holds_.keeps_limit_from(stage, round.market.allocator)) return false;
   if (is_refused && !room_maker_.may_replace_own(now, stage, job, round.market.allocator))
     return true;

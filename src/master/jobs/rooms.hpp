@@ -11,6 +11,7 @@
 
 #include "cluster/allocator.hpp"
 #include "master/jobs/stage_agents.hpp"
+#include "master/port_quota.hpp"
 
 namespace cluster::master {
 class ReservedUse;
@@ -37,6 +38,9 @@ struct Market {
   std::function<bool()> has_time = [] { return true; };
   const master::VolumeReports* volumes = nullptr;  // Null: no agent has reported any.
   master::ReservedUse* reserved = nullptr;         // Null: jobs get no reserved resources.
+  // These are empty where no framework gets offers.
+  master::OfferedPorts offered_ports{};
+  std::function<std::vector<Grant>()> overdue_offers{};
 };
 
 class Rooms {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/task/task_ports.hpp"
+
 namespace cluster::master {
 namespace {
 
@@ -18,6 +20,7 @@ OfferId OfferBook::add(Grant grant, Time now, AgentResources reserves) {
   const OfferId id(next_++);
   by_agent_[grant.agent].insert(id);
   by_framework_[grant.framework].insert(id);
+  ports_[grant.framework] += count_ports(grant.resources);
   offers_.emplace(
       id,
       OutstandingOffer{
@@ -37,6 +40,8 @@ std::optional<OutstandingOffer> OfferBook::take(OfferId id) {
   offers_.erase(at);
   remove_from_index(by_agent_, offer.grant.agent, id);
   remove_from_index(by_framework_, offer.grant.framework, id);
+  ports_[offer.grant.framework] -= count_ports(offer.grant.resources);
+  if (!by_framework_.contains(offer.grant.framework)) ports_.erase(offer.grant.framework);
   return offer;
 }
 

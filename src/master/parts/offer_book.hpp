@@ -2,6 +2,7 @@
 // rescinded.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -47,6 +48,7 @@ class OfferBook {
 
   std::size_t size() const { return offers_.size(); }
   std::size_t size_of(const FrameworkId&) const;
+  const std::map<FrameworkId, std::uint64_t>& ports() const { return ports_; }  // Counts them.
   Time oldest() const;  // `time_never` if there are no offers.
   const std::map<OfferId, OutstandingOffer>& all() const { return offers_; }  // Oldest first.
 
@@ -57,6 +59,7 @@ class OfferBook {
   std::map<OfferId, OutstandingOffer> offers_;  // Ordered by time, because ids grow.
   std::map<AgentId, std::set<OfferId>> by_agent_;
   std::map<FrameworkId, std::set<OfferId>> by_framework_;
+  std::map<FrameworkId, std::uint64_t> ports_;
 };
 
 }  // namespace cluster::master

@@ -87,23 +87,6 @@ void Offers::rescind_of(Timestamp at, const FrameworkId& framework, Effects& eff
   rescind(outstanding_.take_all_of(framework), at, effects);
 }
 
-void Offers::rescind_old(Timestamp at, Effects& effects) {
-  // An offer has all free ports of its agent, so a team's hung framework would stop other teams.
-  // They get their turn while it is refused.
-  constexpr Duration team_offer_timeout = std::chrono::seconds(20);
-  constexpr Duration team_offer_refusal = std::chrono::seconds(5);
-  const Duration timeout = parts_.options.offer_timeout;
-  const bool has_timeout = timeout > Duration::zero();
-  std::vector<OfferId> expired;
-  for (const auto& [id, offer] : outstanding_.all()) {
-    if (at.now - offer.made_at <= (has_timeout ? timeout : team_offer_timeout)) break;
-    if (!project_of_framework(offer.grant.framework.value()).empty()) expired.push_back(id);
-  }
-  for (const OfferId id : expired)
-    rescind({*outstanding_.take(id)}, at, effects, team_offer_refusal);
-  if (has_timeout) rescind(outstanding_.take_made_before(at.now - timeout), at, effects);
-}
-
 void Offers::make(Timestamp at, Effects& effects) {
   last_ = at.now;
   next_ = time_never;
@@ -327,7 +310,8 @@ std::string Offers::problem_of(const Accepted& accepted, const OperationRecord& 
   if (operation.kind == Kind::reserve && !holders.empty() && holders.back().role != role) {
     return "a framework of role " + role + " cannot reserve for " + holders.back().role;
   }
-  return {};
+  if (operation.kind != Kind::reserve || holders.size() != 1) return {};
+  return refusal_of_ports(accepted.framework, operation.reservation.resources);
 }
 
 // The operation counts as done for what follows in the same call. If the state refuses it, it also
@@ -353,7 +337,7 @@ void Offers::perform(Timestamp at, std::uint64_t accept, const wire::OfferOperat
     return;
   }
   ++accepted.operations;
-  effects.propose(StartOperation{row},
+  effects.propose(audited_operation(accepted.framework, row),
                   [this, accept, row](Timestamp later, const Result<void>& result, Effects& then) {
                     Accepted& its = settling_.at(accept);
                     if (!result) {
@@ -521,6 +505,7 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
   if (problem.empty()) problem = problem_of_secrets(parts_, agent, spec.settings);
   if (problem.empty()) problem = registry::foreign_volume(parts_.state, spec);
   if (problem.empty()) problem = reserved_volume(parts_.state.find(agent), spec, part);
+  if (problem.empty() && !spec.job) problem = refusal_of_ports(framework, part.unreserved);
   // Jobs are checked when they are submitted. An executor and its tasks share their resources.
   if (problem.empty() && !spec.job && !spec.settings.is_executor &&
       spec.settings.executor.empty()) {

@@ -46,7 +46,13 @@ class Offers {
 
   void rescind_of(Timestamp, const AgentId&, Effects&);
   void rescind_of(Timestamp, const FrameworkId&, Effects&);
+
+  // These keep one team's framework from holding what others need (offers_sharing.cpp).
   void rescind_old(Timestamp, Effects&);
+  // Returns the grants of the oldest offers that have to yield to waiting jobs.
+  std::vector<Grant> overdue(Time now) const;
+  void rescind_overdue(Timestamp, const AgentId&, Effects&);
+  std::uint64_t offered_ports(const std::string& role) const;  // See `OfferedPorts`.
 
   std::size_t outstanding_count() const { return outstanding_.size(); }
   const OfferBook& outstanding() const { return outstanding_; }
@@ -82,6 +88,11 @@ class Offers {
   // `accept` is the number of an accepted offer in `settling_`.
   void perform(Timestamp, std::uint64_t accept, const wire::OfferOperation&, Effects&);
   std::string problem_of(const Accepted&, const OperationRecord&) const;
+  // Returns why the framework's role may not take the ports among these resources; "" if it may.
+  std::string refusal_of_ports(const FrameworkId&, const Resources&) const;
+  ClusterCommand audited_operation(const FrameworkId&, const OperationRecord&) const;
+  std::vector<OfferId> unanswered(Time now, Duration patience) const;
+  void rescind_unanswered(Timestamp, const std::vector<OfferId>&, Effects&);
   void settle(Timestamp, std::uint64_t accept);
   void launch(Timestamp, Accepted&, const Bytes& spec, const TaskDetails&, Effects&);
   // Returns false if the task may not be launched, after telling its framework why. `size` is that

@@ -1,5 +1,6 @@
 #include "master/operator/queries/offer_holders.hpp"
 
+#include "base/reasons/reasons.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 
 namespace cluster::operators::test {
@@ -38,6 +39,24 @@ TEST_CASE("a task that waits for offered resources hears who has the offer", "[o
             .ends_with("at present: framework Spark (f) holds offers of it"));
   CHECK(cluster.why("cpus:2", "launching") == "launching");
   CHECK(OfferedCluster("cpus:1").why("cpus:2") == no_room);  // It will be launched in a moment.
+}
+
+TEST_CASE("an offer is also named behind a placement rule, a gang or a quota", "[operator]") {
+  OfferedCluster cluster("cpus:3");
+  cluster.apply(SetQuota{.role = "r", .guarantee = {}, .limit = {{"cpus", Scalar::whole(4)}}});
+  cluster.view.state = cluster.state.view();
+  const auto names_holder = [&](const reasons::Statement& known) {
+    wire::TaskRow row{.resources = resources("cpus:2"), .why = "it waits"};
+    row.why_typed = known.reason;
+    return OfferHolders(cluster.view, registry::CallerRights::everything())
+        .why(row)
+        .ends_with("framework Spark (f) holds offers of it");
+  };
+
+  CHECK(names_holder(reasons::no_allowed_resources()));
+  CHECK(names_holder(reasons::no_gang_resources(std::size_t{2})));
+  CHECK(names_holder(reasons::quota_exceeded.of("full").with("role", "r/web")));
+  CHECK_FALSE(names_holder(reasons::quota_exceeded.of("full").with("role", "other")));
 }
 
 TEST_CASE("a framework is named only to those who may see it", "[operator][access]") {

@@ -7,6 +7,8 @@
 #include "api/model/holdings.hpp"
 #include "api/model/job_reserves.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/task/spec_rules.hpp"
+#include "base/task/task_ports.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
 #include "master/state/access_objects.hpp"
 
@@ -46,12 +48,40 @@ const std::vector<OfferHolders::Agent>& OfferHolders::agents() const {
   return agents;
 }
 
-std::string OfferHolders::holders_of(const Resources& need) const {
+std::set<FrameworkId> OfferHolders::holders_of(const Resources& need,
+                                               const NetworkSettings& network, bool is_gang) const {
+  const auto fits = [&](const Resources& free) {
+    return free.contains(need) && with_mapped_ports(need, network, free);
+  };
   std::set<FrameworkId> holders;
   for (const Agent& agent : agents()) {
-    if (!agent.free.contains(need) || agent.left.contains(need)) continue;
+    if (!fits(agent.free) || (!is_gang && fits(agent.left))) continue;
     holders.insert(agent.holders.begin(), agent.holders.end());
   }
+  return holders;
+}
+
+std::set<FrameworkId> OfferHolders::holders_of_quota(const std::string& role,
+                                                     const Resources& need) const {
+  std::set<FrameworkId> holders;
+  for (std::string_view name = role; !name.empty(); name = rules::role_around(name)) {
+    const RoleRecord* limited = view_.state.roles.get(std::string(name));
+    if (limited == nullptr) continue;
+    for (const master::OutstandingOffer& offer : view_.offers) {
+      const auto is_contested = [&](const auto& limit) {
+        return std::min(need.scalar(limit.first), offer.grant.resources.scalar(limit.first)) >
+               Scalar();
+      };
+      const FrameworkRecord* framework = view_.state.frameworks.get(offer.grant.framework);
+      if (framework != nullptr && rules::is_role_within(framework->role, name) &&
+          std::ranges::any_of(limited->limit, is_contested))
+        holders.insert(framework->id);
+    }
+  }
+  return holders;
+}
+
+std::string OfferHolders::text_of(const std::set<FrameworkId>& holders) const {
   std::vector<std::string> names;
   for (const auto& [id, framework] : view_.state.frameworks) {
     if (!holders.contains(id)) continue;
@@ -74,17 +104,30 @@ std::string OfferHolders::holders_of(const Resources& need) const {
 std::string OfferHolders::why(const wire::TaskRow& waiting) const {
   // The job scheduler knows no offers of others.
   const TypedReason reason = wire::typed_reason_of(waiting);
-  if (view_.offers.empty() || reason != reasons::no_free_resources) return waiting.why;
+  const bool lacks_quota = reason == reasons::quota_exceeded;
+  const bool is_gang = reason == reasons::no_gang_resources;
+  const bool lacks_room =
+      is_gang || reason == reasons::no_free_resources || reason == reasons::no_allowed_resources;
+  if (view_.offers.empty() || !(lacks_quota || lacks_room)) return waiting.why;
   // Offers of a reservation are rescinded for the role's jobs, so they hold nothing back.
   const JobRecord* job = waiting.job ? view_.state.jobs.get(waiting.job->job) : nullptr;
   if (job != nullptr && uses_only_reserved(job->spec.stages[waiting.job->stage]))
     return waiting.why;
-  const auto [known, is_new] = holders_.try_emplace(waiting.resources.to_string());
-  if (is_new) known->second = holders_of(waiting.resources);
+  const NetworkSettings none;
+  const NetworkSettings& network =
+      job != nullptr ? job->spec.stages[waiting.job->stage].settings.network : none;
+  const std::string role = reason.value("role");
+  const auto [known, is_new] =
+      holders_.try_emplace(reason.name + ' ' + role + ' ' + std::to_string(network.ports.size()) +
+                           ' ' + waiting.resources.to_string());
+  if (is_new) {
+    known->second = text_of(lacks_quota ? holders_of_quota(role, waiting.resources)
+                                        : holders_of(waiting.resources, network, is_gang));
+  }
   if (known->second.empty()) return waiting.why;
   const std::string note = reason.value("note");  // It follows the sentence after "; ".
   const std::size_t place = waiting.why.size() - (note.empty() ? 0 : note.size() + 2);
-  return std::string(waiting.why).insert(place, ": " + known->second);
+  return std::string(waiting.why).insert(place, (lacks_quota ? "; " : ": ") + known->second);
 }
 
 wire::TaskRow OfferHolders::explained(const wire::TaskRow& waiting) const {

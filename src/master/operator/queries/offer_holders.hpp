@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,9 +18,9 @@ class OfferHolders {
   OfferHolders(const View& view, const registry::CallerRights& rights)
       : view_(view), rights_(rights) {}
 
-  // Returns the reason why a task of `View::waiting` waits. If it waits for resources that only
-  // offers hold back, the reason names the frameworks that have these offers, unless the caller may
-  // not see them.
+  // Returns the reason why a task of `View::waiting` waits. If it waits for resources or a quota
+  // that offers hold back, the reason names the frameworks that have these offers, unless the
+  // caller may not see them.
   std::string why(const wire::TaskRow& waiting) const;
   // Returns the row with this reason.
   wire::TaskRow explained(const wire::TaskRow& waiting) const;
@@ -32,13 +33,16 @@ class OfferHolders {
     std::vector<FrameworkId> holders{};
   };
   const std::vector<Agent>& agents() const;
-  std::string holders_of(const Resources& need) const;
+  std::set<FrameworkId> holders_of(const Resources& need, const NetworkSettings&,
+                                   bool is_gang) const;
+  std::set<FrameworkId> holders_of_quota(const std::string& role, const Resources& need) const;
+  std::string text_of(const std::set<FrameworkId>& holders) const;
 
   const View& view_;
   const registry::CallerRights& rights_;
   // These are filled when they are needed.
   mutable std::optional<std::vector<Agent>> agents_;
-  mutable std::map<std::string, std::string> holders_;  // By the resources that a task needs.
+  mutable std::map<std::string, std::string> holders_;  // By what a task needs.
 };
 
 }  // namespace cluster::operators

@@ -16,6 +16,7 @@
 #include "master/operator/requests/maintenance_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/operator/requests/request_table.hpp"
+#include "master/state/reservation_access.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -139,22 +140,10 @@ std::string role_in(const wire::ChangeReservationRequest& change) {
 }
 
 std::string text_of(const wire::ChangeReservationRequest& change) {
-  using Kind = OperationRecord::Kind;
-  const auto verb = [&] {
-    switch (change.kind) {
-      case Kind::reserve: return "reserve ";
-      case Kind::unreserve: return "unreserve ";
-      case Kind::create_volume: return "create ";
-      case Kind::destroy_volume: return "remove ";
-      case Kind::grow_volume: return "grow ";
-      case Kind::shrink_volume: return "shrink ";
-    }
-    return "change ";
-  };
-  const std::string subject = is_of_volume(change.kind) ? "volume " + change.volume.id.value()
-                                                        : change.reservation.resources.to_string() +
-                                                              " for role " + role_in(change);
-  return verb() + subject + " on agent " + change.agent.value();
+  return registry::audit_text_of({.agent = change.agent,
+                                  .kind = change.kind,
+                                  .reservation = change.reservation,
+                                  .volume = change.volume});
 }
 
 // The state knows the role of a volume; the request may name another one.

@@ -103,7 +103,7 @@ void add_master_rows(SettingTable& table, SettingValues& values) {
             "Time between two pings of an agent; 0s: a fifth of the agent timeout, at most 1s");
   table.add("offer-timeout", &values.node.offer_timeout,
             "How long a framework may keep an offer before it is rescinded; 0s: forever, but 20s "
-            "in a project");
+            "in a project or among teams");
   table
       .add("job-history", &values.node.job_history,
            "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "

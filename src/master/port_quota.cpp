@@ -1,0 +1,40 @@
+#include "master/port_quota.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/task/spec_rules.hpp"
+#include "master/state/teams.hpp"
+
+namespace cluster::master {
+
+std::string PortQuota::refusal(std::uint64_t more) const {
+  if (more <= left()) return {};
+  return "role " + role + " would exceed its limit of " + std::to_string(limit) +
+         " ports: it uses " + std::to_string(used) + " and asks for " + std::to_string(more) +
+         "; use fewer, or ask an admin for `cluster quota set " + role + " --limit ports:NUMBER`";
+}
+
+PortQuota port_quota_of(const ClusterState& state, const Allocator& allocator,
+                        const OfferedPorts& offered, std::string_view role, bool is_growth) {
+  constexpr std::uint64_t team_default_min = 100;
+  const std::string team = is_growth ? registry::team_of_role(state.tables(), role) : "";
+  PortQuota tightest;
+  for (; !role.empty(); role = rules::role_around(role)) {
+    PortQuota quota{.role = std::string(role)};
+    const RoleRecord* record = state.roles().get(quota.role);
+    if (record != nullptr && record->limit.contains("ports")) {
+      quota.limit = static_cast<std::uint64_t>(record->limit.at("ports").in_thousandths() / 1000);
+    } else if (role == team) {
+      quota.limit = std::max(team_default_min, allocator.total_ports() / 2);
+    } else {
+      continue;
+    }
+    quota.used = allocator.ports_of(quota.role);
+    if (offered) quota.used -= std::min(quota.used, offered(quota.role));
+    if (quota.left() < tightest.left()) tightest = std::move(quota);
+  }
+  return tightest;
+}
+
+}  // namespace cluster::master

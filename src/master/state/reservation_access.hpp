@@ -1,0 +1,17 @@
+// Decides who sees the reservations of agents, and how the audit log names their changes. Pure.
+#pragma once
+
+#include <string>
+
+#include "api/model/records.hpp"
+#include "master/state/access_control.hpp"
+
+namespace cluster::registry {
+
+// Returns the agent without the reservations and reserved volumes of roles that the caller may not
+// see.
+AgentRecord without_hidden_reservations(AgentRecord, const CallerRights&);
+
+std::string audit_text_of(const OperationRecord&);
+
+}  // namespace cluster::registry
