@@ -146,6 +146,7 @@ class JobCore {
 
   // serving_order.cpp
   struct RoleQueue;
+  class LaterQueues;
   void serve_all(Time now, Round&);
   void serve(Time now, std::vector<RoleQueue>&, Round&);
   void sweep(std::vector<RoleQueue>&, Round&);

@@ -7,6 +7,7 @@
 #include "api/model/service.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/gangs.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -100,7 +101,8 @@ bool EvictionSearch::may_have_more(const JobSpec& job, std::size_t stage) {
   return can_outrank(job, stage, allocator_) && !excess_of(job.stages[stage]).empty();
 }
 
-std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& agent) const {
+std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& agent,
+                                                               const std::string& for_role) const {
   std::vector<Victim> victims;
   const TasksOfAgent* its = state_.tasks_of(agent);
   if (its == nullptr) return victims;
@@ -115,7 +117,9 @@ std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& ag
     // An executor and its tasks end together, in their own way.
     const TaskSettings& settings = job->spec.stages[task->job->stage].settings;
     if (settings.is_executor || !settings.executor.empty()) continue;
-    victims.push_back({task, job, importance_of_running(job->spec, task->job->stage)});
+    const Importance own = importance_of_running(job->spec, task->job->stage);
+    victims.push_back(
+        {task, job, registry::running_importance_for(state_, own, settings.role, for_role)});
     if (!restarts_as_gang(state_, *job, task->job->stage)) continue;
     const bool is_ending = ending_stages_.contains({job->spec.id, task->job->stage});
     victims.back().tasks = is_ending ? 0 : job->tasks[task->job->stage].size();
@@ -210,7 +214,8 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
   const StageSpec& spec = job.stages[stage];
   const std::optional<Resources> gain_max = best_effort_gain_max(agent, spec);
   const auto outranks = [&](const Victim& victim) {
-    return may_preempt(job, stage, victim.importance);
+    return registry::may_preempt_in(state_, job, stage, victim.importance,
+                                    role_of(victim.job->spec.stages[victim.task->job->stage]));
   };
   std::vector<Victim> chosen;
   const std::vector<Excess> excess = excess_of(spec);
@@ -227,7 +232,7 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
   };
   if (!is_enough()) {
     const Resources asked = with_expected(spec);
-    for (const Victim& victim : victims_on(agent)) {
+    for (const Victim& victim : victims_on(agent, role_of(spec))) {
       if (!may_end(victim, asked) || !keeps_healthy(victim, chosen) ||
           !can_spare(victim, chosen, role_of(spec))) {
         continue;

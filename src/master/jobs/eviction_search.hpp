@@ -83,7 +83,7 @@ class EvictionSearch {
   // Returns which limits keep the stage from having another task.
   std::vector<Excess> excess_of(const StageSpec&);
   static bool end_excess(const StageSpec&, const std::vector<Excess>&, const std::vector<Victim>&);
-  std::vector<Victim> victims_on(const AgentId&) const;
+  std::vector<Victim> victims_on(const AgentId&, const std::string& for_role) const;
   // Returns the most that the stage gains from the best-effort tasks of the agent. None: all that
   // they hold.
   std::optional<Resources> best_effort_gain_max(const AgentId&, const StageSpec&) const;

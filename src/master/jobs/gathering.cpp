@@ -2,6 +2,7 @@
 // roles with a smaller share, and for whatever has waited for long (ADR 0096). It counts only on
 // tasks that are expected to end, so work that cannot start holds nothing.
 #include <algorithm>
+#include <compare>
 
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
@@ -43,15 +44,16 @@ struct ExpectedEnds {
     const Resources& size = task.resources;
     if (!spec.settings.gang && size.contains(spec.resources)) return false;
     const TaskStanding its = standing_of_task(state, task);
-    const Precedence own = precedence_of(job, stage);
-    if (its.precedence.is_service || its.precedence > own) return false;
+    const auto order = compare_precedence(state, its.precedence, its.role,
+                                          precedence_of(job, stage), role_of(spec));
+    if (its.precedence.is_service || std::is_gt(order)) return false;
     if (its.precedence.task_class == TaskClass::best_effort) {
       const auto lent = allocator.best_effort_room(task.agent);
       if (lent && lent->reserved.cpus() < size.cpus()) return false;
     }
-    if (its.role == role_of(spec)) return its.precedence < own || is_starving;
+    if (its.role == role_of(spec)) return std::is_lt(order) || is_starving;
     return allocator.can_spare(its.role, size, role_of(spec)) &&
-           (its.precedence < own || is_starving || yielding.contains(its.role) ||
+           (std::is_lt(order) || is_starving || yielding.contains(its.role) ||
             allocator.goes_before(role_of(spec), its.role));
   }
 
@@ -149,8 +151,8 @@ void JobCore::begin_gathering(Time now, const Market& market,
   if (now < gather_at_) return;
   std::vector<JobClass> classes = waits_.take_turns(now);
   const auto comes_first = [&](const JobClass& a, const JobClass& b) {
-    return a.precedence != b.precedence ? a.precedence > b.precedence
-                                        : market.allocator.goes_before(a.role, b.role);
+    const auto order = compare_precedence(registry_, a.in_team, a.role, b.in_team, b.role);
+    return std::is_neq(order) ? std::is_gt(order) : market.allocator.goes_before(a.role, b.role);
   };
   while (!classes.empty()) {
     const auto first = std::ranges::min_element(classes, comes_first);

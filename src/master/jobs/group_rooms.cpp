@@ -5,6 +5,7 @@
 
 #include "api/model/importance.hpp"
 #include "api/model/pool.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -71,7 +72,7 @@ std::vector<AgentRoom*> GroupRooms::excluded_for(const StageSpec& stage) {
   } else if (has_pools_) {
     for (const auto& [agent, promised] : promised_) {
       AgentRoom* room = rooms_.find(agent);
-      if (importance_.at(agent) < importance_of_waiting(stage)) continue;
+      if (importance_.at(agent) < registry::waiting_importance_for(state_, stage, "*")) continue;
       // A task that has preempted others gets their room.
       if (room != nullptr && !room->is_closed && !room_maker_.keeps_room_on(agent) &&
           has_room_for(stage, room->free) &&
@@ -176,7 +177,10 @@ Resources GroupRooms::unpromised(const StageSpec& stage, const AgentId& agent,
   if (const TasksOfAgent* tasks = victims == Victims::none ? nullptr : state_.tasks_of(agent)) {
     for (const HeldResources& held : tasks->held) {
       const bool gives_way =
-          victims == Victims::evictable ? held.account.is_evictable : held.account.is_best_effort;
+          held.account.is_best_effort ||
+          (victims == Victims::evictable && held.account.is_evictable &&
+           (registry::importance_reaches(state_.tables(), role_of(stage), held.account.role) ||
+            allocator_.is_guaranteed(role_of(stage), stage.resources, "*")));
       if (!gives_way || !free.compatible(*held.resources)) continue;
       for (std::uint32_t i = 0; i < held.tasks; ++i) free += *held.resources;
     }
@@ -197,7 +201,7 @@ void GroupRooms::promise(const AgentId& home, const GroupDemand& group) {
     return;
   of_role += group.missing;
   if (promised_[home].compatible(group.missing)) promised_[home] += group.missing;
-  const Importance own = importance_of_waiting(group.task());
+  const Importance own = registry::waiting_importance_for(state_, group.task(), "*");
   Importance& highest = importance_.try_emplace(home, own).first->second;
   highest = std::max(highest, own);
 }

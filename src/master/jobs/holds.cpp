@@ -1,11 +1,13 @@
 #include "master/jobs/holds.hpp"
 
 #include <algorithm>
+#include <compare>
 #include <utility>
 
 #include "api/model/importance.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/time_limits.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
 
@@ -45,7 +47,7 @@ bool Holds::may_gather(const JobClass& its_class, std::size_t classes_max) const
     if (other.precedence.is_service != is_service) continue;
     ++all;
     if (rules::is_role_within(other.role, team)) ++of_team;
-    if (!is_service && other.role == its_class.role && other.precedence >= its_class.precedence)
+    if (!is_service && other.role == its_class.role && other.in_team >= its_class.in_team)
       return false;
   }
   return all < classes_max && of_team < classes_max / 2 && !gathered_.contains(its_class);
@@ -61,7 +63,8 @@ void Holds::on_launch(const JobClass& its_class, Time now) {
 bool Holds::is_gathered_before(const AgentId& agent, const JobClass& its_class) const {
   return std::ranges::any_of(gathered_, [&](const auto& other) {
     return other.second.room.agents.contains(agent) && other.first != its_class &&
-           other.first.precedence >= its_class.precedence;
+           std::is_gteq(compare_precedence(state_, other.first.in_team, other.first.role,
+                                           its_class.in_team, its_class.role));
   });
 }
 
@@ -116,8 +119,9 @@ bool Holds::review_exemptions(const StageKey& key, const Resources& need,
   }
   for (auto& [holder, one] : gathered_) {
     if (role == holder.role) continue;
-    const bool is_first = precedence_of(job, key.second) == holder.precedence &&
-                          (one.is_used || !one.yielding.contains(role)) &&
+    const auto order = compare_precedence(state_, precedence_of(job, key.second), role,
+                                          holder.in_team, holder.role);
+    const bool is_first = std::is_eq(order) && (one.is_used || !one.yielding.contains(role)) &&
                           allocator.goes_before(role, holder.role);
     update(one.exempt, is_first || allocator.is_guaranteed(role, need, holder.role));
   }
@@ -143,13 +147,19 @@ bool Holds::yields_to(const AwaitedRoom& room, const StageKey& key) const {
     return false;
   const StageSpec& first = waiting->spec.stages[room.stage.second];
   const StageSpec& stage = job->spec.stages[key.second];
-  const Importance running = importance_of_running(job->spec, key.second);
+  const Importance running = registry::running_importance_for(
+      state_, importance_of_running(job->spec, key.second), role_of(stage), role_of(first));
   // Instances of services have to come back when they have failed, also those without a class.
-  if (job->spec.kind == JobKind::service && running > importance_of_waiting(first)) return false;
-  if (precedence_of(job->spec, key.second) > precedence_of(waiting->spec, room.stage.second))
+  if (job->spec.kind == JobKind::service &&
+      running > registry::waiting_importance_for(state_, first, role_of(stage)))
+    return false;
+  if (std::is_gt(compare_precedence(state_, precedence_of(job->spec, key.second), role_of(stage),
+                                    precedence_of(waiting->spec, room.stage.second),
+                                    role_of(first))))
     return false;
   if (!first.settings.gang && stage.resources.contains(first.resources)) return false;
-  return !gives_way(stage) || !may_preempt(waiting->spec, room.stage.second, running);
+  return !gives_way(stage) || !registry::may_preempt_in(state_, waiting->spec, room.stage.second,
+                                                        running, role_of(stage));
 }
 
 bool Holds::is_in_the_way(const AwaitedRoom& room, const StageKey& key, WallTime now) const {

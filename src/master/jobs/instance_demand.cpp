@@ -6,6 +6,7 @@
 
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/instances.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -71,7 +72,18 @@ void JobInstances::forget_satisfied() {
     classify(changed_.extract(changed_.begin()).value());
 }
 
+// Classifies all waiting jobs again if the priorities of a role reach further or less far.
+void JobInstances::review_teams() {
+  const auto is_current = [&](const auto& role) {
+    return role.second != registry::confining_team(registry_.tables(), role.first).empty();
+  };
+  if (!waiting_.jobs().empty() && std::ranges::all_of(confined_, is_current)) return;
+  confined_.clear();
+  for (const auto& [order, its_class] : waiting_.jobs()) mark_changed(order.job, jobs_.at(order));
+}
+
 WaitingJobs::Changes JobInstances::update_waiting() {
+  if (std::exchange(may_teams_differ_, false)) review_teams();
   for (const JobQueueKey& order : std::exchange(changed_, {})) classify(order);
   return waiting_.take_changes();
 }
@@ -104,7 +116,12 @@ void JobInstances::classify(const JobQueueKey& order) {
     book.is_refined = book.is_refined || find_group_home(registry_, settings).has_value();
   }
   JobClass its = class_of_job(job, stages, book.is_refined);
-  its.precedence = highest.value();
+  its.precedence = its.in_team = highest.value();
+  if (const Precedence plain = between_teams(its.in_team); plain != its.in_team) {
+    const auto [role, is_new] = confined_.try_emplace(its.role);
+    if (is_new) role->second = !registry::confining_team(registry_.tables(), its.role).empty();
+    if (role->second) its.precedence = plain;
+  }
   waiting_.add({order, stages.front().number}, its);
 }
 

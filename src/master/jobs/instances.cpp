@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "api/model/lost_outputs.hpp"
+#include "api/model/project.hpp"
 #include "api/model/restart_policy.hpp"
 #include "base/check.hpp"
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/kept_files.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/gang_end.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::jobs {
 
@@ -97,9 +99,14 @@ void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
     case Kind::framework_disconnected:
     case Kind::role_changed:
     case Kind::operation_changed:
-    case Kind::access_changed:
     case Kind::audit_recorded: return;
+    case Kind::access_changed: may_teams_differ_ = true; return;
     case Kind::document_changed:
+      if (documents::teams.has_name(event.document) ||
+          documents::projects.has_name(event.document)) {
+        may_teams_differ_ = true;
+        news_ |= !confined_.empty();
+      }
       news_ |= event.document.starts_with(registry::disk_quota_documents);
       return;
   }

@@ -138,6 +138,7 @@ class JobInstances {
   void refresh(const InstanceRef&, Time now, WallTime wall);
   void place(const InstanceRef&, JobProgress&, const JobRecord&, bool loading, Time now,
              WallTime wall);
+  void review_teams();
   void add_waiting(const JobId&, std::uint32_t stage, JobProgress&, const JobRecord&, Time now,
                    WallTime wall);
   void mark_changed(const JobId&, JobProgress&);
@@ -163,6 +164,10 @@ class JobInstances {
   std::set<JobQueueKey> unplaced_;
   std::optional<JobId> unread_ = JobId();  // `load_some` continues here.
   WaitingJobs waiting_;
+  // Says for roles whose waiting jobs have a high class or a priority whether a team confines
+  // these.
+  std::map<std::string, bool> confined_;
+  bool may_teams_differ_ = false;  // `confined_` may be outdated.
   std::set<JobQueueKey> changed_;  // Their entries in `waiting_` may be outdated.
   bool news_ = false;
   bool kills_due_ = false;

@@ -4,8 +4,10 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "api/model/importance.hpp"
+#include "master/state/cluster_state.hpp"
 
 namespace cluster::jobs {
 
@@ -26,5 +28,12 @@ inline Precedence precedence_of(const JobSpec& job, std::size_t stage) {
           .priority = importance.priority,
           .is_service = job.kind == JobKind::service};
 }
+
+// Returns what is left of a team's precedence towards other teams (state/team_importance.hpp).
+Precedence between_teams(const Precedence&);
+// Compares the precedences of two roles, as far as they count against each other.
+std::strong_ordering compare_precedence(const ClusterState&, const Precedence&,
+                                        std::string_view role, const Precedence& other,
+                                        std::string_view other_role);
 
 }  // namespace cluster::jobs

@@ -14,9 +14,9 @@ bool JobCore::is_within_guarantee(const StageSpec& stage, const Allocator& alloc
 
 // Ends less important tasks for the instances that have found no place.
 void JobCore::make_room(Time now, Round& round) {
-  std::map<Precedence, JobTurns, std::greater<>> levels;
+  std::map<std::pair<Precedence, Precedence>, JobTurns, std::greater<>> levels;
   const auto add = [&](const JobClass& its_class) {
-    levels.try_emplace(its_class.precedence, served_)
+    levels.try_emplace({its_class.precedence, its_class.in_team}, served_)
         .first->second.add(*instances_.waiting().classes().find(its_class));
   };
   for (const auto& [its_class, was_blocked] : blocked_.active()) add(its_class);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "master/jobs/round.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
 
@@ -74,7 +75,8 @@ void JobCore::take_kept_rooms(Time now, const StageKey& stage, StageAgents& agen
     if (!agents.suitability_of(room.agent)) return false;
     const bool is_owed = room.account.is_evictable &&
                          allocator.is_guaranteed(role_of(spec), spec.resources, room.account.role);
-    return (is_owed || may_preempt(job, stage.second, room.importance)) &&
+    return (is_owed || registry::may_preempt_in(registry_, job, stage.second, room.importance,
+                                                room.account.role)) &&
            allocator.can_spare(room.account.role, room.held, role_of(spec));
   };
   for (const AgentId& agent : kept_.give_up(yields, allocator)) {

@@ -1,9 +1,14 @@
 // Decides which job is placed next. Among jobs of equal precedence, the role with the smallest
-// share comes first, and its jobs take turns, oldest first.
+// share comes first, and its jobs take turns, oldest first. A team's own classes and priorities
+// decide only which of its jobs take part.
 #include <algorithm>
 #include <deque>
+#include <iterator>
+#include <map>
+#include <set>
 
 #include "master/jobs/round.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::jobs {
 
@@ -20,9 +25,46 @@ constexpr std::size_t unswept_roles_max = 16;
 // The jobs of one role and precedence.
 struct JobCore::RoleQueue {
   std::string role;
+  Precedence in_team;
   JobTurns first_turns;
   JobTurns::Rank first{};           // Decides between roles with equal shares.
   std::deque<JobQueueKey> again{};  // They got a place in their last turn.
+  std::string team{};               // Only `LaterQueues` sets it.
+};
+
+// Holds back the queues of a team while it has one that it ranks higher.
+class JobCore::LaterQueues {
+ public:
+  LaterQueues(const ClusterState& state, std::vector<RoleQueue>& queues) {
+    if (std::ranges::all_of(
+            queues, [&](const RoleQueue& one) { return one.in_team == queues.front().in_team; }))
+      return;
+    for (RoleQueue& queue : std::exchange(queues, {})) {
+      queue.team = registry::team_of_role(state.tables(), queue.role);
+      std::vector<RoleQueue>& level = teams_[queue.team][queue.in_team];
+      level.push_back(std::move(queue));
+    }
+    refill(queues);
+  }
+
+  // Adds the next queues of the teams that have none left.
+  void refill(std::vector<RoleQueue>& queues) {
+    if (teams_.empty() || queues.size() == size_) return;
+    std::set<std::string> present;
+    for (const RoleQueue& queue : queues) present.insert(queue.team);
+    for (auto& [team, levels] : teams_) {
+      if (present.contains(team)) continue;
+      std::ranges::move(levels.begin()->second, std::back_inserter(queues));
+      levels.erase(levels.begin());
+    }
+    std::erase_if(teams_, [](const auto& team) { return team.second.empty(); });
+    std::ranges::sort(queues, {}, &RoleQueue::first);
+    size_ = queues.size();
+  }
+
+ private:
+  std::map<std::string, std::map<Precedence, std::vector<RoleQueue>, std::greater<>>> teams_;
+  std::size_t size_ = SIZE_MAX;  // The last refill has left so many queues.
 };
 
 void JobCore::serve_all(Time now, Round& round) {
@@ -33,8 +75,12 @@ void JobCore::serve_all(Time now, Round& round) {
     const JobTurns::Class& jobs = *instances_.waiting().classes().find(its_class);
     std::vector<RoleQueue>& queues = levels[jobs.first.precedence];
     const JobTurns::Rank first = no_turns.first_rank_in(jobs);
-    if (queues.empty() || queues.back().role != jobs.first.role)
-      queues.push_back({.role = jobs.first.role, .first_turns = no_turns, .first = first});
+    if (queues.empty() || queues.back().role != jobs.first.role ||
+        queues.back().in_team != jobs.first.in_team)
+      queues.push_back({.role = jobs.first.role,
+                        .in_team = jobs.first.in_team,
+                        .first_turns = no_turns,
+                        .first = first});
     queues.back().first = std::min(queues.back().first, first);
     if (!was_blocked || !park(jobs, first.second, false, round))
       queues.back().first_turns.add(jobs);
@@ -52,7 +98,7 @@ void JobCore::serve(Time now, std::vector<RoleQueue>& queues, Round& round) {
     return round.market.allocator.goes_before(a.role, b.role);
   };
   std::size_t swept_at = SIZE_MAX;
-  while (!queues.empty()) {
+  for (LaterQueues later(registry_, queues); !queues.empty(); later.refill(queues)) {
     const bool is_late =
         (round.placed > 0 || round.settled >= settled_min) && !round.market.has_time();
     if (is_late || instances_.launching_count() >= tuning_.launching_max) {

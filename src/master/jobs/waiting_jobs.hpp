@@ -15,9 +15,10 @@
 namespace cluster::jobs {
 
 struct JobClass {
-  Precedence precedence;
+  Precedence precedence;  // It counts against all roles.
   std::string role;
-  std::string shape{};  // Describes the waiting tasks.
+  Precedence in_team{};  // It counts within the role's team, and may be higher.
+  std::string shape{};   // Describes the waiting tasks.
   // The following are the same for equal shapes.
   bool is_refined = false;     // The shape has more than resources and account.
   bool is_simple = false;      // One kind of task waits, without a gang, a group or volumes.
@@ -26,7 +27,8 @@ struct JobClass {
   friend bool operator==(const JobClass&, const JobClass&) = default;
   // The most important class comes first.
   friend bool operator<(const JobClass& a, const JobClass& b) {
-    return std::tie(b.precedence, a.role, a.shape) < std::tie(a.precedence, b.role, b.shape);
+    return std::tie(b.precedence, a.role, b.in_team, a.shape) <
+           std::tie(a.precedence, b.role, a.in_team, b.shape);
   }
 };
 

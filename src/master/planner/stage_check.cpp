@@ -7,6 +7,7 @@
 #include "api/rules/spot.hpp"
 #include "master/machine_maintenance.hpp"
 #include "master/shared_problems.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::planner {
 namespace {
@@ -64,6 +65,12 @@ void StageCheck::count_tasks() {
   for (const auto& [id, job] : state_.jobs) specs[id] = &job.spec;
   std::map<std::tuple<const JobRecord*, std::size_t, AgentId>, std::int32_t> running;
   std::map<AgentId, std::vector<Reservation>> taken;
+  std::map<std::string, bool> reached;
+  const auto reaches = [&](const std::string& role) {
+    const auto [known, is_new] = reached.try_emplace(role);
+    if (is_new) known->second = registry::importance_reaches(state_, role_of(stage()), role);
+    return known->second;
+  };
   const auto hold = [&](const AgentId& agent, const Resources& resources) {
     const auto free = free_.find(agent);
     if (free != free_.end() && free->second.unreserved.compatible(resources))
@@ -77,7 +84,8 @@ void StageCheck::count_tasks() {
     if (const auto spec = specs.find(task.job->job);
         spec != specs.end() && task.job->job != job_.spec.id) {
       const TaskClass its = importance_of_running(*spec->second, task.job->stage).task_class;
-      if (its != TaskClass::production)
+      if (its == TaskClass::best_effort ||
+          (its == TaskClass::batch && reaches(role_of(spec->second->stages[task.job->stage]))))
         add_if_compatible(preemptible_[task.agent][its], usable_after(stage(), task));
     }
     const auto job = jobs.find(task.job->job);

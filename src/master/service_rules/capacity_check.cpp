@@ -12,6 +12,7 @@
 #include "master/jobs/volume_reservations.hpp"
 #include "master/service_rules/rollout.hpp"
 #include "master/state/document_index.hpp"
+#include "master/state/team_importance.hpp"
 
 namespace cluster::services {
 namespace {
@@ -155,7 +156,9 @@ class CapacityCheck {
     const JobRecord* job = task.job ? state_.find(task.job->job) : nullptr;
     if (job == nullptr) return false;
     return job->spec.service == next_.service ||
-           may_preempt(next_, 0, importance_of_running(job->spec, task.job->stage));
+           registry::may_preempt_in(state_, next_, 0,
+                                    importance_of_running(job->spec, task.job->stage),
+                                    role_of(job->spec.stages[task.job->stage]));
   }
 
   Resources& available_on(const AgentRecord& agent) {
