@@ -9,6 +9,7 @@
 #include "master/operator/queries/tasks_of_view.hpp"
 #include "master/shared_problems.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/reservation_access.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -84,7 +85,7 @@ class ChangeReader::Rows {
     }
     const ResourceUtilization utilization = core_.utilization_of(id);
     const auto problems = core_.problems_of(id, at_.now);
-    put(id, wire::AgentRow{.record = *agent,
+    put(id, wire::AgentRow{.record = registry::without_hidden_reservations(*agent, rights_),
                            .connected = core_.is_connected(id),
                            .used = held.used() - utilization.reclaimed,
                            .tasks = held.tasks(),

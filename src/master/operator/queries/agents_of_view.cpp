@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "master/shared_problems.hpp"
+#include "master/state/reservation_access.hpp"
 
 namespace cluster::operators {
 
@@ -24,6 +25,10 @@ AgentsOfView::AgentsOfView(const View& view, const registry::CallerRights& right
   }
   if (rights.allows(Right::view, {})) return;
   for (AgentOfView& agent : all_) {
+    if (!agent.record->reservations.empty()) {
+      agent.record = &visible_records_.emplace_back(
+          registry::without_hidden_reservations(*agent.record, rights));
+    }
     if (agent.problems != nullptr)
       agent.problems = &shared_problems_.emplace_back(master::shared_problems(*agent.problems));
   }

@@ -80,6 +80,7 @@ class AgentsOfView {
   HoldingsById<AgentId> held_;
   std::vector<AgentOfView> all_;
   std::list<std::vector<wire::AgentProblem>> shared_problems_;
+  std::list<AgentRecord> visible_records_;
 };
 
 }  // namespace cluster::operators
