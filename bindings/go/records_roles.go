@@ -60,6 +60,10 @@ type QuotaChange struct {
 	// At most 1,000,000.
 	PriorityMax       *int `json:"priority_max"`
 	RemovePriorityMax bool `json:"remove_priority_max"`
+	// True: resources that a non-empty map does not name keep their amounts. False: they lose them.
+	KeepOthers bool `json:"keep_others"`
+	// These resources lose their limit. Needs `keep_others`.
+	Unlimited []string `json:"unlimited"`
 }
 
 type AgentReservationState string

@@ -60,6 +60,10 @@ class QuotaChange:
     #: At most 1,000,000.
     priority_max: int | None = None
     remove_priority_max: bool = False
+    #: True: resources that a non-empty map does not name keep their amounts. False: they lose them.
+    keep_others: bool = False
+    #: These resources lose their limit. Needs `keep_others`.
+    unlimited: list[str] = field(default_factory=list)
 
 
 class AgentReservationState(OpenEnum):

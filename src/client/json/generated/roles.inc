@@ -42,6 +42,10 @@ static void describe(Type& type, const QuotaChange& plain) {
   add(type, plain.class_max, "class_max", "`standard` allows any class.");
   add(type, plain.priority_max, "priority_max", "At most 1,000,000.");
   add(type, plain.remove_priority_max, "remove_priority_max", "");
+  add(type, plain.keep_others, "keep_others",
+      "True: resources that a non-empty map does not name keep their amounts. False: they "
+      "lose them.");
+  add(type, plain.unlimited, "unlimited", "These resources lose their limit. Needs `keep_others`.");
 }
 
 static void describe(Type& type, const AgentReservationState&) {
