@@ -470,7 +470,7 @@ MUTANTS = [
      "  stop_all(StopReason::lost);", "  ", (), ("work/laws_test",)),
     ("a copy does not say that it gave up what it never started", "src/registry/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
-] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
+] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS + TEAM_MUTANTS
 MUTANTS += FLOW_MUTANTS
 MUTANTS += GRAPH_MUTANTS
 MUTANTS += CLOCK_MUTANTS
