@@ -20,6 +20,7 @@
 #include "client/doctor/limit_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
+#include "client/doctor/team_findings.hpp"
 #include "client/doctor/trouble_findings.hpp"
 #include "client/history/size_advice.hpp"
 #include "client/jobs/outputs.hpp"
@@ -55,6 +56,7 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the waiting jobs", check_long_waits},
     {"the schedules", check_failing_schedules},
     {"the ingresses", check_ingresses},
+    {"the teams", check_team_removals},
 };
 
 // Masters that are too old for a request have none of its objects. A missing feature and a limited

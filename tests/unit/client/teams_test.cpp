@@ -1,4 +1,5 @@
 // The removal of teams, and the reuse of their names.
+#include <algorithm>
 #include <utility>
 
 #include "api/wire/admin_messages.hpp"
@@ -37,6 +38,9 @@ TEST_CASE("a team's name stays reserved while an agent is away", "[client][teams
   CHECK(error_of(client.remove_team("shop", {.volumes = true})).code == Errc::unreachable);
 
   CHECK(value_of(client.team("shop")).state == TeamState::deleting);
+  CHECK(std::ranges::any_of(value_of(client.diagnose()), [](const Finding& one) {
+    return one.what.starts_with("The removal of team shop");
+  }));
   CHECK_FALSE(found_team(cluster, "shop"));
   CHECK_FALSE(found_team(cluster, "shop", {.role = "shop"}));
   value_of(client.remove_agent("host-0", {.force = true}));

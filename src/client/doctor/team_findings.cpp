@@ -1,0 +1,32 @@
+#include "client/doctor/team_findings.hpp"
+
+#include "api/wire/team_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Finding finding_of_team_removal(const wire::TeamRow& team) {
+  return {.severity = FindingSeverity::soon,
+          .what = "The removal of team " + team.name + " is unfinished, so its work may still run.",
+          .todo = {"Unless it is still running, repeat `cluster teams remove " + team.name +
+                   (team.state == TeamState::deleting ? " --volumes`." : "`.")}};
+}
+
+}  // namespace
+
+Op<std::vector<Finding>> check_team_removals(Call call) {
+  std::vector<Finding> findings;
+  const wire::GetTeams request;
+  const auto is_known = co_await masters_know(call, request);
+  if (!is_known) co_return is_known.error();
+  if (!*is_known) co_return findings;
+  const auto teams = co_await call.ask<wire::TeamRows>(request);
+  if (!teams) co_return teams.error();
+  for (const wire::TeamRow& team : teams->rows) {
+    if (team.state == TeamState::removing || team.state == TeamState::deleting)
+      findings.push_back(finding_of_team_removal(team));
+  }
+  co_return findings;
+}
+
+}  // namespace cluster::calls
