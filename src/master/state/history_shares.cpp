@@ -19,7 +19,7 @@ std::string_view project_of_past_task(const TaskRecord& task) {
 
 void HistoryShares::choose_leaving(TaskHistory& history, std::size_t first) {
   const std::size_t kept = history.size() - first - 1;
-  const std::size_t share = kept / 4;
+  const std::size_t share = kept / 10;
   const std::size_t batch = kept / 20;  // Many move at once, because that may read all rows.
   if (batch == 0) return;
   for (std::size_t i = rows_.empty() ? first : history.size() - 1; i < history.size(); ++i) {

@@ -21,7 +21,7 @@ class HistoryShares {
 
  private:
   std::map<std::string, std::size_t, std::less<>> rows_;  // By project.
-  std::set<std::string> large_;                           // These have over a quarter of the rows.
+  std::set<std::string> large_;                           // These have over a tenth of the rows.
 };
 
 }  // namespace cluster

@@ -1,5 +1,6 @@
 #include "master/state/share_usage.hpp"
 
+#include <chrono>
 #include <set>
 #include <utility>
 #include <vector>
@@ -48,6 +49,29 @@ RowSummand usage_of_framework(const FrameworkRecord& row) {
   return {row.role, {row.state == FrameworkRecord::State::removed ? 0 : 1}};
 }
 constexpr TableSum<FrameworkRecord> framework_usage{"frameworks of teams", usage_of_framework};
+
+std::string minute_term(WallTime time) {
+  return number_term(static_cast<std::uint64_t>(time.time_since_epoch() / std::chrono::minutes(1)));
+}
+
+// The group has the minute of the expiry, and one line each for the user and the user's groups.
+RowSummand usage_of_token(const TokenRecord& token) {
+  std::string group = minute_term(token.expires_at) + token.principal + "\n";
+  for (const std::string& one : token.groups) group += one + "\n";
+  return {std::move(group), {1}};
+}
+constexpr TableSum<TokenRecord> token_usage{"tokens of teams", usage_of_token};
+
+Caller holder_in_lines(std::string_view lines) {
+  const auto next = [&] {
+    std::string line(lines.substr(0, lines.find('\n')));
+    lines.remove_prefix(line.size() + 1);
+    return line;
+  };
+  Caller holder{.name = next()};
+  while (!lines.empty()) holder.groups.push_back(next());
+  return holder;
+}
 
 enum JobUsageAmount : std::uint8_t { sum_jobs, sum_job_instances, sum_job_tasks };
 
@@ -170,15 +194,14 @@ std::int64_t stored_by_team(const ClusterState& state, SharedLimit limit, const 
 }
 
 std::map<ShareOwner, std::int64_t> valid_tokens_by_owner(const ClusterState& state, WallTime now) {
-  std::map<std::string, std::map<std::vector<std::string>, std::int64_t>> by_holder;
-  for (const auto& [id, token] : state.tokens()) {
-    if (token.expires_at > now) ++by_holder[token.principal][token.groups];
-  }
+  const auto& groups = state.tokens().sums(token_usage).groups;
+  const std::string minute = minute_term(now);
+  std::map<std::string_view, std::int64_t> by_holder;
+  for (auto at = groups.lower_bound(minute); at != groups.end(); ++at)
+    by_holder[std::string_view(at->first).substr(minute.size())] += at->second[0];
   std::map<ShareOwner, std::int64_t> counts;
-  for (const auto& [name, by_groups] : by_holder) {
-    for (const auto& [groups, count] : by_groups)
-      counts[share_owner(state, Caller{.name = name, .groups = groups})] += count;
-  }
+  for (const auto& [holder, count] : by_holder)
+    counts[share_owner(state, holder_in_lines(holder))] += count;
   return counts;
 }
 
