@@ -182,6 +182,9 @@ std::string BatchRules::problem_of(const std::vector<ClusterEvent>& events,
     const TaskRecord* task = state.find(event.task);
     if (event.kind == Kind::task_launched && task != nullptr) {
       problem = problem_of_launch(*job, *task->job);
+      // A resumed task has begun earlier, and a hold lets such tasks finish.
+      if (job->is_held && event.message != launch_is_resumed)
+        problem = name_of_instance(*job, *task->job) + " begins, although the batch is held";
     } else if (event.kind == Kind::task_ended && task != nullptr) {
       problem = problem_of_end(*job, *task);
     } else if (event.kind == Kind::job_changed) {
@@ -211,7 +214,6 @@ std::string BatchRules::problem_of_launch(const JobRecord& job, const JobRef& re
       !comes_after_handler(job.spec, stage)) {
     return begins + "although another task has failed for good";
   }
-  if (job.is_held) return begins + "although the batch is held";
   if (!is_wanted(job.tasks[ref.stage][ref.index])) return begins + "although it was left out";
   const std::uint32_t most = stage.settings.running_max;
   if (most > 0 && count_of(job, ref.stage, TaskIs::launched) > most) {
