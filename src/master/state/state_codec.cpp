@@ -13,38 +13,37 @@
 namespace cluster::registry {
 namespace {
 
-namespace schema = cluster::schema::registry;
 using wire::Decoding;
 
 // The struct that encodes a row.
 template <class Row>
 struct Encoded;
 template <>
-struct Encoded<AgentRecord> : std::type_identity<schema::AgentRecord> {};
+struct Encoded<AgentRecord> : std::type_identity<schema::registry::AgentRecord> {};
 template <>
-struct Encoded<FrameworkRecord> : std::type_identity<schema::FrameworkRecord> {};
+struct Encoded<FrameworkRecord> : std::type_identity<schema::registry::FrameworkRecord> {};
 template <>
-struct Encoded<TaskRecord> : std::type_identity<schema::TaskRecord> {};
+struct Encoded<TaskRecord> : std::type_identity<schema::registry::TaskRecord> {};
 template <>
-struct Encoded<JobRecord> : std::type_identity<schema::JobRecord> {};
+struct Encoded<JobRecord> : std::type_identity<schema::registry::JobRecord> {};
 template <>
-struct Encoded<RoleRecord> : std::type_identity<schema::RoleRecord> {};
+struct Encoded<RoleRecord> : std::type_identity<schema::registry::RoleRecord> {};
 template <>
-struct Encoded<OperationRecord> : std::type_identity<schema::OperationRecord> {};
+struct Encoded<OperationRecord> : std::type_identity<schema::registry::OperationRecord> {};
 template <>
-struct Encoded<SecretRecord> : std::type_identity<schema::SecretRecord> {};
+struct Encoded<SecretRecord> : std::type_identity<schema::registry::SecretRecord> {};
 template <>
-struct Encoded<GrantRecord> : std::type_identity<schema::GrantRecord> {};
+struct Encoded<GrantRecord> : std::type_identity<schema::registry::GrantRecord> {};
 template <>
-struct Encoded<TokenRecord> : std::type_identity<schema::TokenRecord> {};
+struct Encoded<TokenRecord> : std::type_identity<schema::registry::TokenRecord> {};
 template <>
-struct Encoded<DocumentRecord> : std::type_identity<schema::DocumentRecord> {};
+struct Encoded<DocumentRecord> : std::type_identity<schema::registry::DocumentRecord> {};
 template <>
-struct Encoded<EventRecord> : std::type_identity<schema::EventRecord> {};
+struct Encoded<EventRecord> : std::type_identity<schema::registry::EventRecord> {};
 template <>
-struct Encoded<ReceiptRecord> : std::type_identity<schema::ReceiptRecord> {};
+struct Encoded<ReceiptRecord> : std::type_identity<schema::registry::ReceiptRecord> {};
 template <>
-struct Encoded<AuditRecord> : std::type_identity<schema::AuditRecord> {};
+struct Encoded<AuditRecord> : std::type_identity<schema::registry::AuditRecord> {};
 template <class Row>
 using EncodedList = capnp::List<typename Encoded<Row>::type>;
 
@@ -67,11 +66,11 @@ Row read_row(Decoding& decoding, typename Encoded<Row>::type::Reader in) {
 }
 
 // Until the masters have agreed on a format, released versions write a 1 instead of the first one.
-std::uint32_t format_of(schema::StateHead::Reader in) {
+std::uint32_t format_of(schema::registry::StateHead::Reader in) {
   return in.getVersion() == 1 ? format_first : in.getVersion();
 }
 
-StateHead read_head(schema::StateHead::Reader in) {
+StateHead read_head(schema::registry::StateHead::Reader in) {
   return {.applied = Position(in.getApplied()),
           .cluster = ClusterUid(in.getCluster()),
           .frameworks_made = in.getFrameworksMade(),
@@ -81,7 +80,7 @@ StateHead read_head(schema::StateHead::Reader in) {
           .format_by = wire::from_text(in.getFormatBy())};
 }
 
-void read_rows(schema::StatePart::Reader in, std::string_view member, Decoding& decoding,
+void read_rows(schema::registry::StatePart::Reader in, std::string_view member, Decoding& decoding,
                StatePart& part) {
   for_each_table(
       [&]<class Row>(const TableInfo& info, std::vector<Row>& rows) {
@@ -100,7 +99,7 @@ struct ReadPart {
   std::optional<Error> unsupported{};
 };
 
-ReadPart read_part(schema::StatePart::Reader in, Decoding& decoding) {
+ReadPart read_part(schema::registry::StatePart::Reader in, Decoding& decoding) {
   ReadPart read;
   if (in.isNone()) {
     decoding.fail("it is empty");
@@ -138,17 +137,18 @@ std::string row_text(const RowsPart& part) {
 }
 
 Bytes encode(const StateHead& head) {
-  return wire::encode_as<schema::StatePart>([&](schema::StatePart::Builder root) {
-    auto to = root.initHead();
-    to.setVersion(head.format);
-    if (!head.format_by.empty()) to.setFormatBy(wire::to_text(head.format_by));
-    to.setApplied(head.applied.value());
-    to.setCluster(head.cluster.value());
-    to.setFrameworksMade(head.frameworks_made);
-    to.setDigestVersion(head.digest_version);
-    to.setDigestLow(head.digest[0]);
-    to.setDigestHigh(head.digest[1]);
-  });
+  return wire::encode_as<schema::registry::StatePart>(
+      [&](schema::registry::StatePart::Builder root) {
+        auto to = root.initHead();
+        to.setVersion(head.format);
+        if (!head.format_by.empty()) to.setFormatBy(wire::to_text(head.format_by));
+        to.setApplied(head.applied.value());
+        to.setCluster(head.cluster.value());
+        to.setFrameworksMade(head.frameworks_made);
+        to.setDigestVersion(head.digest_version);
+        to.setDigestLow(head.digest[0]);
+        to.setDigestHigh(head.digest[1]);
+      });
 }
 
 Bytes encode(const RowsPart& part, std::vector<std::uint64_t>* room) {
@@ -157,8 +157,8 @@ Bytes encode(const RowsPart& part, std::vector<std::uint64_t>* room) {
       [&]<class Row>(const TableInfo& info, const std::vector<const Row*>& rows) {
         if (rows.empty()) return;
         const unsigned size = wire::list_size(rows);
-        bytes = wire::encode_as<schema::StatePart>(
-            [&](schema::StatePart::Builder root) {
+        bytes = wire::encode_as<schema::registry::StatePart>(
+            [&](schema::registry::StatePart::Builder root) {
               auto to = capnp::DynamicStruct::Builder(root)
                             .init(info.name.data(), size)
                             .template as<EncodedList<Row>>();
@@ -171,16 +171,17 @@ Bytes encode(const RowsPart& part, std::vector<std::uint64_t>* room) {
 }
 
 Bytes encode(const StateEnd&) {
-  return wire::encode_as<schema::StatePart>([](schema::StatePart::Builder root) { root.setEnd(); });
+  return wire::encode_as<schema::registry::StatePart>(
+      [](schema::registry::StatePart::Builder root) { root.setEnd(); });
 }
 
 Result<StatePart> decode_state_part(ByteView bytes, wire::KnownValues* known) {
-  auto read =
-      wire::decode_as<schema::StatePart>(bytes, Errc::corrupt, "part of the cluster's state",
-                                         [known](schema::StatePart::Reader in, Decoding& decoding) {
-                                           decoding.known = known;
-                                           return read_part(in, decoding);
-                                         });
+  auto read = wire::decode_as<schema::registry::StatePart>(
+      bytes, Errc::corrupt, "part of the cluster's state",
+      [known](schema::registry::StatePart::Reader in, Decoding& decoding) {
+        decoding.known = known;
+        return read_part(in, decoding);
+      });
   if (!read) return std::move(read).error();
   if (read->unsupported) return *std::move(read->unsupported);
   return std::move(read->part);
