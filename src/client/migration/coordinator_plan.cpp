@@ -23,7 +23,7 @@ Result<void> MigrationCoordinator::check_permissions(const wire::ProjectContents
   if (!workloads) return workloads.error();
   std::vector<std::string> missing;
   for (const Side* side : {&source_, &target_}) {
-    for (const auto& [right, object, cause] :
+    for (const auto& [right, object, cause, advice] :
          side == &source_ ? operators::permissions_to_migrate(workloads->project)
                           : operators::permissions_to_install(*workloads)) {
       const std::string name = fmt::format("`{}` in {}", to_string(right), name_of(*side));
