@@ -8,6 +8,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/trouble_events.hpp"
+#include "master/shared_problems.hpp"
 #include "master/state/event_rules.hpp"
 
 namespace cluster::jobs {
@@ -218,10 +219,17 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   if (core_.waits_for_master(at.now, master_.backlog())) return core.postpone_round(backlog_poll);
   is_round_requested_ = false;
   const Time begun = host_.now();
-  const auto facts_of = [&core](const AgentId& id) {
+  const auto is_sound_for_others = [&](const AgentId& id) {
+    return !registry_.grants().empty() &&
+           std::ranges::none_of(master::shared_problems(core.problems_of(id, at.now)),
+                                [](const AgentProblem& problem) { return problem.peer.empty(); });
+  };
+  const auto facts_of = [&](const AgentId& id) {
+    const bool has_problem = !core.caution(id).empty();
     return AgentFacts{.features = core.features(id),
-                      .has_problem = !core.caution(id).empty(),
-                      .can_evict = core.can_evict(id)};
+                      .has_problem = has_problem,
+                      .can_evict = core.can_evict(id),
+                      .skips_trials = has_problem && is_sound_for_others(id)};
   };
   JobEffects wanted;
   wanted.launches.reserve(2 * last_launches_);  // Moving a spec takes long.

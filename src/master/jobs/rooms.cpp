@@ -160,7 +160,7 @@ void Rooms::take(Time now, const AgentId& agent, const Resources& resources, con
   update_reserves(agent, room, market);
   rank(agent, room, before);
   if (room.best_effort) refresh(agent, market);
-  if (!room.has_problem) return;
+  if (!room.has_problem || market.facts_of(agent).skips_trials) return;
   trials_[agent] = now + trial_interval_;
   close(agent);
 }

@@ -28,6 +28,8 @@ struct AgentFacts {
   Shared<std::vector<AgentFeature>> features{};
   bool has_problem = false;  // Other agents are preferable.
   bool can_evict = false;    // It is connected, and ends tasks to make room for others.
+  // One user's tasks may have caused the problem. Trials would let them crowd out all others.
+  bool skips_trials = false;
 };
 
 // The resources that can be claimed, and the agents as their master knows them.

@@ -26,6 +26,19 @@ TEST_CASE("an agent with a problem gets one task at a time, and only what others
   CHECK(world.placed_on() == std::map<std::string, int>{{"sick", 1}});
 }
 
+TEST_CASE("another user's failed launches do not slow an agent down", "[scheduler][jobs]") {
+  JobWorld world;
+  world.add_agent("blamed", "cpus:8");
+  world.add_agent("well", "cpus:2");
+  world.submit(job_of("j", JobKind::batch, {stage_of("main", 6)}));
+  world.set_free("blamed", amount("cpus:8"));
+  world.set_free("well", amount("cpus:2"));
+  world.facts[AgentId("blamed")].has_problem = true;
+  world.facts[AgentId("blamed")].skips_trials = true;
+  world.place();
+  CHECK(world.placed_on() == std::map<std::string, int>{{"blamed", 4}, {"well", 2}});
+}
+
 TEST_CASE("tasks of a batch go where most cpus are free", "[scheduler][jobs]") {
   JobWorld world;
   for (const char* agent : {"a1", "a2"}) world.add_agent(agent, "cpus:8");
