@@ -123,7 +123,7 @@ void DiskAccounting::on_measured(DiskMeasurement result) {
   is_measuring_ = false;
   if (was_paused_) return measure();
   measured_ = std::move(result);
-  if (std::exchange(is_outdated_, false)) return measure();
+  if (std::exchange(is_outdated_, false) && host_.now() < repeat_at_) return measure();
   send_report();
 }
 
