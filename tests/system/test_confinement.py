@@ -118,11 +118,15 @@ class ConfinedTasks(team_cluster.TeamTest):
                 self.assertNotIn("last launch", self.admin("agents").stdout)
 
     def test_another_team_sees_nothing_of_a_failed_launch(self):
+        # The next start clears the problem.
+        self.addCleanup(until, lambda: self.shell("echo runs") and "merger" not in self.admin("agents").stdout, 30, "it is gone")
         self.addCleanup(self.bob, "kill", "early")
         self.bob("submit", self.file(f'name = "early"\ncommand = ["true"]\ndownloads = ["http://{ADDRESS}:9/merger.tar"]'))
         until(lambda: "merger" in self.admin("agents").stdout, 60, "the administrator sees it")
         seen = [self.alice(name, check=False).stdout for name in ("agents", "doctor", "events")]
-        for path in ("agents", "agents?search=merger", "overview"):
+        agent = "agents/" + self.admin.json("agents")[0]["id"]
+        self.assertIn("merger", self.admin.http("/cluster/v1/" + agent)[1])
+        for path in ("agents", agent, "agents?search=merger", "overview"):
             status, text = self.alice.http("/cluster/v1/" + path)
             self.assertEqual(status, 200, text)
             seen.append(text)

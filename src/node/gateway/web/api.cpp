@@ -223,8 +223,8 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
       return read(call, std::move(make), detail_for_list(route.path, call));
     }
     case WebHandler::agent:
-      return read(call, [id = call.path[1]](const View& view) -> Result<std::string> {
-        const auto row = row_with<wire::AgentRows>(view, wire::GetAgents{}, id, "agent", {});
+      return read(call, [id = call.path[1], rights](const View& view) -> Result<std::string> {
+        const auto row = row_with<wire::AgentRows>(view, wire::GetAgents{}, id, "agent", rights);
         return row ? Result<std::string>(object_json(*row)) : row.error();
       });
     case WebHandler::framework:
