@@ -95,7 +95,7 @@ struct NodeOptions {
   // How often the members compare their states if something has changed; 0: never. A member whose
   // state differs from that of the others stops.
   Duration digest_interval = std::chrono::seconds(60);
-  // Offers that a framework keeps for longer are rescinded; 0: never.
+  // Offers that a framework keeps for longer are rescinded; 0: never, but 20 s among teams.
   Duration offer_timeout{};
   // So many ended jobs are kept, at most 10,000, and as many ended runs of schedules. The leader's
   // value becomes that of the cluster. 0 keeps the cluster's value: at first 10,000 small jobs.

@@ -23,6 +23,7 @@ struct OverdueRoom {
 
 std::map<AgentId, OverdueRoom> overdue_rooms(const ClusterState& state, const Market& market) {
   std::map<AgentId, OverdueRoom> rooms;
+  if (!market.overdue_offers) return rooms;
   for (const Grant& grant : market.overdue_offers()) {
     const FrameworkRecord* framework = state.find(grant.framework);
     if (framework == nullptr || state.find(grant.agent) == nullptr) continue;
