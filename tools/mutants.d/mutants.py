@@ -412,7 +412,7 @@ MUTANTS = [
      "",
      (), ("registry/random_test",)),
     ("a cluster above a limit cannot shrink", "src/master/state/size_rules.cpp",
-     "more <= 0 || ", "", (), ("operator/size_limits_test",)),
+     "if (more <= 0) continue;", "", (), ("operator/size_limits_test",)),
     ("a full cluster refuses its former agents", "src/master/parts/agents_registration.cpp",
      "known == nullptr && !request.cluster", "known == nullptr", (), ("operator/size_limits_test",)),
     ("a new leader offers what tasks hold", "src/master/parts/tasks.cpp",
