@@ -166,6 +166,23 @@ TEST_CASE("expired tokens and removed frameworks free their share", "[operator][
   CHECK(world.take(SharedLimit::frameworks, "shop", 1));
 }
 
+TEST_CASE("at a full share, a framework can return but no further one subscribes",
+          "[operator][shares]") {
+  SharedWorld world;
+  world.share("frameworks", 1);
+  const auto subscribes = [&](const char* id, const char* role) {
+    const SessionId session = world.open(Lane::scheduler, {.caller = {.name = "root"}});
+    world.scheduler_says(session,
+                         wire::Subscribe{.framework = FrameworkId(id), .name = id, .role = role});
+    world.apply_all();
+    return world.open_sessions.contains(session);
+  };
+  CHECK(subscribes("a", "shop"));
+  CHECK_FALSE(subscribes("b", "shop/etl"));
+  CHECK(subscribes("a", "shop"));
+  CHECK(subscribes("c", "blog"));
+}
+
 TEST_CASE("waits leave room for other requests, and end with their client", "[operator][shares]") {
   SharedWorld world;
   world.share("requests", 10);
