@@ -117,6 +117,14 @@ class Teams(TeamTest):
 
         self.assertIn("other member wes", self.admin.refused("teams", "remove", "east", "--volumes"))
 
+    def test_a_misspelled_resource_creates_no_team_and_one_amount_keeps_the_others(self):
+        create = ("teams", "create", "typo", "--limit")
+        self.assertIn("did you mean cpus?", self.admin.refused(*create, "CPU:1"))
+        self.admin.refused("projects", "show", "typo")
+
+        self.admin(*create, "cpus:1;mem:256")
+        self.assertIn("cpus:2;mem:256", self.admin(*create, "cpus:2").stdout)
+
     def test_a_team_that_failed_halfway_has_no_members_until_it_is_completed(self):
         create = ("teams", "create", "mail", "--member", "ida")
 

@@ -3,11 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <variant>
 
 #include "api/model/group_names.hpp"
 #include "api/model/project.hpp"
 #include "api/pki/token.hpp"
+#include "api/rules/quota_names.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/team_messages.hpp"
 #include "base/reasons/sentences.hpp"
@@ -90,6 +93,35 @@ bool sets_team_quota(const TeamOptions& team) {
   return team.limit || team.guarantee || team.class_max;
 }
 
+// A misspelled resource must not leave a team without a limit. If a list cannot be read, only the
+// leader checks the names.
+Result<void> check_team_resources(const Client& client, const std::string& role,
+                                  const TeamOptions& team) {
+  bool is_certain = true;
+  const auto known = [&] {
+    const auto agents = client.agents().get();
+    const auto present = client.role(role).get();
+    std::map<std::string, Scalar> names;
+    is_certain = agents && (present || present.error().code == Errc::not_found);
+    if (!is_certain) return names;
+    if (present) {
+      names = present->limit;
+      names.insert(present->guarantee.begin(), present->guarantee.end());
+    }
+    for (const AgentInfo& agent : *agents) {
+      for (const auto& [name, value] : agent.total.values()) {
+        if (std::holds_alternative<Scalar>(value)) names.try_emplace(name);
+      }
+    }
+    return names;
+  };
+  for (const auto& amounts : {team.limit, team.guarantee}) {
+    std::string problem = amounts ? operators::problem_of_quota_names(*amounts, {}, known) : "";
+    if (is_certain && !problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
+  }
+  return {};
+}
+
 Result<ProjectInfo> provide_team_project(const Client& client, const std::string& name,
                                          const std::string& role, const TeamOptions& team) {
   ProjectOptions settings{.role = role};
@@ -154,6 +186,7 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
   if (*has_records || team.outranks_others.has_value())
     role = choose_team_role(call, name, team.role);
   if (!role) return role.error();
+  if (auto checked = check_team_resources(client, *role, team); !checked) return checked.error();
   const auto project = provide_team_project(client, name, *role, team);
   if (!project) return project.error();
   const auto incomplete = [&](const Error& error) {

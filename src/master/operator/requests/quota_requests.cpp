@@ -1,18 +1,15 @@
 // Changes of quotas and weights. What roles are guaranteed must exist, and roles cannot guarantee
 // more to those within them than they have themselves.
-#include <algorithm>
-#include <set>
 #include <string_view>
 #include <utility>
 
 #include "api/lists/amounts.hpp"
 #include "api/model/format.hpp"
 #include "api/model/importance.hpp"
+#include "api/rules/quota_names.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
-#include "cluster/text.hpp"
-#include "cluster/usage.hpp"
 #include "master/operator/queries/role_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/disk_quota.hpp"
@@ -91,46 +88,14 @@ std::string problem_of_quota_request(const ClusterState& state, const SetQuota& 
   return problem_of_guarantee(state, quota, before, is_forced);
 }
 
-// Other systems have names such as "memory", "requests.cpu" and "nvidia.com/gpu".
-std::string meant_resource(const std::string& name, const std::set<std::string>& known) {
-  constexpr std::pair<std::string_view, const char*> marks[] = {
-      {"cpu", "cpus"}, {"core", "cpus"}, {"mem", "mem"}, {"gpu", "gpus"}, {"storage", "disk"}};
-  for (const auto& [part, meant] : marks) {
-    if (name.find(part) != std::string::npos) return meant;
-  }
-  return nearest(name, {known.begin(), known.end()});
-}
-
-// A name that the quota has already passes, so that it can be repeated and removed.
-std::string problem_of_resource_names(const ClusterState& state, const Amounts& amounts,
-                                      const Amounts& present) {
-  std::set<std::string> known{"cpus", "mem", "disk", "gpus", "ports"};
-  const auto is_known = [&](const auto& part) {
-    return known.contains(part.first) || present.contains(part.first) ||
-           part.first == revocable_cpus || part.first == revocable_mem;
-  };
-  if (std::ranges::all_of(amounts, is_known)) return "";
-  for (const auto& [name, amount] : total_of_agents(state.tables())) known.insert(name);
-  const auto unknown = std::ranges::find_if_not(amounts, is_known);
-  if (unknown == amounts.end()) return "";
-  std::string text =
-      "no agent offers an amount of \"" + unknown->first + "\", so its quota would do nothing; ";
-  if (const std::string meant = meant_resource(unknown->first, known); !meant.empty())
-    text += "did you mean " + meant + "? ";
-  text += text.ends_with("? ") ? "A quota counts" : "a quota counts";
-  for (const std::string& name : known) text += " " + name + ",";
-  return text +
-         " and `cluster limits` bounds objects such as jobs. For a resource of future agents, use "
-         "`cluster quota set --force`";
-}
-
 std::string problem_of_resource_names(const ClusterState& state, const wire::SetQuotaRequest& set,
                                       const RoleRecord& present) {
   if (set.is_forced) return "";
   if (amount_in(set.guarantee, "ports") > amount_in(present.guarantee, "ports"))
     return "ports can be limited, but not guaranteed; reserve them on agents instead";
-  const std::string problem = problem_of_resource_names(state, set.limit, present.limit);
-  return problem.empty() ? problem_of_resource_names(state, set.guarantee, present.guarantee)
+  const auto offered = [&] { return total_of_agents(state.tables()); };
+  const std::string problem = problem_of_quota_names(set.limit, present.limit, offered);
+  return problem.empty() ? problem_of_quota_names(set.guarantee, present.guarantee, offered)
                          : problem;
 }
 
