@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <cctype>
-#include <filesystem>
 #include <utility>
 
 #include "api/model/colocation.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/whole_file.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/teams/mounts/local_mounts.hpp"
 
@@ -91,13 +91,20 @@ std::string application_name_from(std::string text) {
   return text.empty() ? "main" : text;
 }
 
-std::string name_of_checkout(const std::filesystem::path& directory) {
-  return application_name_from(directory.filename().string());
+std::string name_of_checkout(const std::string& directory) {
+  return application_name_from(directory.substr(directory.rfind('/') + 1));
 }
 
 std::string checksum_of_application(const ApplicationSpec& spec) {
   std::string text;
-  for (const ApplicationJob& job : spec.jobs) text += job.spec.to_toml();
+  for (const ApplicationJob& job : spec.jobs) {
+    text += job.spec.to_toml();
+    if (!job.build) continue;
+    // Different applications may both say no more than `build: .`.
+    text += job.build->context + job.build->dockerfile_text;
+    for (const char* file : {job.build->dockerfile.c_str(), "Containerfile", "Dockerfile"})
+      text += agentlib::read_file(job.build->context + "/" + file).value_or("");
+  }
   for (std::size_t at = 0;
        !spec.directory.empty() && (at = text.find(spec.directory, at)) != text.npos;)
     text.erase(at, spec.directory.size());
@@ -121,14 +128,19 @@ Error part_conflict(const ApplicationRun& run, const std::string& part, const st
 // Checkouts of one application may have different names, and different applications the same.
 Result<std::string> recognize_application(ApplicationRun& run, PartsByApplication deployed) {
   const ApplicationParts jobs = job_parts_of(run.spec);
+  ApplicationParts defined = jobs;
+  for (const std::string& job : run.spec.inactive) defined.insert(job_part(job));
   const auto is_related = [&](const std::string& other) {
-    return !first_common_part(jobs, deployed[other]).empty() ||
+    const ApplicationParts& its = deployed[other];
+    return (!its.empty() && std::ranges::includes(defined, its)) ||
+           std::ranges::includes(its, jobs) ||
            project_note(run, source_note_prefix + other).ends_with(" " + run.spec.directory);
   };
   std::string name = name_of_checkout(run.spec.directory);
-  for (auto above = std::filesystem::path(run.spec.directory).parent_path();
-       !deployed[name].empty() && !is_related(name); above = above.parent_path())
+  for (std::string above = run.spec.directory; !deployed[name].empty() && !is_related(name);) {
+    above.resize(std::min(above.size(), above.rfind('/')));
     name.insert(0, name_of_checkout(above) + "-");
+  }
   if (!deployed[name].empty()) return name;
   if (std::string alias = project_note(run, alias_note_prefix + name);
       !alias.empty() && is_related(alias))

@@ -13,8 +13,6 @@
 namespace cluster::calls {
 namespace {
 
-// The project has this note until its first deployment has succeeded.
-
 // With a job's name, it says that the job has stored data while it had its machine's host name.
 constexpr const char* machine_name_note = "application.machine_name.";
 
@@ -228,6 +226,7 @@ Result<void> note_machine_name(ApplicationRun& run, const std::string& job) {
   return run.set_notes({{machine_name_note + job, "true"}});
 }
 
+// The project has this note until the first deployment of the application has succeeded.
 std::string installing_note_of(const ApplicationRun& run) {
   // An installation may have begun before the project was shared.
   const std::string plain = "application.installing";

@@ -46,6 +46,7 @@ TEST_CASE_METHOD(SharedProject, "an application removes only its own jobs",
                  "[client][applications]") {
   CHECK(deploy(files("/ann/k8s", {"a", "b"}), {.name = "k8s"}).empty());
   CHECK(deploy(files("/wiki/k8s", {"c"}), {.remove_orphans = true}).empty());
+  CHECK(deploy(files("/mail/k8s", {"a", "e"})).starts_with("job a belongs to application k8s"));
   CHECK(deployed() == Jobs{"a", "b", "c"});
 
   CHECK(deploy(files("/bob/k8s", {"a"}), {.remove_orphans = true}).empty());
