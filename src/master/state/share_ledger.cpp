@@ -1,6 +1,7 @@
 #include "master/state/share_ledger.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "api/model/format.hpp"
@@ -11,15 +12,27 @@
 namespace cluster::registry {
 namespace {
 
+std::string_view way_to_free(const SharedLimitRow& row) {
+  switch (row.id) {
+    case SharedLimit::instances: return "scale services down";
+    case SharedLimit::jobs:
+    case SharedLimit::tasks: return "stop jobs or let them end";
+    case SharedLimit::documents: return "remove schedules, services, projects or stored images";
+    case SharedLimit::upload_mib:
+      return "uploads give way a minute after their job, schedule or service ends, and those of a "
+             "refused job after an hour; use `downloads`";
+    default: return row.sharing == LimitSharing::stored ? "remove some" : "try again later";
+  }
+}
+
 reasons::Statement refusal_by_share(const ClusterState& state, const ShareClaim& claim) {
   const SharedLimitRow& row = limit_row(claim.limit);
   const std::string& role = claim.owner.team;
   const std::string team = role.empty() ? "" : team_record(state.tables(), role).name;
   return reasons::share_exceeded(role.empty() ? "user " + claim.owner.user : "team " + team,
                                  team_share(state, claim.limit, role), row.name) +
-         (row.sharing == LimitSharing::stored ? "; remove some" : "; try again later") +
-         ", or ask an administrator for `cluster limits set " + row.name + "=NUMBER" +
-         (role.empty() ? "" : " --team " + team) + "`";
+         "; " + way_to_free(row) + ", or ask an administrator for `cluster limits set " + row.name +
+         "=NUMBER" + (role.empty() ? "" : " --team " + team) + "`";
 }
 
 // `own` and `total` are the held amounts, including the claim.

@@ -38,6 +38,8 @@ struct SharedWorld : ToolWorld {
       if (failed == nullptr) continue;
       INFO(failed->error.context);
       CHECK(failed->error.reason.name == "share_exceeded");
+      if (failed->error.reason.values.at("limit") == "upload_mib")
+        CHECK(failed->error.context.find("after an hour") != std::string::npos);
       ++count;
     }
     return count;
