@@ -96,6 +96,7 @@ class Teams(TeamTest):
         old.refused("can-i", "view", "--project", "lab")
         for invitation in unused:
             User(self.base, invitation[-8:]).refused("login", invitation)
+        self.assertIn("private", self.admin("logs", "--grep", "priv").stdout, "the agent still has the log")
         for user in new, guest:
             for line in "jobs", "tasks", "events", "secrets", "logs --grep priv", "logs private", "outputs private":
                 self.assertNotIn("private", user(*line.split(), check=False).stdout, line)
@@ -108,7 +109,8 @@ class Teams(TeamTest):
 
         self.assertIn("teams remove mill --volumes", self.admin.refused("teams", "create", "mill", "--member", "max"))
 
-        self.admin("teams", "remove", "mill", "--volumes")
+        self.admin("secrets", "set", "mill/key", input="x")
+        self.assertIn("the secret mill/key stays", self.admin("teams", "remove", "mill", "--volumes").stderr)
         self.assertEqual(self.admin.json("teams", "create", "mill")["role"], "mill.2")
 
     def test_a_removal_spares_other_people_who_share_the_role(self):

@@ -12,6 +12,7 @@
 #include "client.hpp"
 #include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
+#include "cluster/rules.hpp"
 #include "listing.hpp"
 #include "operating/amounts.hpp"
 #include "operating/change_output.hpp"
@@ -127,6 +128,22 @@ int cmd_show_team(const Client& client, const TeamCommand& options) {
   return 0;
 }
 
+// Others may use what the team's role has stored outside its projects.
+void report_data_outside_team(const Client& client, const std::string& role) {
+  if (const auto list = client.volumes().get()) {
+    for (const auto& volume : list->volumes) {
+      if (rules::is_role_within(volume.role, role))
+        complain("the volume " + volume.name + " stays; `cluster volumes remove` deletes it");
+    }
+  }
+  if (const auto secrets = client.secrets().get()) {
+    for (const auto& secret : *secrets) {
+      if (secret.name.starts_with(role + "/"))
+        complain("the secret " + secret.name + " stays; `cluster secrets remove` deletes it");
+    }
+  }
+}
+
 int cmd_remove_team(const Client& client, const TeamCommand& options) {
   const auto before = client.team(options.name).get();
   if (!before) return fail(before.error());
@@ -134,6 +151,7 @@ int cmd_remove_team(const Client& client, const TeamCommand& options) {
       client.with({.timeout = options.wait.limit}).remove_team(options.name, options.removal).get();
   if (!done) return fail(done.error());
   report_kept_reservations(client, before->role);
+  if (options.removal.volumes) report_data_outside_team(client.with_project({}), before->role);
   if (const auto left = client.team(options.name).get()) report_team_state(*left);
   if (options.json) return print_removed_name(before->name);
   fmt::print("removed team {}\n", before->name);

@@ -1,5 +1,7 @@
 // The removal of teams, and the reuse of their names.
 #include <algorithm>
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "api/wire/admin_messages.hpp"
@@ -46,6 +48,34 @@ TEST_CASE("a team's name stays reserved while an agent is away", "[client][teams
   value_of(client.remove_agent("host-0", {.force = true}));
   value_of(client.remove_team("shop", {.volumes = true}));
   CHECK(value_of(found_team(cluster, "shop")).role == "shop.2");
+}
+
+TEST_CASE("a team's backups and kept volumes go only on request", "[client][teams]") {
+  EmbeddedCluster cluster(1, 2);
+  const Client client = cluster.connect();
+  value_of(found_team(cluster, "shop"));
+  value_of(client.wait(value_of(client.with_project("shop").deploy(value_of(JobSpec::parse(R"(
+      name = "db"
+      kind = "service"
+      shell = "echo rows >data/rows; exec sleep 600"
+      deployment = { healthy_for = "1ms" }
+      volumes = [{ kind = "persistent", source = "data", target = "data", backup = { every = "1s" } },
+                 { kind = "persistent", source = "kept", target = "kept", keep = true }])"))))));
+  const auto has_backups = [&] {
+    return std::ranges::any_of(value_of(client.volume_protection()).volumes,
+                               [](const auto& one) { return !one.points.empty(); });
+  };
+  while (!has_backups()) std::this_thread::sleep_for(std::chrono::milliseconds(50));  // poll
+
+  CHECK_THAT(error_of(client.remove_team("shop", {.volumes = true})).context,
+             Catch::Contains("add --backups"));
+  CHECK(value_of(client.team("shop")).state == TeamState::active);
+  const RemoveTeamOptions all{.volumes = true, .backups = true};
+  CHECK_THAT(error_of(client.remove_team("shop", all)).context, Catch::Contains("shop~kept"));
+  value_of(client.remove_volume("shop~kept"));
+  value_of(client.remove_team("shop", all));
+
+  CHECK_FALSE(has_backups());
 }
 
 TEST_CASE("a late removal of a team spares its successor", "[client][teams]") {
