@@ -1,7 +1,6 @@
 #include "client/images/build.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,9 +75,9 @@ Result<std::uint64_t> bytes_to_store(const Call& call, const std::string& layout
     for (const std::string& digest : *blobs) {
       const wire::PutImageBlob probe{.digest = digest};
       if (stored) stored = call.ask_agent<wire::LogChunk>({peer.id, peer.endpoint}, probe).get();
-      std::error_code error;
-      const auto size = std::filesystem::file_size(agentlib::path_of_blob(layout, digest), error);
-      if (!error && (!stored || !stored->ended)) bytes += size;
+      const auto size = transfers::size_of_blob(layout, digest);
+      if (!size) return size.error();
+      if (!stored || !stored->ended) bytes += *size;
     }
   }
   return bytes;

@@ -215,14 +215,22 @@ Result<std::unique_ptr<ImageLayout>> new_image_layout() {
   return layout;
 }
 
+Result<std::uint64_t> size_of_blob(const std::string& layout, const std::string& digest) {
+  std::error_code error;
+  const std::uint64_t bytes =
+      std::filesystem::file_size(agentlib::path_of_blob(layout, digest), error);
+  if (error) return agentlib::system_error("read the blob " + digest, error.value());
+  return bytes;
+}
+
 Result<std::uint64_t> size_of_image(const std::string& layout, const std::string& digest) {
   const auto blobs = agentlib::blobs_of_image(layout, digest);
   if (!blobs) return blobs.error();
   std::uint64_t bytes = 0;
   for (const std::string& blob : *blobs) {
-    std::error_code error;
-    bytes += std::filesystem::file_size(agentlib::path_of_blob(layout, blob), error);
-    if (error) return agentlib::system_error("read the blob " + blob, error.value());
+    const auto size = size_of_blob(layout, blob);
+    if (!size) return size.error();
+    bytes += *size;
   }
   return bytes;
 }

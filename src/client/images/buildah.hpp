@@ -25,6 +25,7 @@ struct ImageLayout {
 };
 
 Result<std::unique_ptr<ImageLayout>> new_image_layout();  // Its directory is empty.
+Result<std::uint64_t> size_of_blob(const std::string& layout, const std::string& digest);
 Result<std::uint64_t> size_of_image(const std::string& layout, const std::string& digest);
 
 // If the build fails, the error has its last lines, unless `on_output` has got them.

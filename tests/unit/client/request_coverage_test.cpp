@@ -153,6 +153,18 @@ void call_for_images(const Client& client, const std::string& folder) {
   const BuiltImage stored = value_of(client.store_image("web", folder + "/layout", image.digest));
   CHECK(stored.agents.size() == 1);
   value_of(client.release_image(stored.image));
+
+  // A disk limit refuses new layers, but not those that the agent has.
+  QuotaChange quota;
+  quota.limit.emplace()["disk"] = Scalar();
+  value_of(client.set_quota("tight", quota));
+  value_of(client.create_project("tight", {.role = "tight"}));
+  const Client member = client.with_project("tight");
+  const auto other = image_test::make_image({image_test::tar_of({{"file", "text"}})}, "");
+  image_test::write_layout(other, folder + "/other");
+  CHECK_THAT(error_of(member.store_image("web", folder + "/other", other.digest)).context,
+             Catch::Contains("disk limit"));
+  value_of(member.store_image("web", folder + "/layout", image.digest));
 }
 
 void call_for_migrations(const Client& client, const Client& target) {
