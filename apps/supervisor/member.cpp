@@ -120,9 +120,12 @@ std::optional<ExitRecord> Member::open_outputs() {
     }
     output->emplace();
     if (const int error = (*output)->open(order_.sandbox, begin + name, order_.output)) {
-      return failed_launch(
+      ExitRecord record = failed_launch(
           "could not open " + order_.sandbox + "/" + begin + name + ": " + std::strerror(error),
           error);
+      // The task's own volume or download has taken that name.
+      if (error == EISDIR || error == ELOOP || error == ENXIO) record.agent_problem.clear();
+      return record;
     }
   }
   return std::nullopt;

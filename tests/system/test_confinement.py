@@ -117,6 +117,16 @@ class ConfinedTasks(team_cluster.TeamTest):
                 self.assertIn(reason, self.bob.refused("submit", "--wait", job))
                 self.assertNotIn("last launch", self.admin("agents").stdout)
 
+    def test_wrong_paths_in_the_sandbox_fail_the_task(self):
+        def downloads(*paths):
+            return [{"url": f"http://{ADDRESS}:{WEB_PORT}/", "path": path} for path in paths]
+
+        for settings in ({"volumes": ["out:stdout"]}, {"volumes": ["out:" + "x" * 300]}, {"downloads": downloads("a", "a/b")},
+                         {"downloads": downloads("a/b", "a")}, {"volumes": ["out:a"], "downloads": downloads("a")}):
+            with self.subTest(settings):
+                job = json.dumps({"name": "clash", "command": ["true"], **settings})
+                self.assertRegex(self.bob.refused("submit", "--wait", "-", input=job), "a directory|too long|exists")
+
     def test_another_team_sees_nothing_of_a_failed_launch(self):
         # The next start clears the problem.
         self.addCleanup(until, lambda: self.shell("echo runs") and "merger" not in self.admin("agents").stdout, 30, "it is gone")

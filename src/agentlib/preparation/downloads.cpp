@@ -113,7 +113,7 @@ Result<void> copy_to(ConfinedDirectory& root, const std::string& path, const Own
   ::unlinkat(place->directory, place->name.c_str(), 0);
   const OwnedFile copy(::openat(place->directory, place->name.c_str(),
                                 O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!copy) return system_error("create " + path, errno);
+  if (!copy) return path_error("create " + path, errno);
   const OwnedFile source = reopen(file);
   if (auto copied = copy_contents(source.get(), copy.get()); !copied) return copied;
   ::fchmod(copy.get(), mode);

@@ -23,7 +23,7 @@ Result<void> write_new(ConfinedDirectory& root, const std::string& path, mode_t 
   ::unlinkat(place->directory, place->name.c_str(), 0);
   const OwnedFile file(::openat(place->directory, place->name.c_str(),
                                 O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644));
-  if (!file) return system_error("create " + path, errno);
+  if (!file) return path_error("create " + path, errno);
   ::fchmod(file.get(), mode);
   std::vector<char> buffer(256 << 10);
   for (std::uint64_t total = 0;;) {

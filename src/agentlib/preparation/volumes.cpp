@@ -80,7 +80,7 @@ Result<std::string> make_file_in(ConfinedDirectory& root, const std::string& san
   if (!place) return std::move(place).error();
   const OwnedFile file(::openat(place->directory, place->name.c_str(),
                                 O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644));
-  if (!file) return system_error("create a place for it", errno);
+  if (!file) return path_error("create a place for it", errno);
   return resolve_in_sandbox(sandbox, plain);
 }
 
@@ -331,7 +331,7 @@ class VolumePreparation {
     if (!place) return std::move(place).error();
     ::unlinkat(place->directory, place->name.c_str(), 0);  // An earlier run may have left a link.
     if (::symlinkat(mount.source.c_str(), place->directory, place->name.c_str()) != 0) {
-      return system_error("link it into the sandbox", errno);
+      return path_error("link it into the sandbox", errno);
     }
     return {};
   }

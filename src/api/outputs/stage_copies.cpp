@@ -212,7 +212,9 @@ class StageCopy {
       if (!place) return place.error();
       remove_own_tree("/proc/self/fd/" + std::to_string(place->directory) + "/" + place->name);
     }
-    return root->open_directory(*path);
+    auto opened = root->open_directory(*path);
+    if (opened || opened.error().code != Errc::invalid_argument) return opened;
+    return Error{Errc::failed, opened.error().context};  // The caller has not chosen this path.
   }
 
   Result<void> attempt() {

@@ -38,6 +38,13 @@ std::string path_of_file(int file) {
 
 }  // namespace
 
+Error path_error(std::string_view action, int code) {
+  Error error = system_error(action, code);
+  if (code == ENOTDIR || code == EISDIR || code == EEXIST || code == ELOOP || code == ENAMETOOLONG)
+    error.code = Errc::invalid_argument;
+  return error;
+}
+
 Result<std::string> plain_path(std::string_view path) {
   if (path.size() > path_length_max || path.find('\0') != std::string_view::npos) {
     return Error{Errc::invalid_argument, "a path is too long or contains a NUL byte"};
@@ -110,7 +117,7 @@ Result<OwnedFile> ConfinedDirectory::open_directory(const std::string& path, int
   if (found) return found;
   const bool is_missing = errno == ENOENT || (is_layer_ && errno == ENOTDIR);
   if (!is_missing || is_finished_ || path.empty()) {
-    return system_error("open the directory " + path, errno);
+    return path_error("open the directory " + path, errno);
   }
   const std::size_t slash = path.rfind('/');
   auto parent = open_directory(slash == std::string::npos ? "" : path.substr(0, slash), links);
@@ -125,7 +132,7 @@ Result<OwnedFile> ConfinedDirectory::open_directory(const std::string& path, int
 // The link leads to nothing, or to a file.
 Result<OwnedFile> ConfinedDirectory::open_behind_link(int parent, const std::string& name,
                                                       int links) {
-  if (links > links_max) return system_error("follow the link " + name, ELOOP);
+  if (links > links_max) return path_error("follow the link " + name, ELOOP);
   std::string target = read_link(parent, name);
   if (!target.starts_with('/')) target = "/" + path_of(parent, target);
   auto plain = path_in_archive(target);

@@ -69,6 +69,10 @@ class ConfinedDirectory {
   bool is_outdated_ = true;
 };
 
+// Like `system_error`, for a path that a user has chosen. If it is too long or another file is in
+// its way, the code is `invalid_argument`, because no other attempt or machine would help.
+Error path_error(std::string_view action, int code);
+
 // Returns `path` without empty parts, "." and a leading "/". Fails if it contains "..", or nothing.
 Result<std::string> plain_path(std::string_view path);
 
