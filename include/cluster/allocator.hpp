@@ -228,6 +228,7 @@ class Allocator {
   // to or used by a role and the roles within it. The allocator's own quotas bound only scalars.
   std::uint64_t total_ports() const;
   std::uint64_t ports_of(const std::string& role) const;
+  std::uint64_t ports_of(const std::string& role, const AgentId&) const;
   Metrics metrics() const;
 
  private:

@@ -106,6 +106,9 @@ std::uint64_t Allocator::total_ports() const { return impl_->core.total_ports();
 std::uint64_t Allocator::ports_of(const std::string& role) const {
   return impl_->core.ports_of(role);
 }
+std::uint64_t Allocator::ports_of(const std::string& role, const AgentId& agent) const {
+  return impl_->core.ports_of(role, agent);
+}
 Metrics Allocator::metrics() const { return impl_->core.metrics(); }
 
 }  // namespace cluster

@@ -75,6 +75,7 @@ class Core {
   std::vector<RoleUse> role_uses() const;
   std::uint64_t total_ports() const { return total_ports_; }
   std::uint64_t ports_of(const std::string& role) const;
+  std::uint64_t ports_of(const std::string& role, const AgentId&) const;
   Metrics metrics() const;
 
  private:

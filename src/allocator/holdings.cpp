@@ -160,6 +160,18 @@ std::uint64_t Core::ports_of(const std::string& role) const {
   return slot ? roles_[slot].ports : 0;
 }
 
+std::uint64_t Core::ports_of(const std::string& role, const AgentId& id) const {
+  const RoleSlot outer = roles_.find(role);
+  const AgentSlot agent = agents_.find(id);
+  if (!outer || !agent) return 0;
+  std::uint64_t sum = 0;
+  for (const auto& [holder, bag] : agents_[agent].holdings) {
+    if (roles_.contains(outer, holder.role ? holder.role : frameworks_[holder.framework].role))
+      sum += ports_in(bag);
+  }
+  return sum;
+}
+
 void Core::change_usable(const AgentEntry& agent, Change change) {
   if (!agent.active || !roles_.has_guarantees()) return;
   Amounts usable = agent.free.scalars;

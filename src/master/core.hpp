@@ -112,7 +112,7 @@ class Core {
   void withdraw_offers(Timestamp, const AgentId&, Effects&);
   std::vector<Grant> overdue_offers(Time now) const;
   void rescind_overdue_offers(Timestamp, const AgentId&, Effects&);
-  std::uint64_t offered_ports(const std::string& role) const;
+  std::uint64_t offered_ports(const std::string& role, const AgentId&) const;
   void launch_claimed(Timestamp, const FrameworkId&, const AgentId&, const TaskSpec&,
                       const Account&, Effects&, const std::vector<Reservation>& reserved = {});
   void evict(const TaskKey&, const std::string& why, Effects&);

@@ -78,8 +78,8 @@ std::vector<Grant> Core::overdue_offers(Time now) const { return parts_.offers.o
 void Core::rescind_overdue_offers(Timestamp at, const AgentId& agent, Effects& effects) {
   parts_.offers.rescind_overdue(at, agent, effects);
 }
-std::uint64_t Core::offered_ports(const std::string& role) const {
-  return parts_.offers.offered_ports(role);
+std::uint64_t Core::offered_ports(const std::string& role, const AgentId& agent) const {
+  return parts_.offers.offered_ports(role, agent);
 }
 void Core::launch_claimed(Timestamp at, const FrameworkId& framework, const AgentId& agent,
                           const TaskSpec& task, const Account& account, Effects& effects,

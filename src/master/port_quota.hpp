@@ -13,13 +13,15 @@
 
 namespace cluster::master {
 
-// Returns how many ports are in the offers of a role and the roles within it.
-using OfferedPorts = std::function<std::uint64_t(const std::string& role)>;
+// Returns how many ports are in the offers of a role and the roles within it: on one agent, or on
+// all if its id is empty.
+using OfferedPorts = std::function<std::uint64_t(const std::string& role, const AgentId&)>;
 
 struct PortQuota {
   std::string role{};  // It is empty if no limit applies.
   std::uint64_t limit = UINT64_MAX;
   std::uint64_t used = 0;
+  AgentId agent{};  // If it is set, the limit applies only to this agent.
 
   std::uint64_t left() const { return limit > used ? limit - used : 0; }
   // Ports that a task can do without leave a quarter of the limit to those that tasks need.
@@ -27,8 +29,9 @@ struct PortQuota {
   std::string refusal(std::uint64_t more) const;  // Returns "" if so many are left.
 };
 
-// Returns the limit that leaves the role the fewest ports. A team's default refuses only growth.
+// Returns the limit that leaves the role the fewest ports. A team's default refuses only growth. It
+// also applies to the given agent by itself.
 PortQuota port_quota_of(const ClusterState&, const Allocator&, const OfferedPorts&,
-                        std::string_view role, bool is_growth = true);
+                        std::string_view role, const AgentId&, bool is_growth = true);
 
 }  // namespace cluster::master

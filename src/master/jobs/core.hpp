@@ -183,7 +183,10 @@ class JobCore {
 
   // placement_network.cpp
   Resources resources_with_ports(const StageKey&, const AgentRecord&, bool has_address, Round&);
-  master::PortQuota port_quota_of(const StageKey&, const Market&) const;
+  master::PortQuota port_quota_of(const StageKey&, const Market&, const AgentId& = {}) const;
+  // Adds the open rooms in which the stage's role may not have so many further ports.
+  void exclude_for_ports(const StageKey&, std::uint64_t ports, const Market&,
+                         std::vector<AgentRoom*>& excluded);
   // Says why the role may not have the ports that the stage's next launch needs on any agent.
   std::string refusal_of_ports(const StageKey&, const Market&) const;
   bool refuse_for_quota(const StageKey&, std::string why);  // Returns false if `why` is empty.

@@ -243,7 +243,8 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
           },
       .volumes = &core.volume_reports(),
       .reserved = &core.reserved_use(),
-      .offered_ports = [&](const std::string& role) { return core.offered_ports(role); },
+      .offered_ports = [&](const std::string& role,
+                           const AgentId& agent) { return core.offered_ports(role, agent); },
       .overdue_offers = [&] { return core.overdue_offers(at.now); }};
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);

@@ -284,8 +284,12 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     Resources need = resources_with_ports(stage, *agent, address.has_value(), round);
     AgentResources parts = split_need(spec, need, rooms_.find(agent->id)->reserved);
     if (const std::uint64_t ports = count_ports(parts.unreserved);
-        ports > 0 && refuse_for_quota(stage, port_quota_of(stage, round.market).refusal(ports)))
-      return std::nullopt;
+        ports > 0 &&
+        refuse_for_quota(stage, port_quota_of(stage, round.market, agent->id).refusal(ports))) {
+      if (home || std::ranges::count(*excluded, rooms_.find(agent->id)) > 0) return std::nullopt;
+      exclude_for_ports(stage, ports, round.market, *excluded);
+      continue;
+    }
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
     const bool is_refused = !claim_parts(agent->id, parts, account, round.market);

@@ -54,17 +54,26 @@ Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord
   if (!maps_ports || record.spec.kind != JobKind::service) return need;
   need = with_spare_ports(spec.settings, spec.resources, free,
                           has_address ? count_ports(agent.total) / 10 : 0);
-  if (port_quota_of(stage, round.market).can_spare(count_ports(need))) return need;
+  if (port_quota_of(stage, round.market, agent.id).can_spare(count_ports(need))) return need;
   return with_spare_ports(spec.settings, spec.resources, free, count_ports(free));
 }
 
-master::PortQuota JobCore::port_quota_of(const StageKey& stage, const Market& market) const {
+master::PortQuota JobCore::port_quota_of(const StageKey& stage, const Market& market,
+                                         const AgentId& agent) const {
   const JobRecord& job = instances_.record(stage.first);
   const auto& ready = instances_.jobs().at(stage.first).stages[stage.second].ready;
   const bool is_restart = job.spec.kind == JobKind::service && !ready.empty() &&
                           job.tasks[stage.second][*ready.begin()].attempt > 0;
   return master::port_quota_of(registry_, market.allocator, market.offered_ports,
-                               role_of(job.spec.stages[stage.second]), !is_restart);
+                               role_of(job.spec.stages[stage.second]), agent, !is_restart);
+}
+
+void JobCore::exclude_for_ports(const StageKey& stage, std::uint64_t ports, const Market& market,
+                                std::vector<AgentRoom*>& excluded) {
+  for (auto& [agent, room] : rooms_.all()) {
+    if (!room.is_closed && port_quota_of(stage, market, agent).left() < ports)
+      excluded.push_back(&room);
+  }
 }
 
 std::string JobCore::refusal_of_ports(const StageKey& stage, const Market& market) const {

@@ -311,7 +311,7 @@ std::string Offers::problem_of(const Accepted& accepted, const OperationRecord& 
     return "a framework of role " + role + " cannot reserve for " + holders.back().role;
   }
   if (operation.kind != Kind::reserve || holders.size() != 1) return {};
-  return refusal_of_ports(accepted.framework, operation.reservation.resources);
+  return refusal_of_ports(accepted.framework, accepted.agent, operation.reservation.resources);
 }
 
 // The operation counts as done for what follows in the same call. If the state refuses it, it also
@@ -505,7 +505,7 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
   if (problem.empty()) problem = problem_of_secrets(parts_, agent, spec.settings);
   if (problem.empty()) problem = registry::foreign_volume(parts_.state, spec);
   if (problem.empty()) problem = reserved_volume(parts_.state.find(agent), spec, part);
-  if (problem.empty() && !spec.job) problem = refusal_of_ports(framework, part.unreserved);
+  if (problem.empty() && !spec.job) problem = refusal_of_ports(framework, agent, part.unreserved);
   // Jobs are checked when they are submitted. An executor and its tasks share their resources.
   if (problem.empty() && !spec.job && !spec.settings.is_executor &&
       spec.settings.executor.empty()) {

@@ -52,7 +52,8 @@ class Offers {
   // Returns the grants of the oldest offers that have to yield to waiting jobs.
   std::vector<Grant> overdue(Time now) const;
   void rescind_overdue(Timestamp, const AgentId&, Effects&);
-  std::uint64_t offered_ports(const std::string& role) const;  // See `OfferedPorts`.
+  std::uint64_t offered_ports(const std::string& role,
+                              const AgentId&) const;  // See `OfferedPorts`.
 
   std::size_t outstanding_count() const { return outstanding_.size(); }
   const OfferBook& outstanding() const { return outstanding_; }
@@ -89,7 +90,7 @@ class Offers {
   void perform(Timestamp, std::uint64_t accept, const wire::OfferOperation&, Effects&);
   std::string problem_of(const Accepted&, const OperationRecord&) const;
   // Returns why the framework's role may not take the ports among these resources; "" if it may.
-  std::string refusal_of_ports(const FrameworkId&, const Resources&) const;
+  std::string refusal_of_ports(const FrameworkId&, const AgentId&, const Resources&) const;
   ClusterCommand audited_operation(const FrameworkId&, const OperationRecord&) const;
   std::vector<OfferId> unanswered(Time now, Duration patience) const;
   void rescind_unanswered(Timestamp, const std::vector<OfferId>&, Effects&);

@@ -75,22 +75,33 @@ void Offers::rescind_unanswered(Timestamp at, const std::vector<OfferId>& ids, E
   rescind(std::move(offers), at, effects, team_offer_refusal);
 }
 
-std::uint64_t Offers::offered_ports(const std::string& role) const {
+std::uint64_t Offers::offered_ports(const std::string& role, const AgentId& agent) const {
   std::uint64_t sum = 0;
   const auto add = [&](const FrameworkId& id, std::uint64_t ports) {
     const FrameworkRecord* framework = parts_.state.find(id);
     if (framework != nullptr && rules::is_role_within(framework->role, role)) sum += ports;
   };
-  for (const auto& [framework, ports] : outstanding_.ports()) add(framework, ports);
-  for (const auto& [number, one] : settling_) add(one.framework, count_ports(one.left.unreserved));
+  if (agent) {
+    outstanding_.each_of(agent, [&](const OutstandingOffer& offer) {
+      add(offer.grant.framework, count_ports(offer.grant.resources));
+    });
+  } else {
+    for (const auto& [framework, ports] : outstanding_.ports()) add(framework, ports);
+  }
+  for (const auto& [number, one] : settling_) {
+    if (!agent || one.agent == agent) add(one.framework, count_ports(one.left.unreserved));
+  }
   return sum;
 }
 
-std::string Offers::refusal_of_ports(const FrameworkId& framework, const Resources& taken) const {
+std::string Offers::refusal_of_ports(const FrameworkId& framework, const AgentId& agent,
+                                     const Resources& taken) const {
   if (count_ports(taken) == 0) return {};
-  const auto offered = [this](const std::string& role) { return offered_ports(role); };
+  const auto offered = [this](const std::string& role, const AgentId& where) {
+    return offered_ports(role, where);
+  };
   return port_quota_of(parts_.state, parts_.allocator, offered,
-                       parts_.frameworks.role_of(framework))
+                       parts_.frameworks.role_of(framework), agent)
       .refusal(count_ports(taken));
 }
 

@@ -111,6 +111,19 @@ TEST_CASE("a team grows to half of all ports, and keeps what it had before", "[j
   CHECK(world.running("old") == 1);
 }
 
+TEST_CASE("a team leaves half of each agent's ports to others", "[jobs][teams]") {
+  TwoTeamWorld world;
+  world.add("b", "cpus:1;ports:[31000-31999]");
+
+  world.submit_ports("all", "lab", "[31000-31999]");
+  CHECK(world.why().starts_with("role lab would exceed its limit of 500 ports on agent a"));
+
+  world.submit_ports("first", "lab", "[31000-31399]");
+  world.submit_ports("second", "lab", "[31400-31799]");
+  for (const char* agent : {"a", "b"})
+    CHECK(world.allocator->ports_of("lab", AgentId(agent)) == 400);
+}
+
 TEST_CASE("an overdue offer yields to a job that it holds back, before other frameworks",
           "[jobs][teams]") {
   TwoTeamWorld world;
