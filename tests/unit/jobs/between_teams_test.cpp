@@ -1,4 +1,6 @@
 // Tests that one team's priorities, ports and offers take nothing from another team.
+#include "api/model/service.hpp"
+#include "base/task/task_ports.hpp"
 #include "master/state/teams.hpp"
 #include "tests/unit/jobs/eviction_world.hpp"
 
@@ -122,6 +124,21 @@ TEST_CASE("a team leaves half of each agent's ports to others", "[jobs][teams]")
   world.submit_ports("second", "lab", "[31400-31799]");
   for (const char* agent : {"a", "b"})
     CHECK(world.allocator->ports_of("lab", AgentId(agent)) == 400);
+}
+
+TEST_CASE("a task does not get the port of another team's TCP route", "[jobs][teams]") {
+  TwoTeamWorld world;
+  ServiceRecord routed;
+  routed.name = "db";
+  routed.versions.emplace_back().settings.expose = ExposeSettings{.tcp = 31000};
+  world.apply(documents::services.write("db", routed, 0));
+  JobSpec job = job_in("web", 1, TaskClass::standard, "lab");
+  job.stages[0].settings.network.ports = {{.name = "http"}};
+
+  world.submit(job);
+  world.offer("a", "cpus:4;ports:[31000-31999]", needs_of(job.stages[0].settings));
+
+  CHECK(first_ports(world.placed().at(0).resources, 2) == std::vector<std::uint64_t>{31001});
 }
 
 TEST_CASE("an overdue offer yields to a job that it holds back, before other frameworks",
