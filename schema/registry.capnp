@@ -248,7 +248,7 @@ struct JobRecord {
 
   struct Stage {
     tasks @0 :List(JobTask);
-    runs @1 :List(Run);           # Over 10,000 tasks, since format 9: equal ones in a row.
+    runs @1 :List(Run);           # Replaces many tasks, since format 9: equal ones in a row.
   }
 
   struct Run {

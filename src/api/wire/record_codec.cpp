@@ -50,14 +50,16 @@ JobTask read_job_task(Decoding& decoding, registry::JobTask::Reader in) {
 }
 
 void write_tasks(registry::JobRecord::Stage::Builder out, const JobTasks& value) {
-  // Only arrays have so many, and most of their tasks are equal.
-  if (value.size() <= rules::instances_max) {
+  // Tasks that never ran are equal. One by one, a few large jobs would fill a message.
+  constexpr std::size_t always_listed_max = 100;
+  unsigned count = 0;
+  if (value.size() > always_listed_max)
+    value.for_each_run([&](std::size_t, std::size_t, const JobTask&) { ++count; });
+  if (count == 0 || (value.size() <= rules::instances_max && count > value.size() / 2)) {
     auto tasks = out.initTasks(list_size(value));
     for (unsigned i = 0; i < tasks.size(); ++i) write_job_task(tasks[i], value[i]);
     return;
   }
-  unsigned count = 0;
-  value.for_each_run([&](std::size_t, std::size_t, const JobTask&) { ++count; });
   auto runs = out.initRuns(count);
   unsigned next = 0;
   value.for_each_run([&](std::size_t, std::size_t size, const JobTask& task) {

@@ -111,3 +111,15 @@ TEST_CASE("a duration that is longer than any real one is cut, and does not over
   CHECK(timeout > std::chrono::hours(24 * 365 * 20));
   CHECK(timeout < std::chrono::hours(24 * 365 * 40));
 }
+
+TEST_CASE("instances that never ran take little room in a list of jobs", "[wire]") {
+  JobRecord job;
+  job.spec.id = JobId("large");
+  job.spec.stages.push_back({.name = "main", .instances = 10'000});
+  job.tasks.emplace_back(10'000, JobTask());
+  job.tasks.front().change(7, [](JobTask& task) { task.attempt = 1; });
+  const wire::AdminMessage message{.body = wire::JobRows{{job}}};
+
+  CHECK(wire::encode(message).size() < 30'000);
+  check_round_trip(message, wire::decode_admin_message);
+}
