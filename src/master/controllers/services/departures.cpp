@@ -160,6 +160,14 @@ std::vector<const Instance*> departure_order(const ClusterState& state, const In
 
 SetInstances stop(const ClusterState& state, const Instances& now, const Choice& choice,
                   WallTime at) {
+  std::vector<std::uint32_t> chosen;
+  for (const Instance& one : now.all) {
+    if (one.is_wanted) chosen.push_back(one.index);
+  }
+  // The order is expensive, and does not matter if all instances go.
+  if (std::min({choice.count, choice.ready_max, choice.surplus}) >= chosen.size())
+    return want(now, std::move(chosen), false, at);
+  chosen.clear();
   std::vector<const Instance*> order = departure_order(state, now);
   // The first ones are those that may go at all.
   std::uint32_t surplus = choice.surplus;
@@ -170,7 +178,6 @@ SetInstances stop(const ClusterState& state, const Instances& now, const Choice&
     return false;
   });
   std::ranges::stable_sort(order, {}, &Instance::health);
-  std::vector<std::uint32_t> chosen;
   std::uint32_t ready_left = choice.ready_max;
   for (const Instance* one : order) {
     if (chosen.size() == choice.count) break;
