@@ -102,7 +102,8 @@ class Teams:
             "name": "web", "kind": "service", "instances": 1, "image": self.registry.image,
             "shell": f"echo {text} | tee /tmp/index.html; exec httpd -f -p 8000 -h /tmp",
             "network": {"ports": ["http=8000"]}, "expose": {"host": ["shop.test"]}, "deployment": {"healthy_for": "0s"},
-            "checks": [{"kind": "tcp", "purpose": "readiness", "interval": "200ms"}]})
+            # Without the delay, the first check races with the server, and the time has two modes.
+            "checks": [{"kind": "tcp", "purpose": "readiness", "delay": "100ms", "interval": "200ms"}]})
         return time.monotonic() - began
 
     def check(self) -> None:

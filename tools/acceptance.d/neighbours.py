@@ -51,7 +51,7 @@ def reach_limits(teams: Teams) -> list[str]:
 
 
 def await_quiet(teams: Teams) -> None:
-    until(lambda: all(job["state"] not in ("active", "stopping") for job in teams.bob.query("jobs")), PATIENCE, "bob's jobs end")
+    until(lambda: all(job["state"] not in ("active", "stopping") for job in teams.admin.query("jobs", "--project", "blog")), PATIENCE, "bob's jobs end")
 
 
 def failing_launches(teams: Teams) -> dict[str, dict[str, object]]:
