@@ -95,6 +95,7 @@ class Causes(unittest.TestCase):
         self.addCleanup(self.page.open, "about:blank")
         deploy(1002)
         self.page.open(self.url + "services/till")
+        self.page.click_text("Versions")
         self.page.click_text("Roll back")
         deploy(1003)
         self.page.click("dialog .primary")
