@@ -71,6 +71,15 @@ class FollowingJobs(ClusterTest):
             for text in self.cluster("wait", job).stderr, self.cluster("why", job).stdout:
                 self.assertRegex(text, r"main.0.1 was killed .*\n  \| stuck\n")
 
+    def test_a_job_that_never_started_is_not_called_slow(self):
+        job = self.detach("unfit", "true", "--cpus", "64", "--set", "job_time_max=1s")
+        self.assertIn("(job_time_max), and no task started", self.cluster("wait", job).stderr)
+
+    def test_the_own_project_is_no_advice_for_an_ended_job(self):
+        self.cluster("projects", "create", "lab", check=True)
+        self.cluster("run", "--project", "lab", "--name", "over", "--", "true", check=True)
+        self.assertIn("has ended\n", self.cluster("kill", "--project", "lab", "over").stderr)
+
     def test_why_advises_no_agent_during_a_retry_delay(self):
         job = self.detach("later", "false", "--cpus", "1.1", "--attempts", "2", "--set", "retry_delay=5m")
         self.addCleanup(self.cluster, "kill", job)

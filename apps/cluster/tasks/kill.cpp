@@ -45,10 +45,16 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
     for (const JobInfo& job : found->jobs) known.push_back(job.id);
   }
   const std::string meant = nearest(name, known);
-  return missing_object("job", name,
-                        "no service, job or living task is called '" + name + "'" +
-                            (meant.empty() ? "; `cluster services`, `jobs` and `tasks` list them"
-                                           : "; did you mean '" + meant + "'?"));
+  const std::string absent = "no service, job or living task is called '" + name + "'; ";
+  if (const auto ended = client.find_jobs(name).get(); ended && !ended->empty()) {
+    // A client without a project may still mean an active job of another one.
+    const std::string& id = ended->back().id;
+    if (!project_of_name(id).empty())
+      return missing_object("job", name, absent + id + " has ended");
+  }
+  const std::string advice = meant.empty() ? "`cluster services`, `jobs` and `tasks` list them"
+                                           : "did you mean '" + meant + "'?";
+  return with_project_hint(client, name, missing_object("job", name, absent + advice));
 }
 
 void explain_kill_in_batch(const Client& client, const TaskInfo& task) {
@@ -75,7 +81,7 @@ void explain_kill_in_batch(const Client& client, const TaskInfo& task) {
 int kill_task(const Client& client, const std::string& name, const KillOptions& options) {
   auto task = client.kill_task(name, options.change).get();
   if (!task && task.error().code == Errc::not_found && !options.only_tasks)
-    return fail(with_project_hint(client, name, unknown_kill_target(client, name)));
+    return fail(unknown_kill_target(client, name));
   if (task && options.wait) task = client.wait(*task).get();
   if (!task) return fail(task.error());
   if (options.json) {

@@ -109,9 +109,12 @@ std::optional<TimeLimits::Limit> TimeLimits::next_limit(const JobRecord& job) co
   // Stages that are for failures may go on after the job's time.
   if (!is_open) return first;
   const JobSettings& settings = job.spec.settings;
+  const auto has_begun = [](const StageRecord& stage) { return stage.began_at != WallTime{}; };
+  const char* unstarted = std::ranges::any_of(job.stages, has_begun) ? "" : ", and no task started";
   if (settings.job_time_max > Duration::zero()) {
     consider(after(past(std::max(job.submitted_at, job.retried_at)), settings.job_time_max), "",
-             "the job took longer than " + to_text(settings.job_time_max) + " (job_time_max)");
+             "the job took longer than " + to_text(settings.job_time_max) + " (job_time_max)" +
+                 unstarted);
   }
   const auto deadline = parse_utc_time(settings.deadline);
   // A job that is retried after its deadline is wanted nevertheless.
