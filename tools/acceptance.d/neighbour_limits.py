@@ -76,7 +76,8 @@ class Filler(contextlib.ExitStack):
         self.callback(lambda: expect(self.used() <= self.share, f"the team stays within its share of {self.name}"))
         return f"held at a share of {self.share}"
 
-    def stream(self, path: str, body: object = None, port: int = 5050, accept: str = "application/json") -> http.client.HTTPResponse:
+    def stream(self, path: str, body: object = None, port: int = 5050,
+               accept: str = "application/json") -> http.client.HTTPResponse:
         connection = self.connect(port)
         send(connection, path, body, Accept=accept)
         response = self.enter_context(connection.getresponse())
@@ -140,7 +141,7 @@ class Filler(contextlib.ExitStack):
 
     def fill_http_calls(self) -> str:
         job = self.create("jobs", WAITING)
-        self.callback(until, lambda: self.used() == 0, PATIENCE, "the waits have ended")
+        self.callback(lambda: until(lambda: self.used() == 0, PATIENCE, "the waits have ended"))
         for _ in range(self.share + 10):
             send(self.connect(), f"{API}jobs/{job}/wait")
         return self.await_share()
@@ -189,7 +190,8 @@ class Filler(contextlib.ExitStack):
         return "only used, not filled"
 
     def fill_receipt_mib(self) -> str:
-        self.flood(200, lambda connection, n: call(connection, "secrets/blog~s0", {"value": "eA=="}, **{"Idempotency-Key": f"k{n}"}))
+        self.flood(200, lambda connection, n: call(connection, "secrets/blog~s0", {"value": "eA=="},
+                                                   **{"Idempotency-Key": f"k{n}"}))
         return "only used, not filled"
 
     def fill_event_streams(self) -> str:

@@ -51,7 +51,8 @@ def reach_limits(teams: Teams) -> list[str]:
 
 
 def await_quiet(teams: Teams) -> None:
-    until(lambda: all(job["state"] not in ("active", "stopping") for job in teams.admin.query("jobs", "--project", "blog")), PATIENCE, "bob's jobs end")
+    until(lambda: all(job["state"] not in ("active", "stopping") for job in teams.admin.query("jobs", "--project", "blog")),
+          PATIENCE, "bob's jobs end")
 
 
 def failing_launches(teams: Teams) -> dict[str, dict[str, object]]:
@@ -93,7 +94,8 @@ def redeploy_large(connection: http.client.HTTPConnection, number: int) -> None:
 
 
 def launch_and_fail(connection: http.client.HTTPConnection, _: int) -> None:
-    job = call(connection, "jobs?project=blog", SMALL | {"name": "failing", "command": ["/missing"], "instances": 10, "keep_going": True})
+    job = call(connection, "jobs?project=blog",
+               SMALL | {"name": "failing", "command": ["/missing"], "instances": 10, "keep_going": True})
     call(connection, f"jobs/{job['id']}/wait")
 
 
