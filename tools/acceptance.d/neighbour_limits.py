@@ -169,7 +169,7 @@ class Filler(contextlib.ExitStack):
         return f"dropped at a share of {self.share}"
 
     def fill_ended_jobs(self) -> str:
-        self.flood(2 * JOB_HISTORY, submit_and_stop)
+        self.flood(JOB_HISTORY + 50, submit_and_stop)
         expect(len(self.bob.query("jobs")) <= JOB_HISTORY, "the team has lost its oldest jobs")
         return "the history has overflowed"
 

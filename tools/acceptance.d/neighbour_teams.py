@@ -22,7 +22,7 @@ API = "/cluster/v1/"
 LAPTOP = machines.address(254)
 PATIENCE = 60
 SMALL: dict[str, object] = {"cpus": 0.1, "mem": 32, "cpu_burst": True}
-JOB_HISTORY = 100
+JOB_HISTORY = 200  # The jobs of alice must take less than half of it.
 
 
 class User:
