@@ -56,7 +56,7 @@ class TeamImages(team_cluster.TeamTest):
         self.assertNotIn("projects remove", self.alice("deploy", checkout(self.alice, "store", "web")).stderr)
         self.assertIn("application store of", dora("deploy", checkout(dora, "copy", "web")).stderr)
         wiki = checkout(dora, "docs", "pages", name="wiki")
-        self.assertIn("application wiki of project shop", dora("deploy", "--remove-orphans", wiki).stderr)
+        self.assertIn("deployed in project shop", dora("deploy", "--remove-orphans", wiki).stderr)
         self.assertIn("--name store", dora.refused("deploy", checkout(dora, "other", "web", name="staging")))
         dora("deploy", "--remove", wiki)
 

@@ -222,7 +222,9 @@ Result<void> identify_application(ApplicationRun& run) {
       }
     }
   }
-  run.report({.text = "application " + *name + " of project " + run.spec.project});
+  if (given.empty() && *name != name_of_checkout(run.spec.directory))
+    run.report(
+        {.text = "these files are application " + *name + " of project " + run.spec.project});
   return {};
 }
 
