@@ -117,7 +117,7 @@ Result<OwnedFile> ConfinedDirectory::open_directory(const std::string& path, int
   if (found) return found;
   const bool is_missing = errno == ENOENT || (is_layer_ && errno == ENOTDIR);
   if (!is_missing || is_finished_ || path.empty()) {
-    return path_error("open the directory " + path, errno);
+    return (is_layer_ ? system_error : path_error)("open the directory " + path, errno);
   }
   const std::size_t slash = path.rfind('/');
   auto parent = open_directory(slash == std::string::npos ? "" : path.substr(0, slash), links);
@@ -132,7 +132,7 @@ Result<OwnedFile> ConfinedDirectory::open_directory(const std::string& path, int
 // The link leads to nothing, or to a file.
 Result<OwnedFile> ConfinedDirectory::open_behind_link(int parent, const std::string& name,
                                                       int links) {
-  if (links > links_max) return path_error("follow the link " + name, ELOOP);
+  if (links > links_max) return system_error("follow the link " + name, ELOOP);
   std::string target = read_link(parent, name);
   if (!target.starts_with('/')) target = "/" + path_of(parent, target);
   auto plain = path_in_archive(target);
