@@ -24,6 +24,11 @@ bool has_same_mebibytes(const wire::RoleDiskUse& a, const wire::RoleDiskUse& b) 
   return rounded(a) == rounded(b);
 }
 
+bool is_withdrawn_claim(const std::weak_ptr<DiskClaim>& known) {
+  const auto claim = known.lock();
+  return !claim || (!claim->on_verdict && claim->bytes.empty());
+}
+
 }  // namespace
 
 DiskAccounting::DiskAccounting(runtime::Host& host, std::string agent_directory,
@@ -52,6 +57,8 @@ void DiskAccounting::on(const wire::DiskVerdict& verdict) {
   answer_claims();
   for (const auto& [task, why] : growth_.judge(host_.now(), reported_tasks_, verdict_))
     hooks_.stop(task, why);
+  // Refused claims must not hold room that the next attempt needs on another agent.
+  if (std::erase_if(claims_, is_withdrawn_claim) > 0) send_report();
 }
 
 Result<void> DiskAccounting::check_quota(const std::string& volume) const {
@@ -96,6 +103,7 @@ void DiskAccounting::answer_claims() {
                        .as(Errc::permission);
       }
     }
+    if (!result) one->bytes.clear();
     std::exchange(one->on_verdict, {})(std::move(result));
   }
 }
@@ -133,7 +141,7 @@ void DiskAccounting::send_report() {
   if (!measured_) return;
   std::vector<wire::RoleDiskUse> uses = measured_->uses;
   std::vector<std::shared_ptr<DiskClaim>> unreported;
-  std::erase_if(claims_, [](const auto& known) { return known.expired(); });
+  std::erase_if(claims_, is_withdrawn_claim);
   for (const auto& known : claims_) {
     const auto one = known.lock();
     if (!one) continue;
