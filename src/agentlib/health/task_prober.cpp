@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include "api/model/job.hpp"
 #include "base/random.hpp"
+#include "base/task/framework_names.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::agentlib {
 
@@ -68,14 +71,27 @@ void TaskProber::begin_in(const std::string& container, const TaskKey& task, std
   // An empty command or port is refused by the spec's rules; this is for specs of other versions.
   if (entry.arguments.empty()) entry.arguments = {"false"};
   Check& added = checks_[key] = {.entry = std::move(entry), .done = std::move(done)};
-  if (running_ < running_max_) return start(key, added);
-  waiting_.push_back(key);
+  Project& project = project_of(task);
+  if (has_room(project)) return start(key, added);
+  project.waiting.push_back(key);
   tell_queue(key, true);
+}
+
+TaskProber::Project& TaskProber::project_of(const TaskKey& task) {
+  return projects_[std::string(task.framework == jobs_framework()
+                                   ? project_of_name(task.task.value())
+                                   : project_of_framework(task.framework.value()))];
+}
+
+bool TaskProber::has_room(const Project& project) const {
+  constexpr std::size_t shares = 16;
+  return running_ < running_max_ || project.running < running_max_ / shares;
 }
 
 void TaskProber::start(const Key& key, Check& check) {
   check.is_running = true;
   running_ += 1;
+  project_of(key.first).running += 1;
   commands_.start(
       check.entry,
       lifeline_.guard([this, key, session = check.entry.session](Result<wire::AdminBody> started) {
@@ -87,9 +103,18 @@ void TaskProber::start(const Key& key, Check& check) {
 }
 
 void TaskProber::start_waiting() {
-  while (running_ < running_max_ && !waiting_.empty()) {
-    const Key key = std::move(waiting_.front());
-    waiting_.pop_front();
+  std::erase_if(projects_, [](const auto& one) {
+    return one.second.running == 0 && one.second.waiting.empty();
+  });
+  for (;;) {
+    Project* next = nullptr;
+    for (auto& [name, project] : projects_) {
+      if (!project.waiting.empty() && (next == nullptr || project.running < next->running))
+        next = &project;
+    }
+    if (next == nullptr || !has_room(*next)) return;
+    const Key key = std::move(next->waiting.front());
+    next->waiting.pop_front();
     const auto found = checks_.find(key);
     if (found == checks_.end() || found->second.is_running) continue;
     tell_queue(key, false);
@@ -101,7 +126,9 @@ void TaskProber::on_not_started(const Key& key, Check& check, const Error& why) 
   if (why.code == Errc::invalid_argument) return finish(key, why.context);
   check.is_running = false;
   running_ -= 1;
-  waiting_.push_front(key);
+  Project& project = project_of(key.first);
+  project.running -= 1;
+  project.waiting.push_front(key);
   tell_queue(key, true);
   retry_->set(host_.now() + retry_pause);
 }
@@ -151,6 +178,7 @@ void TaskProber::finish(const Key& key, const std::string& problem) {
 void TaskProber::close(const Check& check) {
   if (!check.is_running) return;
   running_ -= 1;
+  project_of(check.entry.task).running -= 1;
   commands_.close(check.entry.session);
 }
 
@@ -162,9 +190,9 @@ void TaskProber::abandon(const TaskKey& task, std::uint64_t number) {
 }
 
 void TaskProber::abandon_all() {
-  waiting_.clear();
   for (const auto& [key, check] : checks_) close(check);
   checks_.clear();
+  projects_.clear();
 }
 
 }  // namespace cluster::agentlib

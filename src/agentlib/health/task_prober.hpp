@@ -1,7 +1,8 @@
 // Runs health checks inside tasks: commands in the task's container, the others in its network.
 //
-// A limited number of checks runs at a time; the others wait in a queue. A check that this machine
-// could not start says nothing about its task, so it is tried again.
+// A limited number of checks runs at a time; the others wait in the queue of their project. Each
+// project may run a few beyond the limit, because those of another may hang. A check that this
+// machine could not start says nothing about its task, so it is tried again.
 #pragma once
 
 #include <deque>
@@ -45,6 +46,13 @@ class TaskProber final : public Prober {
     std::string last_words{};  // The end of its output, to explain a failure.
   };
 
+  struct Project {
+    std::size_t running = 0;
+    std::deque<Key> waiting{};  // May also have checks that were abandoned.
+  };
+
+  Project& project_of(const TaskKey&);
+  bool has_room(const Project&) const;
   void start(const Key& key, Check& check);
   void start_waiting();
   void on_not_started(const Key& key, Check& check, const Error& why);
@@ -59,7 +67,7 @@ class TaskProber final : public Prober {
   const std::size_t running_max_;
   std::size_t running_ = 0;
   std::map<Key, Check> checks_;
-  std::deque<Key> waiting_;  // May also have checks that were abandoned.
+  std::map<std::string, Project> projects_;
   OnQueue on_queue_;
   std::unique_ptr<runtime::Alarm> retry_;
   runtime::Lifeline lifeline_;

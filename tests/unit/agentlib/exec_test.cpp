@@ -12,6 +12,7 @@
 #include "agentlib/health/task_prober.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "api/model/job.hpp"
 #include "base/files/subprocess.hpp"
 #include "cluster/agent.hpp"
 #include "cluster/runtime.hpp"
@@ -423,6 +424,23 @@ TEST_CASE("checks that are too many wait for others, and say when they begin", "
   REQUIRE(all_done.get_future().wait_for(20s) == std::future_status::ready);
   runtime::run_on_node(world.host(), [&] { prober.reset(); });
   CHECK(news == std::vector<std::string>{"2 waits", "1 ended", "2 begins", "2 ended"});
+}
+
+TEST_CASE("hanging checks do not delay those of another project", "[agentlib][exec]") {
+  ExecWorld world;
+  std::unique_ptr<TaskProber> prober;
+  std::vector<std::uint64_t> queued;
+  runtime::run_on_node(world.host(), [&] {
+    prober = std::make_unique<TaskProber>(world.host(), *world.commands, 16);
+    prober->on_queue([&](const TaskKey&, std::uint64_t number, bool) { queued.push_back(number); });
+    const TaskKey other{jobs_framework(), TaskId("blog~web.1.main.0.1")};
+    for (std::uint64_t number = 1; number <= 19; ++number)
+      prober->begin(number <= 17 ? world.key : other, number, {.command = {"sleep", "1000"}},
+                    [](const std::string&) {});
+    prober->abandon_all();
+  });
+  runtime::run_on_node(world.host(), [&] { prober.reset(); });
+  CHECK(queued == std::vector<std::uint64_t>{17, 19});
 }
 
 TEST_CASE("a task that hangs is restarted in its sandbox until it is healthy", "[agentlib][exec]") {
