@@ -113,6 +113,17 @@ class Teams(TeamTest):
         self.assertIn("the secret mill/key stays", self.admin("teams", "remove", "mill", "--volumes").stderr)
         self.assertEqual(self.admin.json("teams", "create", "mill")["role"], "mill.2")
 
+    def test_a_shared_host_keeps_the_name_of_a_removed_team_reserved(self):
+        site = 'name = "site"\nkind = "service"\ninstances = 0\nshell = "true"\nnetwork.ports = ["http=80"]\nexpose.host = ["blog.test"]\n'
+        self.admin("teams", "create", "press")
+        self.bob("deploy", "--wait", "-", input=site + 'expose.share_with = ["project:press"]')
+
+        self.assertIn("blog~site has project:press in share_with", self.admin.refused("teams", "remove", "press", "--volumes"))
+
+        self.admin.refused("teams", "create", "press")
+        self.bob("deploy", "--wait", "-", input=site)
+        self.admin("teams", "remove", "press", "--volumes")
+
     def test_a_removal_spares_other_people_who_share_the_role(self):
         self.admin("teams", "create", "east", "--role", "sales", "--member", "eli")
         self.admin("teams", "create", "west", "--role", "sales", "--member", "wes")

@@ -17,6 +17,8 @@
 #include "master/operator/project_admission.hpp"
 #include "master/operator/queries/project_queries.hpp"
 #include "master/operator/requests/request_kinds.hpp"
+#include "master/service_rules/route_claims.hpp"
+#include "master/state/access_objects.hpp"
 #include "master/state/framework_teams.hpp"
 #include "master/state/projects.hpp"
 #include "master/state/teams.hpp"
@@ -54,6 +56,26 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest&
   if (!request.change.backup.credentials_secret.empty())
     all.needs.push_back({Right::secrets, all.needs.front().object});
   return all;
+}
+
+// Says which route or schedule would admit a later team of this name; empty: none.
+std::string trust_in_project(const ClusterState& state, const std::string& project) {
+  for (const RouteClaim& claim : services::route_claims(services::routed_services(state))) {
+    if (std::ranges::count(claim.share_with, "project:" + project) > 0)
+      return "service " + claim.service + " has project:" + project +
+             " in share_with; deploy it without that";
+  }
+  for (const auto& schedule : documents::schedules.all(state)) {
+    const JobSpec job = registry::scheduled_job_of(*schedule);
+    for (const StageSpec& stage : job.stages) {
+      for (const std::string& client : stage.settings.allow_from) {
+        if (is_in_project(project, client))
+          return "schedule " + schedule->name + " has " + client +
+                 " in allow_from; submit it without that";
+      }
+    }
+  }
+  return {};
 }
 
 // Says what the next owner of the name would inherit; empty: nothing.
@@ -96,7 +118,7 @@ std::string remains_of_project(const ClusterState& state, const std::string& pro
     if (grant.role.empty() && is_in_project(project, grant.job))
       return "the grant \"" + id + "\" names it; revoke that";
   }
-  return {};
+  return team.role.empty() ? "" : trust_in_project(state, project);
 }
 
 Result<std::string> normalized_default_resources(const std::string& text) {
