@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import team_cluster
-from harness import PROGRAM, until
+from harness import PROGRAM, SLOWNESS, until
 
 ROOT = Path(__file__).resolve().parents[2]
 API = "/cluster/v1"
@@ -68,6 +68,32 @@ class SharesTest(team_cluster.TeamTest):
         self.bob("secrets", "remove", "a")
         self.bob("secrets", "set", "c", input="x")
 
+    def test_an_array_launches_only_its_share_of_tasks(self):
+        self.share("tasks", 2)
+        self.bob("submit", "-", input=json.dumps(SLEEP | {"name": "sweep", "array": "1-5"}))
+        self.addCleanup(self.bob, "kill", "--wait", "sweep")
+        until(lambda: "limit tasks" in self.bob("why", "sweep", check=False).stdout and self.used("tasks") >= 2, 20, "the rest waits")
+        self.alice("run", "--cpus", "0.01", "--mem", "16", "--", "true")
+        self.assertEqual(self.used("tasks"), 2)
+
+        self.share("tasks", 3)
+        until(lambda: self.used("tasks") == 3, 20, "one more is launched")
+
+    def test_neither_scaling_a_job_nor_every_agent_passes_the_share_of_instances(self):
+        self.share("instances", 1)
+        placement = [{"attribute": "tier", "rule": "is", "value": "edge"}]
+        self.bob("deploy", "-", input=json.dumps(SLEEP | {"name": "each", "kind": "service", "every_agent": True, "placement": placement}))
+        self.addCleanup(self.bob, "services", "remove", "--wait", "each")
+        until(lambda: self.used("instances") == 0, 20, "no agent suits it")
+        self.bob("submit", "-", input=json.dumps(SLEEP | {"name": "plain", "kind": "service"}))
+        self.admin("agents", "label", self.admin.json("agents")[0]["id"], "tier=edge")
+
+        job = next(row["id"] for row in self.bob.json("jobs") if "plain" in row["id"])
+        self.assertIn("limit instances", self.bob.refused("scale", job, "2"))
+        self.assertEqual(self.used("instances"), 1)
+        self.bob("kill", "--wait", job)
+        until(lambda: self.used("instances") == 1, 30, "the service takes the free share")
+
     def test_tokens_have_a_share(self):
         self.share("tokens", self.used("tokens") + 1)
         self.bob("tokens", "make")
@@ -81,6 +107,7 @@ class SharesTest(team_cluster.TeamTest):
     def test_open_waits_leave_room_for_others_and_for_a_revocation(self):
         self.invite("leaver")
         job = json.loads(self.bob.http(API + "/jobs?project=blog", SLEEP | {"name": "long"})[1])["id"]
+        self.addCleanup(self.bob, "kill", "--wait", job)
         self.share("http_calls", 3)
         context = ssl.create_default_context(cafile=self.bob.authority)
         waits = [http.client.HTTPSConnection(team_cluster.ADDRESS, 5050, context=context) for _ in range(3)]
@@ -108,7 +135,7 @@ class SharesTest(team_cluster.TeamTest):
         until(lambda: self.used("requests") > 0, 10, "it waits")
         self.share("connections", 1)
 
-        self.bob.refused("jobs", "--timeout", "1s")
+        self.assertIn("limit connections", self.bob.refused("jobs", "--timeout", f"{2 * SLOWNESS:.0f}s"))
         self.alice("jobs")
 
 

@@ -6,6 +6,7 @@
 
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
+#include "master/jobs/array_shares.hpp"
 #include "master/jobs/backfill.hpp"
 #include "master/jobs/core.hpp"
 #include "master/jobs/gangs.hpp"
@@ -250,6 +251,7 @@ std::optional<GatheredRoom> JobCore::search_room(Time now, const JobClass& its_c
   const bool has_reservation = home && !volumes_of(job.spec, index).empty();
   if (has_reservation || is_best_effort(spec) || !room_maker_.what_for(stage).empty() ||
       !registry::launch_obstacle(registry_, job, spec).empty() ||
+      !ArrayShares().refusal(registry_, instances_, spec).empty() ||
       !refusal_of_ports(stage, market).empty())
     return std::nullopt;
 

@@ -83,6 +83,7 @@ class JobInstances {
   void forget_launching(Time now);
 
   std::size_t launching_count() const { return launching_.size(); }
+  const auto& launches() const { return launching_; }  // The registry does not show them yet.
 
   // Must be called before the stage's `on` is read.
   void count_agents(const JobQueueKey&, std::size_t stage);

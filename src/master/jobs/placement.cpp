@@ -107,8 +107,12 @@ bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
     }
     if (spec.settings.gang) {
       is_placed = place_gang(now, stage, round);
+    } else if (auto why = round.array_shares.refusal(registry_, instances_, spec); !why.empty()) {
+      refused_[stage] = std::move(why);
+      round.next = std::min(round.next, now + std::chrono::seconds(5));  // The share may be raised.
     } else if (auto place = find_next(now, stage, round)) {
       launch(now, *std::move(place), round);
+      round.array_shares.on_launch();
       is_placed = true;
     }
     if (!is_placed || entry.ready.empty()) round.agents.finish(stage);

@@ -79,6 +79,7 @@ bool JobCore::make_room_for(Time now, const StageKey& stage, Round& round) {
     return false;
   if (!room_maker_.is_due(now, stage, waiting)) return false;
   if (!refusal_of_ports(stage, round.market).empty()) return false;
+  if (!round.array_shares.refusal(registry_, instances_, spec).empty()) return false;
   if (holds_.keeps_limit_from(stage, round.market.allocator)) return false;
   if (is_refused && !room_maker_.may_replace_own(now, stage, job, round.market.allocator))
     return true;

@@ -1,6 +1,7 @@
 // The working data of one round of placement.
 #pragma once
 
+#include "master/jobs/array_shares.hpp"
 #include "master/jobs/compared_agents.hpp"
 #include "master/jobs/core.hpp"
 #include "master/jobs/group_rooms.hpp"
@@ -38,6 +39,7 @@ struct JobCore::Round {
       0;  // Classes that were blocked, and jobs that were refined, after an attempt.
   std::map<JobClass, Blockage> preempting{};      // These get a place only if other tasks end.
   std::map<JobClass, std::size_t> with_places{};  // The value of `placed` when some were found.
+  ArrayShares array_shares{};
 };
 
 // An instance for which resources are claimed.

@@ -51,7 +51,7 @@ void RequestListener::on_open(SessionId id, const Endpoint& peer) {
   const Caller caller = caller_of_session(identity, peer.host);
   const Result<registry::ShareHold> share =
       take_share_ ? take_share_(caller) : registry::ShareHold();
-  if (!share || sessions_.size() >= limits_.sessions_max) {
+  if (sessions_.size() >= limits_.sessions_max) {
     ++counts_.sessions_refused;
     return host_.transport().close(id);
   }
@@ -59,7 +59,7 @@ void RequestListener::on_open(SessionId id, const Endpoint& peer) {
                    .caller = caller,
                    .is_plain = !identity.is_authenticated,
                    .heard = host_.now(),
-                   .share = *share};
+                   .share = share ? *share : nullptr};
 }
 
 void RequestListener::on_close(SessionId id, const Error&) {
@@ -81,6 +81,17 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
     host_.transport().send(id, encode_response(0, wire::Failure{std::move(message).error()}));
     host_.transport().close(id);
     return on_close(id, {});
+  }
+  // A session beyond its share stays until its first request, whose response can say why it ends.
+  if (take_share_ && !session->second.share) {
+    const auto share = take_share_(session->second.caller);
+    if (!share) {
+      ++counts_.sessions_refused;
+      host_.transport().send(id, encode_response(message->id, failure(share.error())));
+      host_.transport().close(id);
+      return on_close(id, {});
+    }
+    session->second.share = *share;
   }
   ++counts_.requests;
   ++session->second.open;

@@ -277,7 +277,9 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
   const JobRecord* job = call.state.find(JobId(change.name));
   if (!is_service && job != nullptr && change.action == wire::ServiceAction::scale) {
     const std::int64_t more = change.number - std::ranges::count_if(job->tasks.front(), is_wanted);
-    if (!call.may_grow({.instances = more, .tasks = more})) return;
+    if (!call.may_grow(
+            {.instances = more, .tasks = more, .object = registry::object_of(job->spec)}))
+      return;
     if (more > 0 && !call.is_valid(registry::problem_of_quota(call.state, job->spec))) return;
     return call.propose(audit_text(change), services::scale_job(*job, change.number, call.at.wall));
   }
