@@ -105,18 +105,18 @@ bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
       round.were_starved.erase(stage);
       starved_.erase(stage);
     }
-    if (spec.settings.gang) {
-      is_placed = place_gang(now, stage, round);
-    } else if (auto why = round.array_shares.refusal(registry_, instances_, spec); !why.empty()) {
+    if (auto why = round.array_shares.refusal(registry_, instances_, spec); !why.empty()) {
       refused_[stage] = std::move(why);
       round.next = std::min(round.next, now + std::chrono::seconds(5));  // The share may be raised.
+    } else if (spec.settings.gang) {
+      is_placed = place_gang(now, stage, round);
     } else if (auto place = find_next(now, stage, round)) {
       launch(now, *std::move(place), round);
-      round.array_shares.on_launch();
       is_placed = true;
     }
     if (!is_placed || entry.ready.empty()) round.agents.finish(stage);
     if (!is_placed) continue;
+    for (std::size_t i = 0; i < together; ++i) round.array_shares.on_launch();
     served_ = order;
     return true;
   }
