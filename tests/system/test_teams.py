@@ -43,6 +43,15 @@ class Teams(TeamTest):
 
         self.assertIn("an invitation names it", self.admin.refused("projects", "remove", "--volumes", "brief"))
 
+    def test_an_invitation_that_ends_a_single_sign_on_says_so(self):
+        for name in ("sam", "sue@example.com"):
+            self.admin("tokens", "make", name, "--description", "web UI")  # A login makes such a token.
+
+        done = self.admin("teams", "create", "signed", "--member", "sam", "--member", "sue@example.com", "--member", "sid")
+
+        self.assertRegex(done.stderr, "makes sam a local user.*join-tokens remove")
+        self.assertEqual(done.stderr.count("local user"), 1)
+
     def test_the_removal_of_a_team_says_what_its_role_keeps(self):
         self.admin("projects", "create", "past", "--role", "past")
         self.assertIn("role past keeps its grants, and the ended jobs", self.admin("projects", "remove", "--volumes", "past").stderr)

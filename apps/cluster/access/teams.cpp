@@ -1,6 +1,7 @@
 // `cluster teams`: lists, shows, creates and removes teams.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -52,13 +53,33 @@ Result<TeamOptions> team_options_of(const TeamCommand& options) {
   return team;
 }
 
+// An invitation makes a local user, which ends the sessions that a login provider gave that name.
+void report_ended_sign_ons(const Client& client, const TeamInfo& team,
+                           const std::vector<TokenInfo>& before) {
+  const auto after = client.tokens().get();
+  if (!after) return;
+  for (const TeamMember& member : team.members) {
+    const auto has_ended = [&](const TokenInfo& token) {
+      return token.principal == member.name &&
+             std::ranges::count(*after, token.id, &TokenInfo::id) == 0;
+    };
+    if (member.invitation.empty() || std::ranges::none_of(before, has_ended)) continue;
+    complain("the invitation makes " + member.name +
+             " a local user, and has ended the single sign-on of that name; if that is the same "
+             "person, `cluster join-tokens remove` allows it again and keeps the membership");
+  }
+}
+
 int cmd_create_team(const TeamCommand& options) {
   const auto settings = team_options_of(options);
   if (!settings) return fail(settings.error());
   const auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  Result<std::vector<TokenInfo>> tokens = std::vector<TokenInfo>();
+  if (!settings->members.empty()) tokens = (*client)->tokens().get();
   const auto team = (*client)->create_team(options.name, *settings).get();
   if (!team) return fail(team.error());
+  if (tokens && !tokens->empty()) report_ended_sign_ons(**client, *team, *tokens);
   if (options.json) {
     std::puts(record_to_json(*team, 2).c_str());
     return 0;

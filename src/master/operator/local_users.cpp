@@ -43,7 +43,8 @@ Result<void> check_provided_name(const ClusterState& state, const std::string& n
   if (!is_local_user(state, name)) return {};
   return Error{Errc::permission, "the login is not valid: " + name +
                                      " is a local user of the cluster; if that is the same person, "
-                                     "name it in the masters' --oidc-local-users"};
+                                     "name it in the masters' --oidc-local-users, or remove an "
+                                     "unused invitation with `cluster join-tokens remove`"};
 }
 
 void end_earlier_sessions(const Call& call, const std::string& name) {
