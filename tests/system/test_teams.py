@@ -147,6 +147,10 @@ class Teams(TeamTest):
         self.admin(*create, "cpus:1;mem:256")
         self.assertIn("cpus:2;mem:256", self.admin(*create, "cpus:2").stdout)
 
+        self.admin("quota", "set", "typo", "--limit", "memory:256", "--force")
+        self.assertIn("quota set typo --unlimited memory", self.admin("doctor", check=False).stdout)
+        self.assertNotIn("memory", self.admin("quota", "set", "typo", "--unlimited", "memory").stdout)
+
     def test_a_team_that_failed_halfway_has_no_members_until_it_is_completed(self):
         create = ("teams", "create", "mail", "--member", "ida")
 

@@ -20,6 +20,7 @@
 #include "client/doctor/limit_findings.hpp"
 #include "client/doctor/migration_findings.hpp"
 #include "client/doctor/pool_findings.hpp"
+#include "client/doctor/quota_findings.hpp"
 #include "client/doctor/team_findings.hpp"
 #include "client/doctor/trouble_findings.hpp"
 #include "client/history/size_advice.hpp"
@@ -52,6 +53,7 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the sizes of services", advise_sizes},
     {"the pools", check_pools},
     {"the limits", check_shared_limits},
+    {"the quotas", check_quota_names},
     {"the recent events", check_recent_trouble},
     {"the waiting jobs", check_long_waits},
     {"the schedules", check_failing_schedules},
