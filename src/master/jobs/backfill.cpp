@@ -9,7 +9,9 @@
 
 #include "master/jobs/core.hpp"
 #include "master/jobs/time_limits.hpp"
+#include "master/state/access_objects.hpp"
 #include "master/state/disk_quota.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -108,7 +110,10 @@ std::optional<AwaitedRoom> find_room(const ClusterState& state, const StageKey& 
     if (awaited > 0 && at >= start) {
       start = at;
       is_there = false;
-      room.last_task = agent.ends[awaited - 1].task->key.task.value();
+      const TaskKey& last = agent.ends[awaited - 1].task->key;
+      const bool is_own = registry::team_of(state.tables(), registry::object_of(state, last)) ==
+                          registry::team_of_role(state.tables(), role_of(stage));
+      room.last_task = is_own ? last.task.value() : "a task of another role";
       room.last_agent = agent.record->id;
     }
     agent.free -= stage.resources;

@@ -10,6 +10,16 @@
 #include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
+namespace {
+
+// The fair order breaks a tie between idle roles by their age, which is no reason to wait.
+bool role_tree_is_idle(const std::string& role, const Allocator& allocator) {
+  return std::ranges::none_of(allocator.role_uses(), [&](const RoleUse& use) {
+    return !use.used.empty() && rules::is_role_within(role, use.role);
+  });
+}
+
+}  // namespace
 
 Holds::Holds(const ClusterState& state)
     : state_(state), bookings_(bookings_in(state.documents())), is_due_(!bookings_.empty()) {}
@@ -115,7 +125,12 @@ bool Holds::review_exemptions(const StageKey& key, const Resources& need,
   };
   if (const JobRecord* waiting = awaited_ ? state_.find(awaited_->stage.first.job) : nullptr) {
     const std::string& holder = role_of(waiting->spec.stages[awaited_->stage.second]);
-    update(guaranteed_, allocator.is_guaranteed(role, need, holder));
+    // A team holds idle machines only against roles that have a larger share.
+    const bool is_first =
+        !is_best_effort(job.stages[key.second]) &&
+        !registry::importance_reaches(state_.tables(), holder, role) &&
+        (allocator.goes_before(role, holder) || role_tree_is_idle(role, allocator));
+    update(guaranteed_, is_first || allocator.is_guaranteed(role, need, holder));
   }
   for (auto& [holder, one] : gathered_) {
     if (role == holder.role) continue;

@@ -8,6 +8,8 @@
 
 #include "base/task/spec_rules.hpp"
 #include "master/jobs/gangs.hpp"
+#include "master/state/access_objects.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -114,7 +116,8 @@ void RoomMaker::make(Time now, const StageKey& stage, const JobSpec& job, std::u
   std::vector<RoomPlan> plans = find_plans(
       stage, job, is_gang ? count : std::min(count, instances_at_once), agents, rooms, market);
   if (plans.empty() || (is_gang && plans.size() < count)) return pause(now, stage);
-  const std::string task = "for a task of " + (job.name.empty() ? job.id.value() : job.name);
+  const std::string name = job.name.empty() ? job.id.value() : job.name;
+  const std::string team = registry::team_of_role(state_.tables(), role_of(spec));
   const std::size_t first = evictions.size();
   for (RoomPlan& plan : plans) {
     Kept& room = kept_[plan.agent];
@@ -127,6 +130,10 @@ void RoomMaker::make(Time now, const StageKey& stage, const JobSpec& job, std::u
       ++limits_kept_;
     }
     for (TaskId& victim : plan.victims) {
+      const AccessObject owner = registry::object_of(state_, TaskKey{jobs_framework(), victim});
+      const std::string task =
+          "for a task of " +
+          (registry::team_of(state_.tables(), owner) == team ? name : "another job");
       room.evictions.push_back(
           {std::move(victim),
            task + (plan.is_guaranteed ? ", whose role has less than its guarantee"

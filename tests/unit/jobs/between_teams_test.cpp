@@ -46,6 +46,7 @@ TEST_CASE("a team preempts another only if an administrator allows it", "[jobs][
 
   world.set_team("lab", true);
   world.pass(std::chrono::seconds(5));
+  CHECK(world.effects.evictions.at(0).why == "for a task of another job, which is more important");
   world.go_on();
   CHECK(world.running("rush") == 4);
 }
@@ -83,6 +84,25 @@ TEST_CASE("a team's job that fits nowhere does not hold back its others", "[jobs
   world.submit_ranked("low", "lab", 0);
   world.go_on();
   CHECK(world.running("low") == 4);
+}
+
+TEST_CASE("a team holds machines only against roles with a larger share", "[jobs][teams]") {
+  TwoTeamWorld world;
+  JobSpec timed = job_in("timed", 1, TaskClass::standard, "shop");
+  timed.stages[0].settings.time_max = std::chrono::hours(24);
+  world.set_free("a", amount("cpus:4"), {"time_max"});
+  world.submit(timed);
+  world.go_on();
+  world.submit(job_in("large", 1, TaskClass::batch, "lab", JobKind::batch, "cpus:4"));
+  world.go_on();
+  CHECK(world.why().ends_with("when a task of another role ends on a"));
+
+  world.submit(job_in("more", 1, TaskClass::standard, "shop"));
+  world.submit(job_in("first", 1, TaskClass::standard, "ops"));
+  world.go_on();
+
+  CHECK(world.running("more") == 0);
+  CHECK(world.running("first") == 1);
 }
 
 TEST_CASE("a role's tasks wait at its limit for ports", "[jobs][teams]") {
