@@ -133,10 +133,26 @@ class Teams(TeamTest):
         self.bob("deploy", "--wait", "-", input=site)
         self.admin("teams", "remove", "press", "--volumes")
 
+    def test_a_team_of_which_only_grants_are_left_can_be_removed(self):
+        uma = self.invite("uma", "developer", "--role", "gone", "--job", "gone~*")  # Release 1.0 leaves this.
+        self.assertIn("teams remove gone", self.admin("doctor", check=False).stdout)
+
+        self.admin("teams", "remove", "gone", "--volumes")
+
+        uma.refused("projects", "create", "gone")
+
+    def test_removals_say_what_stays_and_what_they_wait_for(self):
+        tom = self.found("tiny", "tom")
+        self.assertIn("its name stays reserved", tom("projects", "remove", "tiny", "--volumes").stderr)
+        tom("projects", "create", "tiny")
+        tom("run", "-d", "--name", "long", "--", "sleep", "600")
+        self.assertIn("waits for task tiny~long", self.admin("teams", "remove", "tiny").stderr)
+
     def test_a_removal_spares_other_people_who_share_the_role(self):
         self.admin("teams", "create", "east", "--role", "sales", "--member", "eli")
         self.admin("teams", "create", "west", "--role", "sales", "--member", "wes")
 
+        self.assertIn("belongs to team east", self.admin.refused("teams", "create", "west", "--limit", "cpus:1"))
         self.assertIn("other member wes", self.admin.refused("teams", "remove", "east", "--volumes"))
 
     def test_a_misspelled_resource_creates_no_team_and_one_amount_keeps_the_others(self):

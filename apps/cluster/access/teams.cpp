@@ -165,9 +165,21 @@ void report_data_outside_team(const Client& client, const std::string& role) {
   }
 }
 
+// The grace period of a task may be long, so a removal says what it waits for.
+void report_tasks_of_team(const Client& client, const std::string& role) {
+  auto tasks = client.tasks({.open_only = true}).get();
+  if (!tasks) return;
+  std::erase_if(*tasks,
+                [&](const TaskInfo& task) { return !rules::is_role_within(task.role, role); });
+  if (tasks->empty()) return;
+  complain("a removal stops and waits for task " + tasks->front().id +
+           (tasks->size() > 1 ? fmt::format(" and {} more", tasks->size() - 1) : ""));
+}
+
 int cmd_remove_team(const Client& client, const TeamCommand& options) {
   const auto before = client.team(options.name).get();
   if (!before) return fail(before.error());
+  report_tasks_of_team(client.with_project({}), before->role);
   const auto done =
       client.with({.timeout = options.wait.limit}).remove_team(options.name, options.removal).get();
   if (!done) return fail(done.error());

@@ -88,6 +88,18 @@ void report_kept_backups(const Client& client, const std::string& project) {
   }
 }
 
+std::string reason_of_kept_project(const Client& client, const std::string& name,
+                                   const RemoveProjectOptions& removal) {
+  if (!removal.volumes)
+    return "its volumes and secrets are kept; `cluster projects remove --volumes " + name +
+           "` deletes them";
+  const auto left = client.with_project(name).volumes().get();
+  if (left && !left->volumes.empty())
+    return "its external volumes (`keep`) stay; `cluster volumes remove` deletes them";
+  return "its name stays reserved for its role, until an operator repeats this while all agents "
+         "respond";
+}
+
 int cmd_remove_project(const Client& client, const ProjectCommandOptions& options) {
   const std::string& name = options.name;
   const auto before = client.project(name).get();
@@ -101,11 +113,7 @@ int cmd_remove_project(const Client& client, const ProjectCommandOptions& option
   if (options.json) return print_removed_name(name);
   std::printf("removed project %s\n", name.c_str());
   std::fflush(stdout);
-  if (client.project(name).get())
-    complain(options.removal.volumes
-                 ? "its external volumes (`keep`) stay; `cluster volumes remove` deletes them"
-                 : "its volumes and secrets are kept; `cluster projects remove --volumes " + name +
-                       "` deletes them");
+  if (client.project(name).get()) complain(reason_of_kept_project(client, name, options.removal));
   return 0;
 }
 

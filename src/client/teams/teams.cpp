@@ -135,6 +135,11 @@ Result<ProjectInfo> provide_team_project(const Client& client, const std::string
     return Error{Errc::conflict, fmt::format("project {} belongs to role {}, not to {}", name,
                                              project->role, team.role)};
   }
+  if (team.role.empty() && !project->team.empty() && project->team != name) {
+    return Error{Errc::conflict, fmt::format("project {} belongs to team {}; choose another name, "
+                                             "or add `--role {}` to use it with that role's quota",
+                                             name, project->team, project->role)};
+  }
   if (project->role == "*" && sets_team_quota(team)) {
     return Error{Errc::conflict,
                  "project " + name +

@@ -47,17 +47,21 @@ wire::TeamRows team_rows(const View& view, const wire::GetTeams& request,
   const ClusterView& state = view.state;
   const bool is_admin = rights.allows(Right::permissions, {});
   wire::TeamRows response;
+  std::map<std::string, TeamRecord> records = abandoned_teams(state);
   std::string only = request.role;
   if (!request.name.empty()) {
     if (is_admin) response.free_role = role_for_new_team(state, request.name);
-    const auto named = registry::find_team(state, request.name);
-    if (!named) return response;
-    only = named->role;
+    only = registry::find_team(state, request.name).value_or(TeamRecord()).role;
+    for (const auto& [role, team] : records) {
+      if (only.empty() && team.name == request.name) only = role;
+    }
+    if (only.empty()) return response;
   }
+  for (const std::string& role : registry::team_roles(state))
+    records[role] = registry::team_record(state, role);
   std::map<std::string, wire::TeamRow> teams;
-  for (const std::string& role : registry::team_roles(state)) {
+  for (const auto& [role, team] : records) {
     if (!only.empty() && role != only) continue;
-    const TeamRecord team = registry::team_record(state, role);
     teams[role] = {.name = team.name,
                    .id = team.id,
                    .role = role,
@@ -72,7 +76,8 @@ wire::TeamRows team_rows(const View& view, const wire::GetTeams& request,
   }
   for (const auto& [id, grant] : state.grants) {
     if (!is_admin && !registry::AccessControl::concerns(grant, rights.caller())) continue;
-    const auto team = teams.find(registry::team_of(state, grant));
+    const std::string owner = registry::team_of(state, grant);
+    const auto team = teams.find(owner.empty() ? grant.role : owner);
     if (team != teams.end()) team->second.members.push_back(grant);
   }
   for (auto& [role, row] : teams) {

@@ -1,6 +1,7 @@
 // Finds what the removal of a team has yet to end. It scans the tables of a state or a view.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "api/model/booking.hpp"
@@ -51,6 +52,21 @@ wire::TeamRemains remains_of_team(const Tables& tables, const std::string& team)
       left.backups.push_back({history->volume, history->identity.id});
   }
   return left;
+}
+
+// Returns by role the teams of which only grants are left, as release 1.0 leaves a removed one.
+template <class Tables>
+std::map<std::string, TeamRecord> abandoned_teams(const Tables& tables) {
+  std::map<std::string, TeamRecord> teams;
+  for (const auto& [id, grant] : tables.grants) {
+    const std::string name(project_of_name(grant.job));
+    const bool is_membership = !name.empty() && name != default_project && !grant.role.empty() &&
+                               !grant.role.ends_with('*');
+    if (is_membership && !documents::projects.find(tables, name).exists() &&
+        registry::team_of_role(tables, grant.role).empty())
+      teams.try_emplace(grant.role, TeamRecord{.name = name, .role = grant.role});
+  }
+  return teams;
 }
 
 }  // namespace cluster::operators

@@ -124,18 +124,26 @@ Result<TeamRecord> changed_team(const ClusterState& state, const wire::ChangeTea
   return team;
 }
 
+Result<TeamRecord> team_to_store(const ClusterState& state,
+                                 const wire::ChangeTeamRequest& request) {
+  if (registry::is_team_role(state.tables(), request.role))
+    return registry::team_record(state.tables(), request.role);
+  const auto project = documents::projects.find(state, request.name);
+  if (project && project->role == request.role && !request.role.empty() && request.role != "*")
+    return TeamRecord{.name = request.name, .id = project->id, .role = request.role};
+  if (const auto left = abandoned_teams(state.tables()); left.contains(request.role))
+    return left.at(request.role);
+  return Error{Errc::invalid_argument, "a team needs a project with a role of its own"};
+}
+
 // The document gives nobody anything, so the audit trail has only the project, quota and grants.
 void store_team(const Call& call, const wire::ChangeTeamRequest& request) {
-  const auto project = documents::projects.find(call.state, request.name);
-  if (!project || project->role != request.role || request.role.empty() || request.role == "*")
-    return call.fail(Errc::invalid_argument, "a team needs a project with a role of its own");
+  const auto team = team_to_store(call.state, request);
+  if (!team) return call.fail(team.error());
   if (call.request.is_dry_run || documents::teams.find(call.state, request.role).exists())
     return call.reply(wire::Done{});
-  TeamRecord team{.name = request.name, .id = project->id, .role = request.role};
-  if (registry::is_team_role(call.state.tables(), team.role))
-    team = registry::team_record(call.state.tables(), request.role);
-  call.effects.propose(documents::teams.write(team.role, team, 0, call.at.wall),
-                       [&state = call.state, reply = call.reply, role = team.role](
+  call.effects.propose(documents::teams.write(team->role, *team, 0, call.at.wall),
+                       [&state = call.state, reply = call.reply, role = team->role](
                            master::Timestamp, const Result<void>& result, master::Effects&) {
                          if (result || documents::teams.find(state, role).exists())
                            return reply(wire::Done{});
