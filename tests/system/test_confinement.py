@@ -122,7 +122,8 @@ class ConfinedTasks(team_cluster.TeamTest):
             return [{"url": f"http://{ADDRESS}:{WEB_PORT}/", "path": path} for path in paths]
 
         for settings in ({"volumes": ["out:stdout"]}, {"volumes": ["out:" + "x" * 300]}, {"downloads": downloads("a", "a/b")},
-                         {"downloads": downloads("a/b", "a")}, {"volumes": ["out:a"], "downloads": downloads("a")}):
+                         {"downloads": downloads("a/b", "a")}, {"volumes": ["out:a"], "downloads": downloads("a")},
+                         {"templates": [{"path": "/" + "x" * 300, "text": "a"}]}):
             with self.subTest(settings):
                 job = json.dumps({"name": "clash", "command": ["true"], **settings})
                 self.assertRegex(self.bob.refused("submit", "--wait", "-", input=job), "a directory|too long|exists")

@@ -152,16 +152,25 @@ bool JobCore::is_open_for(const StageKey& stage, const AgentRecord* agent) const
          holds_.allows(agent->id, stage, wall_) && !is_gathered_against(agent->id, stage);
 }
 
-// Like `choose`, but returns the avoided agent only if there is no other.
+// Like `choose`, but returns the avoided agent only if there is no other. An instance that avoids
+// one also avoids those where some user's launches have failed, and so does a gang. Others do not,
+// or that user's mistake would decide where they run.
 const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
                                               const StageKey& stage, Round& round) {
   const AgentRecord* best = choose(now, stage, round);
-  if (best == nullptr || best->id != avoided) return best;
-  AgentRoom& room = *rooms_.find(avoided);
-  room.is_closed = true;
-  const AgentRecord* other = choose(now, stage, round, false);
-  open_again(room, stage, round);
-  return other == nullptr ? best : other;
+  if (!avoided && !instances_.record(stage.first).spec.stages[stage.second].settings.gang)
+    return best;
+  constexpr std::size_t skipped_max = 64;
+  std::vector<AgentRoom*> skipped;
+  for (const AgentRecord* next = best; next != nullptr && skipped.size() < skipped_max;
+       next = choose(now, stage, round, false)) {
+    const bool is_suspect = next->id == avoided || round.market.facts_of(next->id).skips_trials;
+    if (!is_suspect || best->id == avoided) best = next;
+    if (!is_suspect) break;
+    skipped.emplace_back(rooms_.find(next->id))->is_closed = true;
+  }
+  for (AgentRoom* room : skipped) open_again(*room, stage, round);
+  return best;
 }
 
 // Returns this agent if it has room and all rules allow it, or else null.

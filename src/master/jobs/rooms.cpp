@@ -8,6 +8,14 @@
 namespace cluster::jobs {
 namespace {
 
+// `JobCore::choose_apart_from` handles the problems that one user's tasks may have caused.
+bool troubles_everybody(const AgentFacts& facts) {
+  return facts.has_problem && !facts.skips_trials;
+}
+
+}  // namespace
+namespace {
+
 // True if one of the rooms `fits`. `misses` remembers the smallest needs for which none did.
 bool search_rooms(std::vector<Resources>& misses, const Resources& need, const auto& rooms,
                   const auto& fits) {
@@ -50,7 +58,7 @@ void Rooms::begin(Time now, const Market& market) {
       changed_.erase(agent);
     } else {
       room.free = std::move(free);
-      room.has_problem = facts.has_problem;
+      room.has_problem = troubles_everybody(facts);
       rank(agent, room, before);
       changed_.insert(agent);
     }
@@ -160,7 +168,7 @@ void Rooms::take(Time now, const AgentId& agent, const Resources& resources, con
   update_reserves(agent, room, market);
   rank(agent, room, before);
   if (room.best_effort) refresh(agent, market);
-  if (!room.has_problem || market.facts_of(agent).skips_trials) return;
+  if (!room.has_problem) return;
   trials_[agent] = now + trial_interval_;
   close(agent);
 }
@@ -185,7 +193,7 @@ void Rooms::refresh(const AgentId& agent, const Market& market) {
   rank(agent, room->second, before);
   update_reserves(agent, room->second, market);
   update_best_effort(agent, room->second, market.allocator);
-  if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
+  if (is_new) room->second.has_problem = troubles_everybody(market.facts_of(agent));
   on_grown(room->second);
 }
 

@@ -26,17 +26,38 @@ TEST_CASE("an agent with a problem gets one task at a time, and only what others
   CHECK(world.placed_on() == std::map<std::string, int>{{"sick", 1}});
 }
 
-TEST_CASE("another user's failed launches do not slow an agent down", "[scheduler][jobs]") {
+TEST_CASE("another user's failed launches neither slow an agent down nor repel a service",
+          "[scheduler][jobs]") {
   JobWorld world;
   world.add_agent("blamed", "cpus:8");
-  world.add_agent("well", "cpus:2");
-  world.submit(job_of("j", JobKind::batch, {stage_of("main", 6)}));
+  world.add_agent("well", "cpus:8");
+  world.submit(job_of("j", JobKind::service, {stage_of("main", 4)}));
   world.set_free("blamed", amount("cpus:8"));
-  world.set_free("well", amount("cpus:2"));
+  world.set_free("well", amount("cpus:8"));
   world.facts[AgentId("blamed")].has_problem = true;
   world.facts[AgentId("blamed")].skips_trials = true;
   world.place();
-  CHECK(world.placed_on() == std::map<std::string, int>{{"blamed", 4}, {"well", 2}});
+  CHECK(world.placed_on() == std::map<std::string, int>{{"blamed", 2}, {"well", 2}});
+}
+
+TEST_CASE("a dropped instance avoids all agents with failed launches", "[scheduler][jobs]") {
+  JobWorld world;
+  for (const char* agent : {"a", "b", "well"}) world.add_agent(agent, "cpus:8");
+  world.submit(job_of("j", JobKind::batch, {stage_of("main", 1)}));
+  for (const char* agent : {"a", "b"}) {
+    world.set_free(agent, amount("cpus:8"));
+    world.facts[AgentId(agent)].has_problem = true;
+    world.facts[AgentId(agent)].skips_trials = true;
+  }
+  world.set_free("well", amount("cpus:2"));
+  world.place();
+  const TaskSpec task = world.placed().at(0);
+  REQUIRE(world.commit_launch(task, "a"));
+
+  world.end(task.id.value(), TaskState::dropped);
+  world.pass(std::chrono::seconds(10));
+
+  CHECK(world.placed_on() == std::map<std::string, int>{{"well", 1}});
 }
 
 TEST_CASE("tasks of a batch go where most cpus are free", "[scheduler][jobs]") {
