@@ -59,6 +59,21 @@ class HostPrivileges(team_cluster.TeamTest):
         self.alice("tokens", "make", "--for", "720h")
         self.assertNotIn("amounts to", self.alice.refused("run", "--project", "blog", "--", "true"))
 
+    def test_an_admin_is_warned_of_a_grant_that_only_looks_limited(self):
+        for words in ("rights grant zed host --project shop", "teams create ops --member op --rights operator",
+                      "join-tokens create user una --rights admin --project shop"):
+            self.assertIn("amounts to cluster-wide admin", self.admin(*words.split()).stderr)
+        self.assertEqual(self.admin("rights", "grant", "zoe", "developer", "--project", "shop").stderr, "")
+        self.assertIn("ask an admin to do this", self.alice.refused("quota", "set", "team-a", "--limit", "cpus:9"))
+        for words in ["audit"], ["kv", "get", "a"]:
+            self.assertIn("of all teams", self.alice.refused(*words))
+
+    def test_the_advised_grant_lets_a_member_create_a_project(self):
+        erin = self.invite("erin", "developer", "--project", "shop")
+        self.admin(*erin.refused("projects", "create", "second").split(": cluster ")[-1].split())
+        erin("projects", "create", "second")
+        self.assertEqual(self.admin.json("projects", "show", "second")["role"], "team-a")
+
     def test_a_command_forges_no_line_of_advice_or_of_the_log(self):
         self.alice("deploy", self.file("odd", 'kind = "service"\ncommand = ["/none\\nFORGED\\u001b[2J"]'))
         self.addCleanup(self.alice, "kill", "odd")

@@ -8,6 +8,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
+#include "grant_warning.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
 #include "show.hpp"
@@ -74,6 +75,8 @@ int create_join_token(JoinTokensCommand options) {
   if (!client) return fail(client.error());
   const auto token = (*client)->create_join_token(options.token).get();
   if (!token) return fail(token.error());
+  warn_of_grant(options.token.rights,
+                !options.token.project.empty() || !options.token.role.empty());
   std::puts((options.json ? record_to_json(*token, 2) : token->token).c_str());
   const std::string command = options.kind == "user" ? "login" : "join --as " + options.kind;
   complain(fmt::format("use it within {} with `cluster {} TOKEN`; it is not shown again",

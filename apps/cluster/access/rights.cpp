@@ -11,6 +11,7 @@
 #include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/text.hpp"
+#include "grant_warning.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
 #include "show.hpp"
@@ -70,6 +71,7 @@ int cmd_grant(const RightsOptions& options) {
   const auto grant =
       (*client)->grant(options.principal, options.rights, options.scope, options.change).get();
   if (!grant) return fail(grant.error());
+  warn_of_grant(options.rights, !grant->role.empty() || !grant->job.empty());
   if (!before->is_enforced) complain("from now on, everybody else needs rights too");
   return print_grant(*grant, options.json);
 }

@@ -14,6 +14,7 @@
 #include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/rules.hpp"
+#include "grant_warning.hpp"
 #include "listing.hpp"
 #include "operating/amounts.hpp"
 #include "operating/change_output.hpp"
@@ -80,6 +81,7 @@ int cmd_create_team(const TeamCommand& options) {
   const auto team = (*client)->create_team(options.name, *settings).get();
   if (!team) return fail(team.error());
   if (tokens && !tokens->empty()) report_ended_sign_ons(**client, *team, *tokens);
+  warn_of_grant(settings->rights, true);
   if (options.json) {
     std::puts(record_to_json(*team, 2).c_str());
     return 0;

@@ -30,8 +30,10 @@ std::string grant_advice(const Caller& caller, Right right, const std::string& o
   const bool is_cluster_wide =
       right == Right::keys || right == Right::members || right == Right::permissions;
   const std::string danger = danger_of_grant(right, !options.empty());
-  const std::string warning =
-      danger.empty() ? "" : ", but it " + danger + ", and so amounts to admin";
+  std::string warning = danger.empty() ? "" : ", but it " + danger + ", and so amounts to admin";
+  if (right == Right::keys) warning = ", but it covers the keys of all teams";
+  if (right == Right::view && options.empty())
+    warning = ", but it shows the jobs and variables of all teams";
   return "; an admin can give it" + warning + ": cluster rights grant " +
          (caller.name.empty() ? "NAME" : caller.name) + " " + std::string(to_string(right)) +
          (is_cluster_wide ? "" : options);
@@ -106,14 +108,21 @@ reasons::Statement AccessControl::denial_of_need(const Caller& caller,
     }
   }
   if (!need.advice.empty()) text += "; " + need.advice;
+  if (need.advice.empty() &&
+      (right == Right::agents || right == Right::members || right == Right::permissions))
+    text += "; ask an admin to do this";
   if (right == Right::run_as)
     text += "; the default user and the users inside an image need no right";
+  // A caller who creates something for a whole role must also see the result.
+  const bool is_role = !shown.role.empty() && shown.role != "*" && shown.job.empty();
+  const char* also =
+      right == Right::run && is_role && !allows(caller, Right::view, object) ? " view" : "";
   const std::string user = shown.user.empty() ? "" : " --user " + shown.user;
   return denial_of(caller, right)
              .with("role", shown.role)
              .with("job", shown.job)
              .with("user", shown.user) +
-         text + grant_advice(caller, right, scope_options(shown.role, shown.job) + user);
+         text + grant_advice(caller, right, also + scope_options(shown.role, shown.job) + user);
 }
 
 reasons::Statement AccessControl::denial_without_object(const Caller& caller, Right right) const {

@@ -48,7 +48,22 @@ RequestNeeds needs_for_project(const Context& context, const wire::ChangeProject
   if (request.action != ProjectAction::create)
     project.role =
         registry::find_project(context.state.tables(), request.name).value_or(ProjectRecord()).role;
-  return needs(audit_text(request), Right::run, registry::object_of(project));
+  RequestNeeds all = needs(audit_text(request), Right::run, registry::object_of(project));
+  const Caller& caller = context.request.caller;
+  if (request.action != ProjectAction::create ||
+      registry::AccessControl(context.state).allows(caller, Right::run, all.needs.front().object))
+    return all;
+  // No grant can name a project before it exists, so the denial advises one for the team's role.
+  if (const std::string team = registry::team_of(context.state.tables(), caller); !team.empty()) {
+    all.needs.insert(
+        all.needs.begin(),
+        registry::AccessNeed{.right = Right::run,
+                             .object = {.role = team},
+                             .cause = "to create a project, ",
+                             .advice = "deploy further applications into your present project, or "
+                                       "ask to be `developer` of the role"});
+  }
+  return all;
 }
 
 RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest& request) {
