@@ -74,6 +74,11 @@ class HostPrivileges(team_cluster.TeamTest):
         erin("projects", "create", "second")
         self.assertEqual(self.admin.json("projects", "show", "second")["role"], "team-a")
 
+    def test_a_user_without_grants_is_advised_to_join_a_team(self):
+        ian = self.invite("ian")
+        for words in ["run", "--", "true"], ["jobs"]:
+            self.assertIn("cluster teams create TEAM --member ian", ian.refused(*words))
+
     def test_a_command_forges_no_line_of_advice_or_of_the_log(self):
         self.alice("deploy", self.file("odd", 'kind = "service"\ncommand = ["/none\\nFORGED\\u001b[2J"]'))
         self.addCleanup(self.alice, "kill", "odd")

@@ -3,11 +3,13 @@
 #include <string>
 #include <vector>
 
+#include "api/model/caller.hpp"
 #include "api/rules/access_needs.hpp"
 #include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/task_callers.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -70,6 +72,16 @@ std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject
          "\" in its file";
 }
 
+// A grant outside the teams has no quota.
+std::string membership_advice(const ClusterState& state, const Caller& caller, Right right) {
+  if (caller.name.empty() || is_agent(caller) || !rights_named("developer").has(right) ||
+      !personal_grants(state.tables(), caller.name, caller.groups).empty() ||
+      team_roles(state.tables()).empty())
+    return {};
+  return "; you are in no team, so first ask an admin for `cluster teams create TEAM --member " +
+         caller.name + "`";
+}
+
 }  // namespace
 
 reasons::Statement AccessControl::denial(const Caller& caller, Right right,
@@ -107,6 +119,7 @@ reasons::Statement AccessControl::denial_of_need(const Caller& caller,
       if (!hint.empty()) break;
     }
   }
+  text += membership_advice(state_, caller, right);
   if (!need.advice.empty()) text += "; " + need.advice;
   if (need.advice.empty() &&
       (right == Right::agents || right == Right::members || right == Right::permissions))
@@ -133,7 +146,8 @@ reasons::Statement AccessControl::denial_without_object(const Caller& caller, Ri
     const GrantRecord& only = rights.parts_.front().grant;
     if (std::string own = scope_options(only.role, only.job); !own.empty()) options = own;
   }
-  return denial_of(caller, right) + grant_advice(caller, right, options);
+  return denial_of(caller, right) + membership_advice(state_, caller, right) +
+         grant_advice(caller, right, options);
 }
 
 std::string AccessControl::refusal(const Caller& caller, Right right,
