@@ -95,7 +95,7 @@ def redeploy_large(connection: http.client.HTTPConnection, number: int) -> None:
 
 def launch_and_fail(connection: http.client.HTTPConnection, _: int) -> None:
     job = call(connection, "jobs?project=blog",
-               SMALL | {"name": "failing", "command": ["/missing"], "instances": 10, "keep_going": True})
+               SMALL | {"name": "failing", "command": ["false"], "cpus": 0.01, "array": "1-100", "keep_going": True})
     call(connection, f"jobs/{job['id']}/wait")
 
 
