@@ -148,6 +148,14 @@ class Teams(TeamTest):
         tom("run", "-d", "--name", "long", "--", "sleep", "600")
         self.assertIn("waits for task tiny~long", self.admin("teams", "remove", "tiny").stderr)
 
+    def test_an_invitation_ends_with_the_last_grant_of_its_member(self):
+        members = self.admin.json("teams", "create", "band", "--member", "moe", "--member", "ned")["members"]
+
+        self.admin("rights", "remove", "moe", "--project", "band")
+
+        User(self.base, "moe").refused("login", members[0]["invitation"])
+        self.log_in("ned", members[1]["invitation"])
+
     def test_a_removal_spares_other_people_who_share_the_role(self):
         self.admin("teams", "create", "east", "--role", "sales", "--member", "eli")
         self.admin("teams", "create", "west", "--role", "sales", "--member", "wes")

@@ -8,6 +8,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/text/hex.hpp"
+#include "master/authority/documents.hpp"
 #include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/access_objects.hpp"
@@ -63,16 +64,30 @@ RequestNeeds needs_for(const Context&, const wire::RemoveGrantRequest& remove) {
   return needs("remove the grant " + remove.grant, Right::permissions);
 }
 
+// A team outlives its members. A user's open invitations end with the last grant, because their
+// holder would get the rights of the next user of that name.
+void prepare_departure(const Call& call, const GrantRecord& grant) {
+  const auto& tables = call.state.tables();
+  const std::string team = registry::team_of(tables, grant);
+  if (team.empty() || call.request.is_dry_run) return;
+  if (auto store = registry::command_to_store_team(call.state, team))
+    call.effects.propose(*std::move(store));
+  if (registry::personal_grants(tables, grant.principal).size() != 1) return;
+  for (const auto& token : documents::join_tokens.all(tables)) {
+    const JoinTokenInfo& invitation = token->info;
+    const bool is_open = invitation.uses == 0 || token->used_by.size() < invitation.uses;
+    if (is_open && invitation.user == grant.principal &&
+        (invitation.rights.empty() || registry::team_of(tables, pki::grant_of(invitation)) == team))
+      call.effects.propose(RemoveDocument{pki::token_document(token.key()), token.revision()});
+  }
+}
+
 void remove_grant(const Call& call, const wire::RemoveGrantRequest& remove) {
   if (!call.state.grants().contains(remove.grant)) {
     return call.fail(
         reasons::not_found("grant", remove.grant, "there is no grant to " + remove.grant));
   }
-  const std::string team =
-      registry::team_of(call.state.tables(), call.state.grants().at(remove.grant));
-  if (auto store = registry::command_to_store_team(call.state, team);
-      store && !call.request.is_dry_run)
-    call.effects.propose(*std::move(store));
+  prepare_departure(call, call.state.grants().at(remove.grant));
   call.propose("remove the grant to " + remove.grant, RemoveGrant{remove.grant},
                [&state = call.state, id = remove.grant](const std::string& why) -> wire::AdminBody {
                  if (!state.grants().contains(id)) return wire::Done{};
