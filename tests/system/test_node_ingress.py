@@ -95,7 +95,7 @@ class NodeIngress(team_cluster.TeamTest):
         node.terminate()
         node.wait()
         for line, user in (('network.publish = ["8080:8000"]', "an ingress"), ("expose.tcp = 8080", "an ingress"),
-                           ("expose.tcp = 5050", "a master")):
+                           ("expose.tcp = 5050", "a master"), ('network.publish = ["5051:8000"]', "an agent")):
             self.assertIn(f"reserved for {user}", self.bob.refused("deploy", "-", input=DOOR + line))
 
         with socket.create_server(("127.0.0.1", 8080)):

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "api/model/agent_address.hpp"
 #include "api/model/service.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
@@ -41,7 +42,8 @@ WantedPorts ports_to_open(const Request& request, const ClusterState& state,
 
 IndexTerms agent_port_terms(const AgentRecord& agent) {
   if (agent.state == AgentRecord::State::gone) return {};
-  return {"tcp" + number_term(agent.endpoint.port), "vxlan" + number_term(agent.network.vxlan_port),
+  return {"tcp" + number_term(agent.endpoint.port), "tcp" + number_term(http_address(agent).port),
+          "vxlan" + number_term(agent.network.vxlan_port),
           "wireguard" + number_term(agent.network.wireguard_port)};
 }
 constexpr TableIndex<AgentRecord> agents_by_port{"agents by port", agent_port_terms};
