@@ -92,6 +92,7 @@ class NodeIngress(team_cluster.TeamTest):
         with socket.create_server(("127.0.0.1", 9301)):
             node, _ = self.join("side", self.ingress_token(), "--ingress-http", ":8080", "--ingress-group", "side")
             until(lambda: shows("another program listens at port 9301"), 30, "the closed port is shown")
+            self.assertNotIn("port 9301", self.bob("doctor", check=False).stdout)
         node.terminate()
         node.wait()
         for line, user in (('network.publish = ["8080:8000"]', "an ingress"), ("expose.tcp = 8080", "an ingress"),

@@ -20,6 +20,12 @@ bool is_missed(const wire::IngressReport& ingress, const wire::InstanceRows& rou
   });
 }
 
+bool has_tcp_route(const wire::InstanceRows& routes, const std::string& port) {
+  return std::ranges::any_of(routes.exposed, [&](const wire::ExposedService& route) {
+    return std::to_string(route.expose.tcp) == port;
+  });
+}
+
 std::vector<Finding> findings_of_ingresses(const wire::InstanceRows& routes) {
   std::vector<Finding> findings;
   for (const wire::IngressReport& ingress : routes.ingresses) {
@@ -34,6 +40,8 @@ std::vector<Finding> findings_of_ingresses(const wire::InstanceRows& routes) {
       continue;
     }
     for (const auto& [port, why] : ingress.closed_ports) {
+      if (!has_tcp_route(routes, port))
+        continue;  // It belongs to a team that the caller cannot see.
       findings.push_back({.severity = FindingSeverity::broken,
                           .what = fmt::format("The ingress {} does not open port {}: {}.", name,
                                               for_terminal(port), for_terminal(why)),
