@@ -59,7 +59,7 @@ REJECTING = commands("""
     teams remove, teams show, replace-machine, tokens make, tokens remove""")
 # Released scripts pass the option to these, whose result is the same for all projects.
 WARNING = commands("""
-    agents, apis, apis enable, audit, backup-schedule, build, ca, ca show, demand, dns, doctor, elect, frameworks,
+    agents, apis, apis enable, audit, backup-schedule, ca, ca show, demand, dns, doctor, elect, frameworks,
     identities, ingress, limits, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
     kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
     identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
@@ -80,9 +80,9 @@ SHOWING = dict.fromkeys(commands("""
     "apis env": "/projects/shop", "can-i": "yes", "import": '"shop"', "join-tokens": "project=shop", "projects": "shop",
     "quota": "team-a", "quota show": "team-a", "reservations": "team-a", "roles": "team-a", "status": "running",
     "plan": "nothing would change"}
-# test_teams.py logs in with the invitation, and test_migration.py has the second cluster.
+# test_teams.py logs in with the invitation, test_quotas.py builds an image, and test_migration.py has the second cluster.
 # test_mesos_proxy.py runs the proxy, and test_replacement.py has restores.
-TESTED_ELSEWHERE = {"join-tokens create", "migrations", "apis proxy", "volumes restores"}
+TESTED_ELSEWHERE = {"build", "join-tokens create", "migrations", "apis proxy", "volumes restores"}
 # A change with a guard gets these objects instead of "ghost", by its first word. The default is the service.
 EXISTING = {"agents": "AGENT", "jobs": "guarded", "projects": "blog", "quota": "team-a", "retry": "idle", "roles": "team-a",
             "schedules": "nightly", "secrets": "key", "tasks": "guarded", "volumes": "data"}

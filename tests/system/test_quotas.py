@@ -1,5 +1,6 @@
 """Default resources, and disk limits for stored data, as a member of a team meets them."""
 import json
+import os
 import shutil
 import unittest
 
@@ -103,6 +104,20 @@ class QuotaTest(team_cluster.TeamTest):
         self.alice("volumes", "restore", "table", "6.tar.zst")
         self.limit("disk:13")
         self.alice("volumes", "restore", "table", "bare.tar.zst")
+
+    @unittest.skipUnless(all(map(shutil.which, ["buildah", "skopeo"])), "it needs buildah and skopeo")
+    def test_a_build_must_fit_the_limit(self):
+        context = self.alice.home / "large"
+        context.mkdir()
+        (context / "Dockerfile").write_text("FROM scratch\nCOPY data /\n")
+        (context / "data").write_bytes(os.urandom(3 * MIB))
+        storage = self.base / "storage.conf"
+        storage.write_text(f'[storage]\ndriver = "vfs"\ngraphroot = "{self.base}/layers"\nrunroot = "{self.base}/run"\n')
+        variables = {"CONTAINERS_STORAGE_CONF": str(storage), "BUILDAH_ISOLATION": "chroot"}
+        self.limit("disk:2")
+        self.assertIn("over its disk limit of 2 MiB", self.alice.refused("build", "large", context, variables=variables))
+        self.limit("disk:20")
+        self.alice("build", "large", context, variables=variables)
 
     def test_logs_count(self):
         self.limit("disk:2")

@@ -27,7 +27,7 @@ ProjectUse project_use_of(std::string_view command) {
                  "volumes restores", "volumes cancel-restore", "volumes snapshot",
                  "volumes use"}) ||
       is_one_of({"secrets set", "secrets remove", "events", "can-i", "services"}) ||
-      is_one_of({"jobs show", "routes show", "secrets show", "wait"});
+      is_one_of({"jobs show", "routes show", "secrets show", "wait", "build"});
   if (takes_names) return ProjectUse::names;
   if (is_one_of({"status", "projects", "jobs", "routes", "secrets", "migrations"}) ||
       is_one_of({"quota", "quota show", "roles", "reservations", "apis env", "apis proxy"}) ||
@@ -40,7 +40,7 @@ ProjectUse project_use_of(std::string_view command) {
   if (is_one_of({"agents", "apis", "audit", "backup-schedule", "ca", "ca show", "demand", "doctor",
                  "frameworks", "identities", "masters", "members", "metrics", "pools", "pools show",
                  "teams", "tokens"}) ||
-      is_one_of({"apis enable", "build", "dns", "ingress", "limits", "ui"}) ||
+      is_one_of({"apis enable", "dns", "ingress", "limits", "ui"}) ||
       is_one_of({"kv", "kv del", "kv get", "kv leases", "kv namespaces", "kv put", "kv range",
                  "kv remove", "kv txn", "kv watch", "lock", "elect"}))
     return ProjectUse::harmless;

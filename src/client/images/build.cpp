@@ -172,8 +172,9 @@ Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
   image.digest = (*layout)->digest;
   BuiltImage built{.image = to_string(image), .bytes = (*layout)->bytes};
   if (!options.store) return built;
-  if (const auto stored = store_image(call, (*layout)->directory, image, built); !stored)
-    return failure("store", stored.error());
+  auto stored = check_image_quota(call, call.project(), (*layout)->directory, image);
+  if (stored) stored = store_image(call, (*layout)->directory, image, built);
+  if (!stored) return failure("store", stored.error());
   return built;
 }
 
