@@ -338,10 +338,14 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   simulation.run();
   const std::vector<Happening> happenings = simulation.take_happenings();
   wire::PlanAnswer answer{.steps = steps_of(happenings, waited_before, simulation.state())};
+  std::map<JobId, bool> hidden_owners;  // Finding the role of a job reads all its stages.
   std::erase_if(answer.steps, [&](const wire::PlannedStep& step) {
     // Without a job, it is a service that waits, or the task of a framework.
     const JobId owner(step.job.empty() ? step.task : step.job);
-    return !rights.allows(Right::view, registry::object_of(simulation.state(), owner));
+    const auto [known, is_new] = hidden_owners.try_emplace(owner);
+    if (is_new)
+      known->second = !rights.allows(Right::view, registry::object_of(simulation.state(), owner));
+    return known->second;
   });
   answer.summary = summary_of(answer.steps);
   if (!drained->empty())
