@@ -11,11 +11,12 @@ relay::HubLimits relay_limits_with_shares(operators::Service& service) {
   relay::HubLimits limits;
   limits.take_share = [&service](const Caller& caller,
                                  const AgentId& agent) -> Result<std::shared_ptr<void>> {
+    // With `overloaded`, the tunnel would retry until its request times out without the reason.
     const auto of_all = service.take_share(caller, {.limit = SharedLimit::relays});
-    if (!of_all) return of_all.error();
+    if (!of_all) return Error{Errc::too_large, of_all.error().context};
     const auto of_agent =
         service.take_share(caller, {.limit = SharedLimit::agent_relays, .place = agent.value()});
-    if (!of_agent) return of_agent.error();
+    if (!of_agent) return Error{Errc::too_large, of_agent.error().context};
     return std::shared_ptr<void>(
         std::make_shared<registry::ShareHolds>(registry::ShareHolds{*of_all, *of_agent}));
   };

@@ -2,12 +2,15 @@
 import http.client
 import json
 import re
+import shutil
 import ssl
 import subprocess
+import unittest
 from pathlib import Path
 
 import team_cluster
 from harness import PROGRAM, SLOWNESS, until
+from namespaces import command
 
 ROOT = Path(__file__).resolve().parents[2]
 API = "/cluster/v1"
@@ -122,6 +125,23 @@ class SharesTest(team_cluster.TeamTest):
         for wait in waits:
             wait.close()
         until(lambda: self.used("http_calls") == self.used("requests") == 0, 10, "the share is free")
+
+    @unittest.skipUnless(shutil.which("nft"), "needs nftables")
+    def test_relayed_connections_have_a_share(self):
+        for user in self.bob, self.alice:
+            user("submit", "-", input=json.dumps(SLEEP | {"name": "far"}))
+            self.addCleanup(user, "kill", "--wait", "far")
+            until(lambda user=user: "up" in user("logs", "far", check=False).stdout, 30, "it runs")
+        port = self.admin.json("agents")[0]["endpoint"].rpartition(":")[2]
+        command("nft", f"add table inet far {{ chain in {{ type filter hook input priority 0; tcp dport {port} reject with tcp reset; }}; }}")
+        self.addCleanup(command, "nft", "delete table inet far")
+        self.share("agent_relays", 1)
+        follower = self.enterContext(subprocess.Popen([PROGRAM, "logs", "-f", "far"], env=self.bob.environment, stdout=subprocess.DEVNULL))
+        self.addCleanup(follower.kill)
+        until(lambda: self.used("agent_relays") == 1, 10, "it follows")
+
+        self.assertIn("limit agent_relays", self.bob("logs", "far", check=False).stderr)
+        self.assertIn("up", self.alice("logs", "far").stdout)
 
     def test_posted_files_have_a_share(self):
         self.share("job_file_mib", 1)

@@ -6,6 +6,7 @@
 #include "api/wire/limit_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "master/controllers/notices/core.hpp"
+#include "master/controllers/services/instance_share.hpp"
 #include "master/operator/request_listener.hpp"
 #include "master/operator/request_shares.hpp"
 #include "master/state/share_ledger.hpp"
@@ -147,6 +148,17 @@ TEST_CASE("a team that the upgrade finds above its share can still update its se
   update.is_forced = true;
   CHECK(world.refused_of({update}) == 0);
   CHECK(world.refused_of({one_more_of("services", "shop~c", "shop")}) == 1);
+}
+
+TEST_CASE("a service that scales itself gets what is left of the share", "[operator][shares]") {
+  SharedWorld world;
+  world.share("instances", 5);
+  REQUIRE(world.refused_of({one_more_of("instances", "shop~a", "shop")}) == 0);
+  for (std::uint32_t wanted = 0; wanted < 12; ++wanted) {
+    CHECK(services::instances_within_share(world.state, {.role = "shop"}, 1, wanted) ==
+          std::min(wanted, 5U));
+    CHECK(services::instances_within_share(world.state, {}, 1, wanted) == wanted);
+  }
 }
 
 TEST_CASE("expired tokens and removed frameworks free their share", "[operator][shares]") {

@@ -8,10 +8,10 @@
 #include <set>
 
 #include "base/task/spec_rules.hpp"
+#include "master/controllers/services/instance_share.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/jobs/stage_agents.hpp"
 #include "master/service_rules/record.hpp"
-#include "master/state/share_ledger.hpp"
 
 namespace cluster::services {
 
@@ -46,16 +46,9 @@ bool ServiceCore::follow_agents(Round& round) {
       if (!one.agent.empty() && !suitable.contains(one.agent)) mark_leaving(now, one.index);
     }
   }
-  auto count = std::min(static_cast<std::uint32_t>(suitable.size()), rules::instances_max);
-  // Later rounds take what is still left of the team's share.
-  const auto owner = registry::share_owner(state_, AccessObject{.role = role_of(job)});
-  for (const std::uint32_t had = round.service.instances; count > had;
-       count = had + (count - had) / 2) {
-    if (registry::ShareLedger().take(
-            state_,
-            {.limit = registry::SharedLimit::instances, .owner = owner, .amount = count - had}))
-      break;
-  }
+  const std::uint32_t count = instances_within_share(
+      state_, {.role = role_of(job)}, round.service.instances,
+      std::min(static_cast<std::uint32_t>(suitable.size()), rules::instances_max));
   if (count == round.service.instances) return false;
   ServiceRecord next = round.service;
   scale(next, count, "one instance for each suitable agent", round.at.wall);

@@ -5,8 +5,10 @@
 
 #include "base/task/task_ports.hpp"
 #include "master/agent_token.hpp"
+#include "master/controllers/services/instance_share.hpp"
 #include "master/service_rules/changes.hpp"
 #include "master/service_rules/instances.hpp"
+#include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/size_rules.hpp"
 
@@ -130,6 +132,11 @@ void ScalingManager::decide(const std::string& name, std::vector<ScalingSample> 
                                                          .ready = service.ready,
                                                          .samples = std::move(samples)});
   service.readings = result.readings;
+  const std::uint32_t most =
+      instances_within_share(context_.state, registry::object_of(context_.state.tables(), *stored),
+                             before, result.instances);
+  // If it cannot grow at all, the check below records why.
+  if (most > before && most >= settings->instances_min) result.instances = most;
   const auto growth = registry::growth_by_service(context_.state, name, result.instances);
   if (const auto fits = registry::check_growth(context_.state, growth); !fits) {
     result.instances = before;
