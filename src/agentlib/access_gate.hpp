@@ -47,6 +47,7 @@ class AccessGate {
   // Yields a refusal or "" for each query. Fails with `unreachable` if no master decides one.
   using Refusals = std::vector<std::string>;
   void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
+  bool is_enforced() const { return is_enforced_.value_or(false); }
   // True if the caller was refused only because no master has answered.
   static bool is_undecided(const std::string& refusal);
   // Sends the `change` of an admitted request to the audit trail, without waiting. It is repeated

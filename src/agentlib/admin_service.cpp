@@ -106,6 +106,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
       if (!sessions_.contains(session)) return;
       questions_ += 1;
       report();
+      copies_.set_shared(gate_.is_enforced());
       if (!copies_.serve(session, body, respond)) monitor_.serve(body, respond);
     };
     return owned_.authorise(caller, decoded->body, lifeline_.guard(std::move(carry_out)),
@@ -238,6 +239,7 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
       answer(session, id, wire::MetricsAnswer{metrics_of_all_()});
     }));
   }
+  copies_.set_shared(gate_.is_enforced());
   if (copies_.serve(session, body, answerer(session, id))) return;
   if (serve_exec(session, id, body)) return;
   if (is_image_request(body)) {
@@ -328,7 +330,8 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
                    .arguments = start.arguments,
                    .variables = start.variables,
                    .size = start.size,
-                   .container = start.container},
+                   .container = start.container,
+                   .has_share = gate_.is_enforced()},
                   answerer(session, id));
 }
 

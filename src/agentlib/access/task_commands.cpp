@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "agentlib/access/slot_shares.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "base/check.hpp"
@@ -121,6 +122,16 @@ void TaskCommands::begin(const TaskEntry& entry, const Answer& answer) {
     return answer(
         Error{Errc::overloaded, "too many commands run in this agent's tasks; try again"});
   }
+  std::string owner;
+  if (!entry.is_check && entry.has_share) {
+    owner = slot_owner_of_task(directory_, entry.task);
+    const auto held =
+        std::ranges::count_if(of_operators_, [&](const auto& one) { return one.second == owner; });
+    const auto fits =
+        check_slot_share(owner, static_cast<std::size_t>(held),
+                         operators_sessions_max - of_operators_.size(), "exec sessions");
+    if (!fits) return answer(fits.error());
+  }
   if (!entry.container.empty() && !rules::is_container_name(entry.container)) {
     return answer(Error{Errc::invalid_argument, "a container's name is of a-z, 0-9 and -"});
   }
@@ -134,7 +145,7 @@ void TaskCommands::begin(const TaskEntry& entry, const Answer& answer) {
   if (!process) return answer(std::move(process).error());
   sessions_.try_emplace(entry.session, *process, is_input || entry.way.starts_with(exec_terminal),
                         Clock::now());
-  if (!entry.is_check) of_operators_.insert(entry.session);
+  if (!entry.is_check) of_operators_.emplace(entry.session, owner);
   if (is_copy) copies_.insert(entry.session);
   if (entry.hold) holds_.emplace(entry.session, entry.hold);
   answer(wire::AdminBody(wire::Done{}));

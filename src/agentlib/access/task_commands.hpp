@@ -72,8 +72,8 @@ class TaskCommands {
   bool is_over_ = false;
 
   std::map<std::uint64_t, ExecSession> sessions_;
-  std::set<std::uint64_t> of_operators_;  // Has their commands.
-  std::set<std::uint64_t> copies_;        // Has those that send files to later stages.
+  std::map<std::uint64_t, std::string> of_operators_;  // Has their commands, with the owners.
+  std::set<std::uint64_t> copies_;                     // Has those that send files to later stages.
   std::map<std::uint64_t, std::shared_ptr<const void>> holds_;  // `TaskEntry::hold`
   // Supervisors of removed sessions that have not ended yet.
   struct Leaving {

@@ -44,6 +44,8 @@ class VolumeRequests {
   // See `VolumeCopies::prepare`.
   virtual void prepare(const wire::StartExec&, std::function<void(Result<TaskEntry>)> on_ready) = 0;
   virtual void on_close(runtime::SessionId) = 0;
+  // Says whether further operations must fit their owner's share (slot_shares.hpp).
+  virtual void set_shared(bool) {}
 };
 
 class VolumesModule {

@@ -38,6 +38,7 @@ class CopyRequests final : public VolumeRequests {
   }
 
   void on_close(runtime::SessionId session) override { copies_.operations().on_close(session); }
+  void set_shared(bool is_shared) override { copies_.operations().set_shared(is_shared); }
 
  private:
   std::jthread verifier_;

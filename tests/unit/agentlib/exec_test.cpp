@@ -5,11 +5,13 @@
 #include <sys/xattr.h>
 
 #include <cstring>
+#include <fstream>
 #include <future>
 #include <map>
 
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/health/task_prober.hpp"
+#include "agentlib/history/job_owner.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "api/model/job.hpp"
@@ -84,6 +86,7 @@ class ExecWorld {
   }
 
   RuntimeHost& host() { return runtime_.host(); }
+  std::string directory() const { return directory_.path(); }
   std::string sandbox() const { return sandbox_directory(directory_.path(), key); }
 
   // Calls a function of TaskCommands and waits for its answer.
@@ -480,4 +483,28 @@ TEST_CASE("a task that hangs is restarted in its sandbox until it is healthy", "
   CHECK(agent->stop(true).get());
   // The observer runs on the delivery thread, for which `get` does not wait.
   CHECK(eventually([&] { return latest().state == TaskState::killed; }));
+}
+
+TEST_CASE("a role leaves exec sessions for others", "[agentlib][exec]") {
+  ExecWorld world;
+  std::uint64_t session = 0;
+  const auto start = [&](const char* role, bool has_share = true) {
+    std::ofstream(task_directory(world.directory(), world.key) + "/" + job_role_file) << role;
+    return world.ask([&](TaskCommands& all, TaskCommands::Answer answer) {
+      all.start({.session = ++session,
+                 .task = world.key,
+                 .way = exec_command,
+                 .arguments = {"true"},
+                 .has_share = has_share},
+                std::move(answer));
+    });
+  };
+  for (int i = 0; i < 128; ++i) REQUIRE(start("shop"));
+  const auto refused = start("shop/web");
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == Errc::overloaded);
+  REQUIRE(world.control({.session = 1, .close = true}));
+  CHECK(start("shop"));
+  CHECK(start("blog"));
+  CHECK(start("shop", false));
 }

@@ -9,6 +9,7 @@
 #include <future>
 #include <sstream>
 
+#include "agentlib/storage/identity_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
 #include "cluster/runtime.hpp"
@@ -166,6 +167,32 @@ std::map<std::string, std::string> facts_of_moved_tree(const std::string& root) 
     all[path.substr(root.size())] = facts.str();
   }
   return all;
+}
+
+TEST_CASE("a role leaves volume operations for others", "[agentlib][volumes]") {
+  FetchWorld world;
+  std::uint64_t number = 0;
+  const auto fill = [&](const std::string& volume, const char* role, bool is_shared = true) {
+    const std::string volumes = world.base.path() + "/old/volumes";
+    std::filesystem::create_directories(volumes + "/" + volume);
+    REQUIRE(assign_role(volumes, volume, role));
+    int started = 0;
+    runtime::run_on_node(world.threads.host(), [&] {
+      world.source->copies.operations().set_shared(is_shared);
+      for (int i = 0; i < 130; ++i) {
+        const wire::StartVolumeOperation request{.operation = ++number,
+                                                 .kind = wire::VolumeOperationKind::backup,
+                                                 .parts = {{.volume = volume}}};
+        world.source->serve(
+            request, [&](const Result<wire::AdminBody>& response) { started += response ? 1 : 0; });
+      }
+    });
+    return started;
+  };
+  CHECK(fill("shop~db", "shop") == 128);
+  CHECK(fill("staging~db", "shop/staging") == 0);
+  CHECK(fill("blog~db", "blog") == 64);
+  CHECK(fill("shop~files", "shop", false) == 64);
 }
 
 TEST_CASE_METHOD(FetchWorld, "a move keeps what rsync keeps, and each continues the other's copy",

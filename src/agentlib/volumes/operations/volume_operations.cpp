@@ -8,10 +8,12 @@
 #include <set>
 #include <thread>
 
+#include "agentlib/access/slot_shares.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/monitor/disk_accounting.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/storage/identity_files.hpp"
 #include "agentlib/volumes/arrivals.hpp"
 #include "agentlib/volumes/operations/numbered_steps.hpp"
 #include "api/model/volume_identity.hpp"
@@ -61,12 +63,30 @@ std::string problem_of_operation(const wire::StartVolumeOperation& request) {
   return names.empty() && request.kind != wire::VolumeOperationKind::discard ? "name a volume" : "";
 }
 
+// Returns "" for moves and scheduled backups, which the leader starts.
+std::string owner_of_operation(const std::string& directory,
+                               const wire::StartVolumeOperation& request) {
+  if (request.kind > wire::VolumeOperationKind::restore_dump) return "";
+  if (request.kind == wire::VolumeOperationKind::restore_dump)
+    return slot_owner_of_task(directory, {request.framework, request.task});
+  const wire::VolumePart& part = request.parts.front();
+  const auto identity = read_identity(directory + "/volumes", part.volume);
+  std::string role = identity ? identity->role : "";
+  // The caller's permission for this role was checked only if the volume is new.
+  if (request.kind == wire::VolumeOperationKind::restore && identity &&
+      *identity == VolumeIdentity() &&
+      ::access((directory + "/volumes/" + part.volume).c_str(), F_OK) != 0)
+    role = part.role;
+  return slot_owner(role, project_of_name(part.volume));
+}
+
 }  // namespace
 
 struct VolumeOperations::Operation {
   explicit Operation(std::function<void()> on_change) : channel(std::move(on_change)) {}
 
   OperationChannel channel;
+  std::string owner;  // Empty: it counts for no share.
   Time heard_at{};
   bool is_closed = false;
   wire::StepVolumeOperation step;  // It waits for its response while `answer` is set.
@@ -149,10 +169,20 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
   if (operations_.size() >= volume_operations_max) {
     return Error{Errc::overloaded, "too many backups and restores run on this agent; try again"};
   }
+  const std::string owner = is_shared_ ? owner_of_operation(directory_, request) : "";
+  if (!owner.empty() && !operations_.contains({session, request.operation})) {
+    const auto held = std::ranges::count_if(
+        operations_, [&](const auto& one) { return one.second->owner == owner; });
+    const auto fits =
+        check_slot_share(owner, static_cast<std::size_t>(held),
+                         volume_operations_max - operations_.size(), "volume operations");
+    if (!fits) return fits.error();
+  }
   std::unique_ptr<Operation>& operation = operations_[{session, request.operation}];
   if (operation) return wire::AdminBody(wire::Done{});  // The request came twice.
   operation = std::make_unique<Operation>(
       [&host = host_, wake = lifeline_.guard([this] { update(); })] { host.post(wake); });
+  operation->owner = owner;
   operation->heard_at = host_.now();
   operation->thread = start_worker([&channel = operation->channel, request, report = report_,
                                     options = options_for(request, operation->channel),

@@ -30,6 +30,7 @@ class VolumeOperations {
   // Returns false for other requests. Only the session that has started an operation can step it.
   bool serve(runtime::SessionId, const wire::AdminBody&, const Answer&);
   void on_close(runtime::SessionId);
+  void set_shared(bool is_shared) { is_shared_ = is_shared; }  // See `VolumeRequests`.
   // Fails unless there are files to send; with `volume_is_unused` if none are expected.
   Result<void> check_source(const std::string& volume) const;
 
@@ -54,6 +55,7 @@ class VolumeOperations {
   const std::function<void()> report_;  // See `VolumeCopyOptions`.
   std::map<std::pair<runtime::SessionId, std::uint64_t>, std::unique_ptr<Operation>> operations_;
   std::vector<HeldVolumes> blocked_;
+  bool is_shared_ = false;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };
