@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/rules/team_ports.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/state/teams.hpp"
@@ -20,7 +21,6 @@ std::string PortQuota::refusal(std::uint64_t more) const {
 PortQuota port_quota_of(const ClusterState& state, const Allocator& allocator,
                         const OfferedPorts& offered, std::string_view role, const AgentId& agent,
                         bool is_growth) {
-  constexpr std::uint64_t team_default_min = 100;
   const std::string team = is_growth ? registry::team_of_role(state.tables(), role) : "";
   PortQuota tightest;
   const auto add = [&](std::uint64_t limit, const AgentId& where) {
@@ -34,9 +34,9 @@ PortQuota port_quota_of(const ClusterState& state, const Allocator& allocator,
     if (record != nullptr && record->limit.contains("ports")) {
       add(static_cast<std::uint64_t>(record->limit.at("ports").in_thousandths() / 1000), {});
     } else if (role == team) {
-      add(std::max(team_default_min, allocator.total_ports() / 2), {});
+      add(operators::default_team_ports(allocator.total_ports()), {});
       if (const AgentRecord* its = agent ? state.find(agent) : nullptr)
-        add(std::max(team_default_min, count_ports(its->total) / 2), agent);
+        add(operators::default_team_ports(count_ports(its->total)), agent);
     }
   }
   return tightest;

@@ -54,6 +54,7 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the pools", check_pools},
     {"the limits", check_shared_limits},
     {"the quotas", check_quota_names},
+    {"the ports of teams", check_team_ports},
     {"the recent events", check_recent_trouble},
     {"the waiting jobs", check_long_waits},
     {"the schedules", check_failing_schedules},

@@ -1,4 +1,4 @@
-// Finds the limits of roles that name a resource which no agent offers.
+// Finds limits that name a resource which no agent offers, and teams above their default for ports.
 #pragma once
 
 #include <vector>
@@ -9,5 +9,6 @@
 namespace cluster::calls {
 
 Op<std::vector<Finding>> check_quota_names(Call);
+Op<std::vector<Finding>> check_team_ports(Call);
 
 }  // namespace cluster::calls
