@@ -13,6 +13,10 @@ def secret(name):
     return {"variables": [{"name": "WORD", "type": "SECRET", "secret": {"type": "REFERENCE", "reference": {"name": name}}}]}
 
 
+def ports(first, last, **more):
+    return {"name": "ports", "type": "RANGES", "ranges": {"range": [{"begin": first, "end": last}]}, **more}
+
+
 class TeamFrameworkTest(team_cluster.TeamTest):
     create_options = ("--resources", "cpus:8;mem:4096;disk:1000")
 
@@ -123,9 +127,6 @@ class TeamFrameworkTest(team_cluster.TeamTest):
         self.assertEqual(hung.take("RESCIND")["offer_id"], offer["id"])
 
     def test_ports_count_in_the_quota_and_reservations_are_audited_and_hidden(self):
-        def ports(first, last, **more):
-            return {"name": "ports", "type": "RANGES", "ranges": {"range": [{"begin": first, "end": last}]}, **more}
-
         def reserve(first, last):
             return {"type": "RESERVE", "reserve": {"resources": [ports(first, last, role="harbour", reservation={"principal": "spark"})]}}
 
@@ -142,6 +143,27 @@ class TeamFrameworkTest(team_cluster.TeamTest):
         for user in (self.admin, member, self.alice):
             for text in (user.http("/slaves")[1], user.http("/cluster/v1/agents")[1], user("agents", "--json").stdout):
                 self.assertEqual("harbour" in text, user is not self.alice, text)
+
+    def test_doctor_lists_a_team_above_the_default_for_ports(self):
+        self.admin("teams", "create", "wide", "--limit", "ports:700")
+        framework = Framework(self, self.admin, project="wide")
+        self.assert_runs(framework.launch("many", resources=[ports(31100, 31699)]))
+        self.assertNotIn("Team wide holds", self.admin("doctor", check=False).stdout)
+        self.admin("quota", "set", "wide", "--unlimited", "ports")
+        self.assertIn("Team wide holds 600 ports", self.admin("doctor", check=False).stdout)
+        self.assertNotIn("Team wide", self.bob("doctor", check=False).stdout)
+
+    def test_frameworks_do_not_get_the_port_of_a_tcp_route(self):
+        (self.alice.home / "db.toml").write_text('name = "db"\nkind = "service"\ninstances = 0\nshell = "sleep 600"\n'
+                                                 'network.ports = ["db=5432"]\nexpose.tcp = 31500\n')
+        self.alice("deploy", "db.toml")
+        self.addCleanup(self.alice, "services", "remove", "db")
+        framework = Framework(self, self.bob)
+        offer = framework.offer()
+        [offered] = [one["ranges"]["range"] for one in offer["resources"] if one["name"] == "ports"]
+        self.assertEqual((offered[0]["end"], offered[1]["begin"]), (31499, 31501))
+        self.assertIn("expose.tcp", framework.launch("routed", offer=offer, resources=[ports(31499, 31500)])["message"])
+        self.assert_runs(framework.launch("beside", resources=[ports(31501, 31501)]))
 
     def test_the_id_of_the_marathon_api_is_taken(self):
         self.assertIn("choose another", Framework(self, self.dave, framework_id="jobs-marathon").error)

@@ -22,6 +22,7 @@
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
 #include "master/parts/volume_claims.hpp"
+#include "master/routed_ports.hpp"
 #include "master/saturating.hpp"
 #include "master/state/framework_teams.hpp"
 #include "master/state/quota_rules.hpp"
@@ -112,7 +113,7 @@ void Offers::make(Timestamp at, Effects& effects) {
     const AgentRecord* agent = parts_.state.find(grant.agent);
     wire::Offer offer{.agent = grant.agent,
                       .hostname = agent ? agent->hostname : std::string(),
-                      .resources = grant.resources};
+                      .resources = grant.resources - withheld_ports(parts_.state, grant.resources)};
     offer.problem = parts_.agents.caution(grant.agent);
     offer.attributes = parts_.agents.attributes(grant.agent);
     offer.reserved = made.reserves.reserved;

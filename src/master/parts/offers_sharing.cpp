@@ -10,6 +10,7 @@
 #include "master/parts/frameworks.hpp"
 #include "master/parts/offers.hpp"
 #include "master/port_quota.hpp"
+#include "master/routed_ports.hpp"
 #include "master/state/reservation_access.hpp"
 #include "master/state/teams.hpp"
 
@@ -97,6 +98,8 @@ std::uint64_t Offers::offered_ports(const std::string& role, const AgentId& agen
 std::string Offers::refusal_of_ports(const FrameworkId& framework, const AgentId& agent,
                                      const Resources& taken) const {
   if (count_ports(taken) == 0) return {};
+  if (const Resources routed = withheld_ports(parts_.state, taken); !routed.empty())
+    return "a service's `expose.tcp` uses " + routed.to_string() + "; choose other ports";
   const auto offered = [this](const std::string& role, const AgentId& where) {
     return offered_ports(role, where);
   };
