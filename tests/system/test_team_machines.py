@@ -1,8 +1,10 @@
 """What a team's member may do with maintenance and reservations on a cluster from `cluster create`."""
 import json
+import subprocess
 
 import team_cluster
-from harness import until
+from harness import PROGRAM, until
+from mesos_clients import EventStream, send
 
 
 class TeamMachines(team_cluster.TeamTest):
@@ -26,6 +28,27 @@ class TeamMachines(team_cluster.TeamTest):
         state = json.loads(self.alice.http("/state", url=f"https://{team_cluster.ADDRESS}:5051")[1])
         self.assertEqual(state["frameworks"][0]["executors"][0]["tasks"][0]["role"], "team-a")
         self.assertEqual((state["reserved_resources"]["team-a"]["cpus"], state["unreserved_resources"]["cpus"]), (1, 0))
+
+    def test_an_agent_hides_the_reservations_of_other_teams(self):
+        for user in (self.admin, self.alice, self.bob):
+            for request in (("/state",), ("/api/v1", {"type": "GET_AGENT"})):
+                status, text = user.http(*request, url=f"https://{team_cluster.ADDRESS}:5051")
+                self.assertEqual((status, "team-a" in text), (200, user is not self.bob), text)
+
+    def test_the_event_of_a_new_agent_hides_the_reservations_of_other_teams(self):
+        streams = {user: EventStream(self, send(user, "/api/v1", {"type": "SUBSCRIBE"})) for user in (self.admin, self.alice, self.bob)}
+        until(lambda: all(one.seen for one in streams.values()), 30, "the first states")
+        token, directory = self.admin("join-tokens", "create", "agent").stdout.strip(), self.base / "second"
+        node = subprocess.Popen([PROGRAM, "join", token, "--dir", directory, "--agent-port", "0", "--foreground",
+                                 "--resources", "cpus(team-a):1;mem(team-a):512"],
+                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=self.admin.environment)
+        self.addCleanup(node.wait)
+        self.addCleanup(node.kill)
+        self.addCleanup(self.admin, "leave", "--yes", "--force", "--dir", directory, check=False)
+        until(lambda: all("AGENT_ADDED" in json.dumps(one.seen) for one in streams.values()), 30, "the events")
+        for user, stream in streams.items():
+            [added] = [json.dumps(event) for event in stream.seen if event["type"] == "AGENT_ADDED"]
+            self.assertEqual("team-a" in added, user is not self.bob, added)
 
 
 if __name__ == "__main__":

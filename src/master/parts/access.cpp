@@ -20,6 +20,7 @@
 #include "master/state/backup_holders.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/privileged_inputs.hpp"
+#include "master/state/reservation_access.hpp"
 #include "master/state/task_callers.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/state/teams.hpp"
@@ -209,6 +210,11 @@ std::optional<AuditRecord> row_of_report(Timestamp at, const Parts& parts, const
   return AuditRecord{.at = at.wall, .who = who->name, .what = what, .from = who->from};
 }
 
+bool asks_about_reservations(const wire::AccessQuery& question) {
+  return question.is_filter && question.right == Right::view && question.job == wire::any_job &&
+         !question.role.empty() && question.task.empty() && question.stored_volume.empty();
+}
+
 wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agent,
                            const wire::AccessQuery& question, Effects& effects) {
   const registry::AccessControl access(parts.state);
@@ -233,6 +239,11 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   // Built images belong to no role, so whoever may run anything may store them.
   const bool is_for_any_job = question.right == Right::run && question.task.empty();
   if (caller && is_for_any_job && access.rights_of(*caller).allows_some(Right::run)) return verdict;
+  if (caller && asks_about_reservations(question)) {
+    if (!registry::sees_reservations_of(question.role, access.rights_of(*caller)))
+      verdict.refusal = access.refusal_without_object(*caller, Right::view);
+    return verdict;
+  }
   if (caller && question.job == wire::any_job &&
       access.rights_of(*caller).allows_some(question.right))
     return verdict;

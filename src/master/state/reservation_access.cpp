@@ -8,12 +8,15 @@
 
 namespace cluster::registry {
 
+bool sees_reservations_of(std::string_view role, const CallerRights& rights) {
+  while (!role.empty() && !rights.sees_role(std::string(role))) role = rules::role_around(role);
+  return !role.empty();
+}
+
 AgentRecord without_hidden_reservations(AgentRecord agent, const CallerRights& rights) {
   if (agent.reservations.empty() || rights.allows(Right::view, {})) return agent;
   const auto is_visible = [&](const Holders& holders) {
-    std::string_view role = holders.back().role;
-    while (!role.empty() && !rights.sees_role(std::string(role))) role = rules::role_around(role);
-    return !role.empty();
+    return sees_reservations_of(holders.back().role, rights);
   };
   // A reservation is a part of those around it, so they stay with it.
   std::vector<Holders> shown;

@@ -2,11 +2,14 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "api/model/records.hpp"
 #include "master/state/access_control.hpp"
 
 namespace cluster::registry {
+
+bool sees_reservations_of(std::string_view role, const CallerRights&);
 
 // Returns the agent without the reservations and reserved volumes of roles that the caller may not
 // see.

@@ -109,6 +109,13 @@ void AgentEndpoints::handle_api(const Caller& sender, const HttpRequest& request
 void AgentEndpoints::answer(const Caller& sender, const AgentCall& call, const AnswerFormat& how,
                             const Reply& reply) {
   const mesos::Format format = how.format;
+  if (call.type() == AgentCall::GET_AGENT) {
+    return read_facts(sender, reply, [call, format, reply](const AgentFacts& visible) {
+      AgentResponse described;
+      answer_about_agent(call, visible, described);
+      send_response(described, format, *reply);
+    });
+  }
   AgentResponse response;
   if (answer_about_agent(call, facts(), response)) return send_response(response, format, *reply);
   if (call.type() == AgentCall::LIST_FILES || call.type() == AgentCall::READ_FILE) {

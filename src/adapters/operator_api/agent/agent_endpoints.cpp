@@ -160,6 +160,31 @@ AgentFacts AgentEndpoints::facts() const {
   return present;
 }
 
+void AgentEndpoints::read_facts(const Caller& sender, const Reply& reply,
+                                std::function<void(const AgentFacts&)> use) {
+  if (facts_.record.reservations.empty()) return use(facts());
+  std::vector<wire::AccessQuery> queries;
+  for (const Reservation& one : facts_.record.reservations) {
+    wire::AccessQuery& query = queries.emplace_back(access_to(sender, Right::view));
+    query.job = wire::any_job;
+    query.role = one.holders.back().role;
+    query.is_filter = true;
+  }
+  auto on_checked =
+      [this, reply, then = std::move(use)](const Result<agentlib::AccessGate::Refusals>& refusals) {
+        if (!refusals) return reply->respond(refusal(503, refusals.error().context));
+        AgentFacts visible = facts();
+        visible.record.reservations.clear();
+        for (std::size_t i = 0; i < refusals->size(); ++i) {
+          if ((*refusals)[i].empty())
+            visible.record.reservations.push_back(facts_.record.reservations[i]);
+        }
+        then(visible);
+      };
+  agentlib::AgentParts::gate(agent_).check_all(std::move(queries),
+                                               lifeline_.guard(std::move(on_checked)));
+}
+
 void AgentEndpoints::read(const Caller& sender, bool with_usage, const Reply& reply, Use use) {
   auto select = lifeline_.guard([this, sender, with_usage, reply,
                                  then = std::move(use)](const std::vector<TaskKey>& sandboxes) {
@@ -221,8 +246,11 @@ void AgentEndpoints::serve_page(const Caller& sender, std::string_view endpoint,
     });
   }
   if (endpoint == "/state") {
-    return read(sender, false, reply, [request, reply](const AgentView& view) {
-      reply->respond(page_response(request, agent_state_page(view)));
+    return read_facts(sender, reply, [this, sender, request, reply](const AgentFacts& visible) {
+      read(sender, false, reply, [request, reply, visible](const AgentView& view) {
+        reply->respond(page_response(
+            request, agent_state_page({.agent = visible, .frameworks = view.frameworks})));
+      });
     });
   }
   read(sender, true, reply,

@@ -51,6 +51,8 @@ class AgentEndpoints {
                   const Reply&);
   void require_file(const Caller&, const std::string& path, const Reply&, AgentAccess::OnAdmitted);
   void serve_page(const Caller&, std::string_view endpoint, const HttpRequest&, const Reply&);
+  // Yields the facts with only the reservations that the caller may see.
+  void read_facts(const Caller&, const Reply&, std::function<void(const AgentFacts&)> use);
   // These call `use` on a thread that may block, with what the caller may see.
   void read(const Caller&, bool with_usage, const Reply&, Use);
   void read_metrics(const Caller&, const Reply&, std::function<void(const NamedValues&)> use);

@@ -16,6 +16,7 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/service.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/reservation_access.hpp"
 #include "runtime/http/shared_chunks.hpp"
 
 namespace cluster::gateway {
@@ -43,6 +44,13 @@ const JobSpec* app_job_of(const ClusterState& state, const TaskKey& key) {
   const JobRecord* job =
       key.framework == jobs_framework() ? state.find(job_of_task_id(key.task.value())) : nullptr;
   return job != nullptr && is_app(job->spec) ? &job->spec : nullptr;
+}
+
+MasterEvent agent_added_event(const AgentRecord& agent) {
+  MasterEvent added;
+  added.set_type(MasterEvent::AGENT_ADDED);
+  write(agent, true, Resources(), Resources(), *added.mutable_agent_added()->mutable_agent());
+  return added;
 }
 
 }  // namespace
@@ -137,6 +145,7 @@ void MasterEvents::send(Position at, const MasterEvent& event, const TaskKey& su
   std::optional<AccessObject> object;
   const auto may_see = [&](const Subscriber& subscriber) {
     if (subscriber.sees_all) return true;
+    if (event.has_agent_added()) return false;  // `on_agent` sends each its own version.
     if (!subject.task && (!subject.framework || subject.framework == jobs_framework())) return true;
     if (!object) {
       object = subject.task ? registry::object_of(registry_.state(), subject)
@@ -295,10 +304,17 @@ void MasterEvents::send_status(Position at, const TaskKey& key, const TaskStatus
 void MasterEvents::on_agent(Position at, const AgentId& id) {
   const AgentRecord* record = registry_.state().find(id);
   if (record == nullptr || !agents_.insert(id).second) return;
-  MasterEvent added;
-  added.set_type(MasterEvent::AGENT_ADDED);
-  write(*record, true, Resources(), Resources(), *added.mutable_agent_added()->mutable_agent());
-  send(at, added);
+  send(at, agent_added_event(*record));
+  for (Subscriber& one : subscribers_) {
+    if (one.sees_all) continue;
+    const AgentRecord visible = registry::without_hidden_reservations(*record, one.rights);
+    std::string text = mesos::to_record(agent_added_event(visible), one.format);
+    if (one.has_state) {
+      one.stream->write(std::move(text));
+    } else {
+      one.held.emplace_back(at, std::make_shared<const std::string>(std::move(text)));
+    }
+  }
 }
 
 void MasterEvents::on_framework(Position at, const FrameworkId& id) {
