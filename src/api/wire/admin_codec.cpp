@@ -6,6 +6,7 @@
 #include "api/wire/admin_messages.hpp"
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
+#include "api/wire/job_list_codec.hpp"
 #include "api/wire/message_json.hpp"
 #include "schema/admin.capnp.h"
 
@@ -142,6 +143,22 @@ void read_json_message(Decoding& decoding, capnp::AnyPointer::Reader in, const S
   if (!done) decoding.fail(done.error().context);
 }
 
+CustomForm job_list_form() {
+  using List = capnp::List<schema::registry::JobRecord>;
+  using Jobs = std::vector<JobRecord>;
+  return {.shape = &shape_of<Jobs>(),
+          .write_pointer =
+              [](capnp::AnyPointer::Builder out, const void* value) {
+                const Jobs& jobs = *static_cast<const Jobs*>(value);
+                write_job_list(out.initAs<List>(list_size(jobs)), jobs);
+              },
+          .read_pointer =
+              [](Decoding& decoding, capnp::AnyPointer::Reader in, void* value) {
+                for (auto job : in.getAs<List>())
+                  static_cast<Jobs*>(value)->push_back(read(decoding, job));
+              }};
+}
+
 template <class Entry>
 void add_json_form(std::vector<CustomForm>& forms) {
   using Message = typename Entry::Type;
@@ -163,6 +180,7 @@ void add_json_form(std::vector<CustomForm>& forms) {
 template <class... Entries>
 std::vector<CustomForm> admin_forms(const NamedTypes<Entries...>&) {
   std::vector<CustomForm> forms{
+      job_list_form(),
       struct_form<MemberEdit, admin::MemberEdit, write_edit, read_edit>(),
       struct_form<ChangeAgentRequest, admin::ChangeAgent, write_change, read_change>(),
       struct_form<BackupBegun, admin::BackupBegun, write_backup, read_backup>(),

@@ -1,6 +1,7 @@
 // Encodes the records of tasks and jobs. The fields of the others say how they are encoded.
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
+#include "api/wire/job_list_codec.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::wire {
@@ -49,17 +50,15 @@ JobTask read_job_task(Decoding& decoding, registry::JobTask::Reader in) {
   return task;
 }
 
-void write_tasks(registry::JobRecord::Stage::Builder out, const JobTasks& value) {
-  // Tasks that never ran are equal. One by one, a few large jobs would fill a message.
-  constexpr std::size_t always_listed_max = 100;
-  unsigned count = 0;
-  if (value.size() > always_listed_max)
-    value.for_each_run([&](std::size_t, std::size_t, const JobTask&) { ++count; });
-  if (count == 0 || (value.size() <= rules::instances_max && count > value.size() / 2)) {
+void write_tasks(registry::JobRecord::Stage::Builder out, const JobTasks& value,
+                 std::size_t listed_max) {
+  if (value.size() <= listed_max) {
     auto tasks = out.initTasks(list_size(value));
     for (unsigned i = 0; i < tasks.size(); ++i) write_job_task(tasks[i], value[i]);
     return;
   }
+  unsigned count = 0;
+  value.for_each_run([&](std::size_t, std::size_t, const JobTask&) { ++count; });
   auto runs = out.initRuns(count);
   unsigned next = 0;
   value.for_each_run([&](std::size_t, std::size_t size, const JobTask& task) {
@@ -190,12 +189,16 @@ TaskRecord read(Decoding& decoding, registry::TaskRecord::Reader in) {
 }
 
 void write(registry::JobRecord::Builder out, const JobRecord& value) {
+  write_job(out, value, rules::instances_max);  // Only arrays have more.
+}
+
+void write_job(registry::JobRecord::Builder out, const JobRecord& value, std::size_t listed_max) {
   write(out.initSpec(), value.spec);
   out.setState(static_cast<registry::JobRecord::State>(value.state));
   out.setMessage(to_text(value.message));
   auto stages = out.initTasks(list_size(value.tasks));
   for (unsigned i = 0; i < stages.size(); ++i) {
-    write_tasks(stages[i], value.tasks[i]);
+    write_tasks(stages[i], value.tasks[i], listed_max);
   }
   out.setSubmittedAt(to_wire(value.submitted_at));
   out.setEndedAt(to_wire(value.ended_at));

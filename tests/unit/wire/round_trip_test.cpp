@@ -118,8 +118,12 @@ TEST_CASE("instances that never ran take little room in a list of jobs", "[wire]
   job.spec.stages.push_back({.name = "main", .instances = 10'000});
   job.tasks.emplace_back(10'000, JobTask());
   job.tasks.front().change(7, [](JobTask& task) { task.attempt = 1; });
-  const wire::AdminMessage message{.body = wire::JobRows{{job}}};
+  const wire::AdminMessage message{.body = wire::JobRows{std::vector(60, job)}};
 
-  CHECK(wire::encode(message).size() < 30'000);
+  // Readers before format 9 need each task of an ordinary list.
+  CHECK(wire::encode(wire::AdminMessage{.body = wire::JobRows{{job}}}).size() > 300'000);
+  CHECK(wire::encode(wire::AdminMessage{.body = wire::FoundJobs{std::vector(60, job)}}).size() <
+        60 * 30'000);
+  CHECK(wire::encode(message).size() < 60 * 30'000);
   check_round_trip(message, wire::decode_admin_message);
 }
