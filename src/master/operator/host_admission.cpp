@@ -38,7 +38,7 @@ void add_writer_needs(RequestNeeds& all, const Request& request, const StartedJo
       request.body.is<wire::SubmitJobRequest, wire::RerunJobRequest, wire::RetryJobRequest>();
   for (const StageSpec& stage : started.job.stages)
     all.add(registry::host_needs_of_mounts(state, request.caller, stage.settings,
-                                           is_submitted ? "" : started.name));
+                                           is_submitted ? "" : started.name, started.job.kind));
 }
 
 }  // namespace

@@ -98,21 +98,28 @@ bool is_replaced_version(const ClusterState& state, const JobRecord& job) {
   });
 }
 
-// A team confines its work from before the enforcement by deploying it again as `successor`.
+// A team confines its work from before the enforcement by deploying it again. A service replaces
+// only a service, and a schedule only a schedule.
+struct ConfinedSuccessor {
+  std::string name{};
+  JobKind kind = JobKind::service;
+};
+
 std::vector<AccessObject> privileged_readers(const ClusterState& state, const std::string& term,
-                                             const std::string& successor) {
+                                             const ConfinedSuccessor& successor) {
   std::vector<AccessObject> readers;
-  const auto add = [&](const JobSpec& job, const std::string& name) {
-    if (name != successor ||
+  const auto add = [&](const JobSpec& job, const std::string& name, bool is_deployed) {
+    if (!is_deployed || name != successor.name || job.kind != successor.kind ||
         host_privileges_of(job) != std::vector<std::string>{unconfined_privilege})
       readers.push_back({.role = role_of(job), .job = name, .is_job = true});
   };
   for (const JobRecord* job : state.jobs().lookup(privileged_jobs, term)) {
     if (!is_replaced_version(state, *job))
-      add(job->spec, job->spec.service.empty() ? job->spec.id.value() : job->spec.service);
+      add(job->spec, job->spec.service.empty() ? job->spec.id.value() : job->spec.service,
+          !job->spec.service.empty());
   }
   for (const auto& schedule : privileged_schedules.lookup(state, term))
-    add(scheduled_job_of(*schedule), schedule->name);
+    add(scheduled_job_of(*schedule), schedule->name, true);
   for (const TaskRecord* task : state.tasks().lookup(privileged_tasks, term))
     readers.push_back(object_of(state, task->key.framework));
   return readers;
@@ -128,7 +135,7 @@ bool may_change_all_inputs(const ClusterState& state, const Caller& caller) {
 
 std::vector<AccessNeed> host_needs_of_input(const ClusterState& state, const Caller& caller,
                                             const std::string& input, const IndexTerms& terms,
-                                            const std::string& successor = {}) {
+                                            const ConfinedSuccessor& successor = {}) {
   if (terms.empty() || may_change_all_inputs(state, caller)) return {};
   const AccessControl access(state);
   for (const std::string& term : terms) {
@@ -163,17 +170,18 @@ std::vector<AccessNeed> host_needs_of_volume(const ClusterState& state, const Ca
 }
 
 std::vector<AccessNeed> host_needs_of_mounts(const ClusterState& state, const Caller& caller,
-                                             const TaskSettings& settings,
-                                             const std::string& owner) {
+                                             const TaskSettings& settings, const std::string& owner,
+                                             JobKind kind) {
   for (const VolumeMount& mount : settings.volumes) {
     if (mount.read_only) continue;
-    auto needs =
-        host_needs_of_input(state, caller, "the volume " + mount.source,
-                            terms_of_mount(settings, mount, owner, InputSide::writer), owner);
+    auto needs = host_needs_of_input(state, caller, "the volume " + mount.source,
+                                     terms_of_mount(settings, mount, owner, InputSide::writer),
+                                     {owner, kind});
     if (!needs.empty()) return needs;
   }
   if (!settings.image_volumes) return {};
-  return host_needs_of_input(state, caller, "the image's volumes", {"image of " + owner}, owner);
+  return host_needs_of_input(state, caller, "the image's volumes", {"image of " + owner},
+                             {owner, kind});
 }
 
 std::vector<AccessNeed> host_needs_of_writer(const ClusterState& state, const Caller& caller,

@@ -19,7 +19,8 @@ std::vector<AccessNeed> host_needs_of_volume(const ClusterState&, const Caller&,
 
 // Checks the volumes that a task can write. `owner` is the name of its service or schedule, if any.
 std::vector<AccessNeed> host_needs_of_mounts(const ClusterState&, const Caller&,
-                                             const TaskSettings&, const std::string& owner = {});
+                                             const TaskSettings&, const std::string& owner = {},
+                                             JobKind = JobKind::service);
 
 // Checks the volumes that a launched task can write, and the later stages that get its outputs.
 std::vector<AccessNeed> host_needs_of_writer(const ClusterState&, const Caller&, const TaskKey&);

@@ -87,6 +87,12 @@ TEST_CASE_METHOD(PrivilegedInputWorld, "the volumes of instances count under the
     CHECK_FALSE(may_mount(mounting("data", true)));
     CHECK(may_mount(mounting("data-2")));
   }
+  SECTION("the writer has the name of a reader that it does not replace") {
+    submit_reader(mounting("data"));
+    CHECK_FALSE(may_mount(mounting("data"), "j"));
+    CHECK_FALSE(registry::host_needs_of_mounts(state, member, mounting("data"), "j", JobKind::batch)
+                    .empty());
+  }
   SECTION("the writer is ordered") {
     submit_reader(mounting("db.3.data"));
     TaskSettings ordered = mounting("data");
