@@ -7,6 +7,7 @@
 #include "agentlib/history/job_owner.hpp"
 #include "agentlib/model.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/image_allowance.hpp"
 #include "api/model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
@@ -182,7 +183,9 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
       open.mapped().must_verify && !verdict.is_enforced && !verdict.is_verified;
   const std::string refusal =
       is_unverified ? "the leading master cannot verify this token; upgrade it" : verdict.refusal;
-  remember(key_of(open.mapped().question), refusal);
+  // A limit that was just raised must not cost a team its images.
+  if (open.mapped().question.volume != image_allowance_in_query)
+    remember(key_of(open.mapped().question), refusal);
   set_alarm();
   open.mapped().on_verdict(refusal);
 }

@@ -14,6 +14,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/retention/archive_files.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/image_allowance.hpp"
 #include "api/model/job_file_move.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/wire/image_messages.hpp"
@@ -131,16 +132,37 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                           .enters_task = need.enters_task,
                           .is_reported = need.is_reported};
   gate_.check(std::move(query),
-              lifeline_.guard([this, session, is_new, report, id = decoded->id,
+              lifeline_.guard([this, session, is_new, report, caller, id = decoded->id,
                                body = std::move(decoded->body)](const std::string& refusal) {
                 if (!sessions_.contains(session)) return;
                 if (refusal.empty()) {
                   report();
-                  return serve(session, id, body);
+                  return serve_admitted(session, id, caller, body);
                 }
                 if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
                 refuse(session, id, Errc::permission, refusal);
               }));
+}
+
+void AdminService::serve_admitted(runtime::SessionId session, std::uint64_t id,
+                                  const Caller& caller, const wire::AdminBody& body) {
+  if (images_ == nullptr || !gate_.is_enforced() || !body.is<wire::PutImageBlob, wire::KeepImage>())
+    return serve(session, id, body);
+  questions_ += 1;
+  wire::AccessQuery query{.right = Right::run,
+                          .caller = caller,
+                          .framework = {},
+                          .task = {},
+                          .volume = image_allowance_in_query,
+                          .is_filter = true};
+  auto upload = [this, session, id, body](const std::string& verdict) {
+    if (!sessions_.contains(session)) return;
+    ImageAllowance allowance;
+    if (!decode_image_allowance(verdict, allowance))
+      return refuse(session, id, Errc::permission, verdict);
+    images_->serve_upload(body, allowance, answerer(session, id));
+  };
+  gate_.check(std::move(query), lifeline_.guard(std::move(upload)));
 }
 
 AdminService::Need AdminService::need_of(runtime::SessionId session,

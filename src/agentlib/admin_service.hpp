@@ -86,6 +86,8 @@ class AdminService final : public relay::ClientHandler {
 
   Need need_of(runtime::SessionId session, const wire::AdminBody& body) const;
   void serve(runtime::SessionId session, std::uint64_t id, const wire::AdminBody& body);
+  void serve_admitted(runtime::SessionId session, std::uint64_t id, const Caller&,
+                      const wire::AdminBody& body);
   void answer(runtime::SessionId session, std::uint64_t id, wire::AdminBody body);
   void refuse(runtime::SessionId session, std::uint64_t id, Errc code, std::string why);
   // Returns false if the message does not concern a command inside a task.

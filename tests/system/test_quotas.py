@@ -119,6 +119,19 @@ class QuotaTest(team_cluster.TeamTest):
         self.limit("disk:20")
         self.alice("build", "large", context, variables=variables)
 
+        def build(user, mebibytes=3):
+            (context / "data").write_bytes(os.urandom(mebibytes * MIB))
+            return user("build", "large", context, variables=variables).stdout.strip()
+
+        self.limit("disk:8")
+        foreign, used = build(self.bob), build(self.alice, 1)
+        self.alice("run", "--image", used, "--", "/absent", check=False)
+        self.await_stored(0)
+        loop = [build(self.alice) for _ in range(3)]
+        store = self.base / "node/agent/built-images"
+        self.assertEqual({one.name[-64:] for one in store.glob("images/*")}, {one[-64:] for one in (foreign, used, *loop[1:])})
+        self.assertEqual(sum(one.stat().st_size for one in store.glob("blobs/*/*")) // MIB, 10)
+
     def test_logs_count(self):
         self.limit("disk:2")
         self.assertIn("over its disk limit of 2 MiB", self.alice.refused("run", "--", "sh", "-c", "printf %04000000d 0; exec sleep 600"))

@@ -13,6 +13,7 @@
 
 #include "agentlib/container/plan.hpp"
 #include "agentlib/container/rootless_ids.hpp"
+#include "api/model/image_allowance.hpp"
 #include "api/outputs/stage_copies.hpp"
 #include "api/wire/admin_body.hpp"
 #include "cluster/agent.hpp"
@@ -74,6 +75,9 @@ class ImageRequests {
   virtual ~ImageRequests() = default;
   virtual void serve(const wire::AdminBody&,
                      std::function<void(Result<wire::AdminBody>)> respond) = 0;
+  // Serves a `PutImageBlob` or `KeepImage` that does not come from an agent.
+  virtual void serve_upload(const wire::AdminBody&, const ImageAllowance&,
+                            std::function<void(Result<wire::AdminBody>)> respond) = 0;
 };
 
 // See `KeptIdsChoice::choose`.

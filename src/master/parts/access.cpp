@@ -7,6 +7,7 @@
 #include "api/model/caller.hpp"
 #include "api/model/format.hpp"
 #include "api/model/host_privileges.hpp"
+#include "api/model/image_allowance.hpp"
 #include "api/model/job_file_move.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -14,6 +15,7 @@
 #include "base/task/framework_names.hpp"
 #include "base/task/framework_volumes.hpp"
 #include "master/parts/agents.hpp"
+#include "master/parts/disk_quotas.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
@@ -236,9 +238,13 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   const auto caller = identify(parts.state, parts.options, shown, at.wall);
   if (caller && copies_for_task(parts.state, *caller, question)) return verdict;
   if (caller && copies_for_move(parts.state, *caller, agent, question)) return verdict;
-  // Built images belong to no role, so whoever may run anything may store them.
+  // An upload names no role, so whoever may run anything may store built images.
   const bool is_for_any_job = question.right == Right::run && question.task.empty();
-  if (caller && is_for_any_job && access.rights_of(*caller).allows_some(Right::run)) return verdict;
+  if (caller && is_for_any_job && access.rights_of(*caller).allows_some(Right::run)) {
+    if (question.volume == image_allowance_in_query)
+      verdict.refusal = encode_image_allowance(parts.disk_quotas.image_allowance(*caller));
+    return verdict;
+  }
   if (caller && asks_about_reservations(question)) {
     if (!registry::sees_reservations_of(question.role, access.rights_of(*caller)))
       verdict.refusal = access.refusal_without_object(*caller, Right::view);

@@ -10,9 +10,11 @@
 #include "api/model/volume_backups.hpp"
 #include "api/rules/stored_data.hpp"
 #include "master/parts/agents.hpp"
+#include "master/state/access_control.hpp"
 #include "master/state/disk_quota.hpp"
 #include "master/state/host_policy.hpp"
 #include "master/state/projects.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster::master {
 namespace {
@@ -196,6 +198,31 @@ bool DiskQuotas::is_limited(const std::string& role) const {
     if (std::isfinite(limit_of(std::string(around)))) return true;
   }
   return false;
+}
+
+ImageAllowance DiskQuotas::image_allowance(const Caller& caller) const {
+  const auto& tables = parts_.state.tables();
+  const auto rights = registry::AccessControl(parts_.state).rights_of(caller);
+  const std::string first = registry::team_of(tables, caller);
+  if (first.empty() || rights.allows(Right::run, {})) return {};
+  std::set<std::string> teams;
+  for (const GrantRecord* grant : registry::personal_grants(tables, caller.name, caller.groups)) {
+    if (rights.may_allow_jobs(Right::run, project_of_name(grant->job), grant->role))
+      teams.insert(registry::team_of(tables, *grant));
+  }
+  teams.erase("");
+  if (caller.workload || teams.empty()) teams = {first};
+  ImageAllowance largest;
+  for (const std::string& team : teams) {
+    constexpr double unlimited = 0x1p63;
+    double limit = unlimited;
+    for (std::string_view role = team; !role.empty(); role = rules::role_around(role))
+      limit = std::min(limit, limit_of(std::string(role)));
+    if (limit >= unlimited) return {};
+    if (const auto bytes = static_cast<std::uint64_t>(limit); bytes >= largest.bytes)
+      largest = {team, bytes};
+  }
+  return largest;
 }
 
 Result<void> DiskQuotas::check_room(const std::string& role, std::uint64_t bytes) const {

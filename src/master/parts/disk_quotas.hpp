@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "api/model/access.hpp"
+#include "api/model/image_allowance.hpp"
 #include "master/live_view.hpp"
 #include "master/parts/parts.hpp"
 
@@ -46,6 +48,8 @@ class DiskQuotas {
                                 const std::map<std::string, std::uint64_t>& restoring = {}) const;
   // True if the role, or one around it, has an enforced limit.
   bool is_limited(const std::string& role) const;
+  // Returns the largest disk limit among the teams in which the caller may run jobs.
+  ImageAllowance image_allowance(const Caller&) const;
 
  private:
   void note_images(const JobId&);

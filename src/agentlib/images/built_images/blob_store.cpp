@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -28,7 +29,15 @@ bool mark_as_used(const std::string& path) {
 BlobStore::Clock::time_point time_of_last_use(const std::string& path) {
   struct stat info {};
   ::stat(path.c_str(), &info);
-  return BlobStore::Clock::from_time_t(info.st_mtime);
+  return BlobStore::Clock::from_time_t(info.st_mtime) +
+         std::chrono::duration_cast<BlobStore::Clock::duration>(
+             std::chrono::nanoseconds(info.st_mtim.tv_nsec));
+}
+
+void remove_stored_layout(const std::string& layout) {
+  ::unlink((layout + "/index.json").c_str());  // Without it, `keep` completes what a crash leaves.
+  std::error_code ignored;
+  std::filesystem::remove_all(layout, ignored);
 }
 
 std::vector<std::string> entries_of_store(const std::string& directory) {
@@ -151,13 +160,58 @@ std::vector<BlobStore::Stored> BlobStore::list() const {
 void BlobStore::remove(const BuiltImageName& image, Clock::time_point unless_used_since) {
   const std::lock_guard lock(mutex_);
   const std::string layout = layout_of(image);
-  if (time_of_last_use(layout) >= unless_used_since) return;
-  ::unlink((layout + "/index.json").c_str());  // Without it, `keep` completes what a crash leaves.
-  std::error_code ignored;
-  std::filesystem::remove_all(layout, ignored);
+  if (time_of_last_use(layout) < unless_used_since) remove_stored_layout(layout);
+}
+
+Result<void> BlobStore::add_sender(const BuiltImageName& image, const std::string& team) {
+  const std::lock_guard lock(mutex_);
+  const std::string senders = layout_of(image) + "/senders";
+  ::mkdir(senders.c_str(), 0700);
+  if (const int code = write_file(senders, sha256_hex(team), "", {.durable = true}); code != 0)
+    return system_error("write to " + senders, code);
+  return {};
+}
+
+std::vector<BlobStore::Sent> BlobStore::sent_by(const std::string& team) const {
+  const std::string sender = "/senders/" + sha256_hex(team);
+  std::vector<Sent> sent;
+  for (const Stored& one : list()) {
+    const Clock::time_point at = time_of_last_use(layout_of(one.image) + sender);
+    if (at != Clock::time_point()) sent.push_back({one.image, one.used_at, at});
+  }
+  std::ranges::sort(sent, std::greater(), &Sent::sent_at);
+  return sent;
+}
+
+void BlobStore::remove_sender(const Sent& sent, const std::string& team) {
+  const std::lock_guard lock(mutex_);
+  const std::string layout = layout_of(sent.image);
+  if (time_of_last_use(layout) != sent.used_at) return;
+  ::unlink((layout + "/senders/" + sha256_hex(team)).c_str());
+  if (::rmdir((layout + "/senders").c_str()) == 0) remove_stored_layout(layout);
+}
+
+std::uint64_t BlobStore::size_of(const std::string& digest) const {
+  struct stat info {};
+  if (::stat(path_of_blob(directory_, digest).c_str(), &info) != 0)
+    ::stat((directory_ + "/partial/" + digits_of_digest(digest)).c_str(), &info);
+  return static_cast<std::uint64_t>(info.st_size);
+}
+
+void BlobStore::discard(const BlobUses& blobs) {
+  collect_if([&](const std::string& digest, Clock::time_point used_at) {
+    const auto found = blobs.find(digest);
+    return found != blobs.end() && used_at <= found->second;
+  });
 }
 
 void BlobStore::collect(Clock::time_point unless_used_since) {
+  collect_if(
+      [&](const std::string&, Clock::time_point used_at) { return used_at < unless_used_since; });
+}
+
+void BlobStore::collect_if(
+    const std::function<bool(const std::string&, Clock::time_point)>& is_spare) {
   const std::lock_guard lock(mutex_);
   std::set<std::string> used;
   for (const Stored& stored : list()) {
@@ -168,7 +222,7 @@ void BlobStore::collect(Clock::time_point unless_used_since) {
   for (const std::string& folder : {directory_ + "/blobs/sha256/", directory_ + "/partial/"}) {
     for (const std::string& digits : entries_of_store(folder)) {
       if (used.contains("sha256:" + digits) ||
-          time_of_last_use(folder + digits) >= unless_used_since)
+          !is_spare("sha256:" + digits, time_of_last_use(folder + digits)))
         continue;
       ::unlink((folder + digits).c_str());
       arriving_.erase("sha256:" + digits);

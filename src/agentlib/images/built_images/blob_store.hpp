@@ -3,12 +3,14 @@
 //   blobs/sha256/DIGITS     manifests, configurations and compressed layers, all verified
 //   partial/DIGITS          blobs that are arriving
 //   images/NAME@DIGITS/     an OCI layout over these blobs; its modification time is its last use
+//     senders/HASH          an empty file for each team that has sent the image
 //
 // Threads: all methods block, and may be called from any thread.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -47,6 +49,21 @@ class BlobStore {
   // Removes the image's blobs that have a wrong checksum, so that other replicas replace them.
   void verify(const BuiltImageName&);
 
+  struct Sent {
+    BuiltImageName image;
+    Clock::time_point used_at;
+    Clock::time_point sent_at;
+  };
+  Result<void> add_sender(const BuiltImageName&, const std::string& team);
+  std::vector<Sent> sent_by(const std::string& team) const;  // The newest comes first.
+  // The image goes with its last sender. Nothing happens if it was used after `sent_by`.
+  void remove_sender(const Sent&, const std::string& team);
+  // Removes these blobs, unless an image has them or they were used after the given time.
+  using BlobUses = std::map<std::string, Clock::time_point>;
+  void discard(const BlobUses&);
+  // Returns the bytes of a blob that have arrived.
+  std::uint64_t size_of(const std::string& digest) const;
+
  private:
   struct Arriving {
     std::uint64_t size = 0;
@@ -55,6 +72,7 @@ class BlobStore {
 
   Result<wire::LogChunk> put(const wire::PutImageBlob&);
   Result<void> append(const wire::PutImageBlob&, Arriving&) const;
+  void collect_if(const std::function<bool(const std::string& digest, Clock::time_point used_at)>&);
   std::string layout_of(const BuiltImageName&) const;
 
   const std::string directory_;

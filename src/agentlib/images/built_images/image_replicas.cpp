@@ -85,27 +85,36 @@ Result<std::string> ImageReplicas::fetch(const BuiltImageName& image,
   return error;
 }
 
-void ImageReplicas::repair(BlobStore::Clock::time_point now, bool is_disk_low,
-                           const std::stop_token& cancel) const {
-  const std::vector<BlobStore::Stored> all = store->list();
-  std::set<AgentId> silent;
+Result<std::vector<wire::ImageLocation>> ImageReplicas::locate(
+    const std::vector<BlobStore::Stored>& all, const std::stop_token& cancel) const {
+  std::vector<wire::ImageLocation> rows;
   for (std::size_t first = 0; first < all.size(); first += wire::located_images_max) {
     const auto some = std::span(all).subspan(
         first, std::min<std::size_t>(all.size() - first, wire::located_images_max));
     wire::LocateImages request;
     for (const BlobStore::Stored& one : some) request.images.push_back(to_string(one.image));
     const auto located = locate_images(ask_masters, request, cancel);
-    if (!located) return;
-    for (std::size_t i = 0; i < some.size(); ++i) {
-      const BuiltImageName& image = some[i].image;
-      const wire::ImageLocation& location = located->rows[i];
-      if (!location.is_used) {
-        store->remove(image, is_disk_low ? now - stored_image_age_min : now - unused_image_age_max);
-      } else if (replicate_image(*this, image, location.agents, silent, cancel)) {
-        store->remove(image, now - stored_image_age_min);
-      } else if (!store->keep(image)) {
-        store->verify(image);
-      }
+    if (!located) return located.error();
+    rows.insert(rows.end(), located->rows.begin(), located->rows.end());
+  }
+  return rows;
+}
+
+void ImageReplicas::repair(BlobStore::Clock::time_point now, bool is_disk_low,
+                           const std::stop_token& cancel) const {
+  const std::vector<BlobStore::Stored> all = store->list();
+  std::set<AgentId> silent;
+  const auto located = locate(all, cancel);
+  if (!located) return;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const BuiltImageName& image = all[i].image;
+    const wire::ImageLocation& location = (*located)[i];
+    if (!location.is_used) {
+      store->remove(image, is_disk_low ? now - stored_image_age_min : now - unused_image_age_max);
+    } else if (replicate_image(*this, image, location.agents, silent, cancel)) {
+      store->remove(image, now - stored_image_age_min);
+    } else if (!store->keep(image)) {
+      store->verify(image);
     }
   }
   store->collect(now - stored_image_age_min);

@@ -19,6 +19,9 @@ namespace cluster::agentlib {
 struct ImageReplicas {
   // Returns the OCI layout of the image on this machine.
   Result<std::string> fetch(const BuiltImageName&, const std::stop_token& cancel) const;
+  // Returns the leader's row for each image.
+  Result<std::vector<wire::ImageLocation>> locate(const std::vector<BlobStore::Stored>&,
+                                                  const std::stop_token& cancel) const;
   // Call it regularly. It removes no image while the masters do not answer.
   void repair(BlobStore::Clock::time_point now, bool is_disk_low,
               const std::stop_token& cancel) const;

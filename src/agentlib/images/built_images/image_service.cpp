@@ -25,6 +25,18 @@ ImageService::ImageService(runtime::Host& host, std::shared_ptr<const ImageRepli
 
 void ImageService::serve(const wire::AdminBody& request,
                          std::function<void(Result<wire::AdminBody>)> respond) {
+  start([this, request] { return replicas_->store->serve(request); }, std::move(respond));
+}
+
+void ImageService::serve_upload(const wire::AdminBody& request, const ImageAllowance& allowance,
+                                std::function<void(Result<wire::AdminBody>)> respond) {
+  const std::stop_token cancel = repairer_.get_stop_token();
+  start([this, request, allowance, cancel] { return uploads_.serve(request, allowance, cancel); },
+        std::move(respond));
+}
+
+void ImageService::start(std::function<Result<wire::AdminBody>()> work,
+                         std::function<void(Result<wire::AdminBody>)> respond) {
   constexpr std::size_t open_max = 128;
   if (open_ >= open_max)
     return respond(Error{Errc::overloaded, "the agent is transferring too many images"});
@@ -34,10 +46,8 @@ void ImageService::serve(const wire::AdminBody& request,
         --open_;
         respond(std::move(response));
       });
-  workers_.start([this, request, finish] {
-    host_.post([pass = finish, response = replicas_->store->serve(request)]() mutable {
-      pass(std::move(response));
-    });
+  workers_.start([this, run = std::move(work), finish] {
+    host_.post([pass = finish, response = run()]() mutable { pass(std::move(response)); });
   });
 }
 
