@@ -30,9 +30,14 @@ constexpr std::uint32_t tasks_with_files_max = 1'000;
 // characters.
 constexpr std::size_t job_and_stage_length_max = 200;
 
-std::size_t encoded_size(const StageSpec& stage) {
+// Checking and measuring settings is slow, and most stages of a large job have the same.
+bool repeats_settings(const JobSpec& job, std::size_t stage) {
+  return stage > 0 && job.stages[stage].settings == job.stages[stage - 1].settings;
+}
+
+std::size_t encoded_size(const StageSpec& stage, std::size_t settings_size) {
   std::size_t size = 96 + rules::size_of(stage.name) + rules::size_of(stage.command) +
-                     rules::size_of(stage.resources) + rules::size_of(stage.settings);
+                     rules::size_of(stage.resources) + settings_size;
   for (const std::string& name : stage.after) size += rules::size_of(name);
   for (const Command& command : stage.commands) size += rules::size_of(command);
   return size;
@@ -40,15 +45,14 @@ std::size_t encoded_size(const StageSpec& stage) {
 
 // Each task has the stage's environment and resources, its own command, and some names. The log
 // entry that launches it holds the resources twice.
-std::string problem_of_task_sizes(const StageSpec& stage) {
+std::string problem_of_task_sizes(const StageSpec& stage, std::size_t settings_size) {
   constexpr std::size_t names_size = 8u << 10;
   std::size_t own = 0;
   for (const Command& command : stage.commands) own = std::max(own, rules::size_of(command));
   for (const std::string& input : stage.settings.inputs) own = std::max(own, input.size());
   return rules::problem_of_size("a task of stage \"" + stage.name + "\"",
                                 names_size + own + rules::size_of(stage.command) +
-                                    2 * rules::size_of(stage.resources) +
-                                    rules::size_of(without_job_settings(stage.settings)));
+                                    2 * rules::size_of(stage.resources) + settings_size);
 }
 
 std::string problem_of_commands(const std::string& what, const StageSpec& stage) {
@@ -387,9 +391,14 @@ std::string problem_of(const JobSpec& job) {
   }
   StagesByName stages;
   for (const StageSpec& stage : job.stages) stages.emplace(stage.name, &stage);
-  for (const StageSpec& stage : job.stages) {
-    if (auto problem = problem_of_task_sizes(stage); !problem.empty()) return problem;
-    std::string problem = problem_of(stage.settings);
+  std::size_t settings_size = 0;
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    const StageSpec& stage = job.stages[i];
+    const bool is_new = !repeats_settings(job, i);
+    if (is_new) settings_size = rules::size_of(without_job_settings(stage.settings));
+    std::string problem = problem_of_task_sizes(stage, settings_size);
+    if (!problem.empty()) return problem;
+    if (is_new) problem = problem_of(stage.settings);
     if (problem.empty() && job.kind != JobKind::service && !stage.settings.allow_from.empty()) {
       problem = "allow_from is only for kind = \"service\"";
     }
@@ -439,13 +448,15 @@ std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
                      (job.settings == JobSettings{} ? 0 : rules::size_of(to_json(job.settings)));
   std::uint64_t tasks = 0;
   std::uint64_t in_arrays = 0;
+  std::size_t settings_size = 0;
   for (std::size_t i = 0; i < job.stages.size(); ++i) {
     if (auto problem = problem_of_stage(job.stages[i], i, format); !problem.empty()) return problem;
     if (job.id.value().size() + job.stages[i].name.size() > job_and_stage_length_max) {
       return "the job's id and the name of stage \"" + job.stages[i].name +
              "\" have over 200 characters together; shorten one, since tasks are named after both";
     }
-    size += encoded_size(job.stages[i]);
+    if (!repeats_settings(job, i)) settings_size = rules::size_of(job.stages[i].settings);
+    size += encoded_size(job.stages[i], settings_size);
     (format >= 9 && is_array(job.stages[i]) ? in_arrays : tasks) += job.stages[i].instances;
   }
   if (in_arrays > rules::array_tasks_max) {

@@ -61,29 +61,44 @@ Duration read_grace(spec::KillPolicy::Reader in) {
 // space in its name, and show the name in their error.
 constexpr std::string_view settings_mark = "settings of a newer version";
 
+// The settings that were converted last. Most stages of a large job repeat those of the previous
+// one, and JSON takes far longer than a comparison.
+struct LastSettings {
+  const TaskSettings* value = nullptr;
+  std::string json{};
+};
+
 // Writes the resources and settings of a task or a stage.
 template <class Builder>
-void write_requirements(Builder out, const Resources& resources, const TaskSettings& settings) {
+void write_requirements(Builder out, const Resources& resources, const TaskSettings& settings,
+                        LastSettings& last) {
   const auto init = [&](unsigned n) { return out.initResources(n); };
   if (is_default(settings)) return write_resources(resources, init);
-  out.setSettings(to_text(to_json(settings)));
+  if (last.value == nullptr || *last.value != settings) last = {&settings, to_json(settings)};
+  out.setSettings(to_text(last.json));
   Resources marked = resources;
   marked.set(std::string(settings_mark), Scalar::whole(1));
   write_resources(marked, init);
 }
 
 template <class Reader>
-void read_requirements(Decoding& decoding, Reader in, Resources& resources,
-                       TaskSettings& settings) {
+void read_requirements(Decoding& decoding, Reader in, Resources& resources, TaskSettings& settings,
+                       LastSettings& last) {
   resources = read(decoding, in.getResources());
   if (!in.hasSettings()) return;
   resources.set(std::string(settings_mark), Scalar());
-  auto known = read_foreign_settings(from_text(in.getSettings()));
+  std::string json = from_text(in.getSettings());
+  if (last.value != nullptr && last.json == json) {
+    settings = *last.value;
+    return;
+  }
+  auto known = read_foreign_settings(json);
   if (!known) return decoding.fail(known.error().context);
   settings = *std::move(known);
+  last = {&settings, std::move(json)};
 }
 
-void write_stage(spec::StageInfo::Builder out, const StageSpec& value) {
+void write_stage(spec::StageInfo::Builder out, const StageSpec& value, LastSettings& last) {
   out.setName(to_text(value.name));
   auto after = out.initAfter(list_size(value.after));
   for (unsigned i = 0; i < after.size(); ++i) after.set(i, to_text(value.after[i]));
@@ -91,22 +106,22 @@ void write_stage(spec::StageInfo::Builder out, const StageSpec& value) {
   auto commands = out.initCommands(list_size(value.commands));
   for (unsigned i = 0; i < commands.size(); ++i) write_command(commands[i], value.commands[i]);
   out.setInstances(value.instances);
-  write_requirements(out, value.resources, value.settings);
+  write_requirements(out, value.resources, value.settings, last);
   for (auto resource : out.getResources())
     resource.setIsAssumed(is_assumed(value, from_text(resource.asReader().getName())));
   out.setAttemptsMax(value.attempts_max);
   write_grace(out.initKillPolicy(), value.kill_grace);
 }
 
-StageSpec read_stage(Decoding& decoding, spec::StageInfo::Reader in) {
-  StageSpec stage;
+void read_stage(Decoding& decoding, spec::StageInfo::Reader in, StageSpec& stage,
+                LastSettings& last) {
   stage.name = from_text(in.getName());
   for (auto name : in.getAfter()) stage.after.push_back(from_text(name));
   stage.command = read_command(decoding, in.getCommand());
   stage.commands.reserve(in.getCommands().size());
   for (auto command : in.getCommands()) stage.commands.push_back(read_command(decoding, command));
   stage.instances = in.getInstances();
-  read_requirements(decoding, in, stage.resources, stage.settings);
+  read_requirements(decoding, in, stage.resources, stage.settings, last);
   for (const auto resource : in.getResources()) {
     if (!resource.getIsAssumed()) continue;
     const std::string name = from_text(resource.getName());
@@ -114,7 +129,6 @@ StageSpec read_stage(Decoding& decoding, spec::StageInfo::Reader in) {
   }
   stage.attempts_max = in.getAttemptsMax();
   stage.kill_grace = read_grace(in.getKillPolicy());
-  return stage;
 }
 
 // Returns the size of the log entry that launches the task, without the log's own data. The entry
@@ -136,7 +150,8 @@ void write(spec::TaskInfo::Builder out, const TaskSpec& value) {
   out.setTaskId(to_text(value.id.value()));
   out.setName(to_text(value.name));
   write_command(out.initCommand(), value.command);
-  write_requirements(out, value.resources, value.settings);
+  LastSettings none;
+  write_requirements(out, value.resources, value.settings, none);
   write_grace(out.initKillPolicy(), value.kill_grace);
   write(out.initLabels().initLabels(list_size(value.labels)), value.labels);
   if (value.job) write(out.initJob(), *value.job);
@@ -150,7 +165,8 @@ TaskSpec read(Decoding& decoding, spec::TaskInfo::Reader in) {
   task.id = TaskId(from_text(in.getTaskId()));
   task.name = from_text(in.getName());
   task.command = read_command(decoding, in.getCommand());
-  read_requirements(decoding, in, task.resources, task.settings);
+  LastSettings none;
+  read_requirements(decoding, in, task.resources, task.settings, none);
   task.kill_grace = read_grace(in.getKillPolicy());
   task.labels = read(decoding, in.getLabels().getLabels());
   if (in.hasJob()) task.job = read(decoding, in.getJob());
@@ -164,7 +180,8 @@ void write(spec::JobInfo::Builder out, const JobSpec& value) {
   out.setName(to_text(value.name));
   out.setKind(static_cast<spec::JobInfo::Kind>(value.kind));
   auto stages = out.initStages(list_size(value.stages));
-  for (unsigned i = 0; i < stages.size(); ++i) write_stage(stages[i], value.stages[i]);
+  LastSettings last;
+  for (unsigned i = 0; i < stages.size(); ++i) write_stage(stages[i], value.stages[i], last);
   if (!value.service.empty()) out.setService(to_text(value.service));
   out.setVersion(value.version);
   // A list would change the bytes of every job, which receipts and schedules compare.
@@ -177,8 +194,9 @@ JobSpec read(Decoding& decoding, spec::JobInfo::Reader in) {
   job.id = JobId(from_text(in.getJobId()));
   job.name = from_text(in.getName());
   job.kind = read_enum(decoding, in.getKind(), JobKind::service, "job kind");
-  job.stages.reserve(in.getStages().size());
-  for (auto stage : in.getStages()) job.stages.push_back(read_stage(decoding, stage));
+  job.stages.reserve(in.getStages().size());  // `last` points into it.
+  LastSettings last;
+  for (auto stage : in.getStages()) read_stage(decoding, stage, job.stages.emplace_back(), last);
   job.service = from_text(in.getService());
   job.version = in.getVersion();
   for (const StageSpec& stage : job.stages) {

@@ -177,6 +177,19 @@ TEST_CASE("a circle among many stages is found, a long chain is none", "[spec]")
   CHECK_THAT(problem_of(job), Contains("no circle"));
 }
 
+TEST_CASE("repeated and changed settings of stages are kept and checked", "[spec]") {
+  JobSpec job{.id = JobId("runs")};
+  for (const char* role : {"a", "a", "", "a", "b", "b", "a", "a"}) {
+    job.stages.push_back(good_stage("s" + std::to_string(job.stages.size())));
+    job.stages.back().settings.role = role;
+  }
+  CHECK(wire::decode_job_spec(wire::encode(job).view()).value() == job);
+  CHECK(problem_of(job) == "");
+
+  job.stages.back().settings.role = "no role";
+  CHECK_THAT(problem_of(job), Contains("stage \"s7\""));
+}
+
 TEST_CASE("states have words, and terminal ones are known", "[spec]") {
   CHECK(to_string(TaskState::running) == "running");
   CHECK(to_string(JobState::stopping) == "stopping");

@@ -1,5 +1,6 @@
 // Requests that submit and stop jobs, or wait for them.
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "api/model/failure_hook.hpp"
@@ -67,7 +68,7 @@ Result<JobSpec> job_to_store(const ClusterState& state, const wire::SubmitJobReq
 }
 
 void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
-  const auto job = job_to_store(call.state, submit);
+  auto job = job_to_store(call.state, submit);
   if (!job) return call.reply(wire::Failure{job.error()});
   const JobSpec& spec = *job;
   if (const JobRecord* known = call.state.find(spec.id)) {
@@ -89,12 +90,13 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.reply(wire::Failure{std::move(stored).error()});
   }
   if (!call.may_grow(registry::growth_by_job(spec))) return;
-  call.propose("submit job " + spec.id.value(), SubmitJob{.job = spec, .at = call.at.wall},
-               [&state = call.state, spec](const std::string& why) -> wire::AdminBody {
+  const auto sent = std::make_shared<const JobSpec>(*std::move(job));  // It may take many MiB.
+  call.propose("submit job " + sent->id.value(), SubmitJob{.job = *sent, .at = call.at.wall},
+               [&state = call.state, sent](const std::string& why) -> wire::AdminBody {
                  // A tool that lost its connection may have sent the same request twice.
-                 const JobRecord* known = state.find(spec.id);
+                 const JobRecord* known = state.find(sent->id);
                  if (!known) return failure(Errc::invalid_argument, why);
-                 return known->spec == spec ? wire::Done{} : other_job(spec.id);
+                 return known->spec == *sent ? wire::Done{} : other_job(sent->id);
                });
 }
 
