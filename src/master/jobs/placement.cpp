@@ -1,5 +1,5 @@
 // A round of placement: claims resources for waiting instances, and builds their tasks.
-// serving_order.cpp picks the next job, and agent_choice.cpp its agent.
+// serving_order.cpp picks the next stage, and agent_choice.cpp its agent.
 #include <algorithm>
 #include <iterator>
 
@@ -80,47 +80,6 @@ std::uint32_t JobCore::count_waiting(const StageKey& stage) const {
   const auto book = instances_.jobs().find(stage.first);
   if (book == instances_.jobs().end() || book->second.stages.size() <= stage.second) return 0;
   return JobInstances::launchable(book->second, book->second.stages[stage.second]);
-}
-
-// Places one instance of a job, or the instances of a gang. Returns false if no more of the job can
-// be placed in this round.
-bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
-  const JobProgress& book = instances_.jobs().at(order);
-  const auto [known, is_new] = round.open.try_emplace(order);
-  std::vector<std::size_t>& open = known->second;
-  for (std::size_t number = book.stages.size(); is_new && number-- > 0;) {
-    if (JobInstances::launchable(book, book.stages[number]) > 0) open.push_back(number);
-  }
-  for (; !open.empty(); open.pop_back()) {
-    const std::size_t number = open.back();
-    const StageProgress& entry = book.stages[number];
-    if (JobInstances::launchable(book, entry) == 0) continue;
-    const StageKey stage{order, number};
-    bool is_placed = false;
-    const StageSpec& spec = instances_.record(order).spec.stages[number];
-    const std::size_t together = spec.settings.gang ? entry.ready.size() : 1;
-    if (!holds_.empty() &&
-        holds_.review_exemptions(stage, gang_resources(spec, together), round.market.allocator)) {
-      round.agents.forget(stage);
-      round.were_starved.erase(stage);
-      starved_.erase(stage);
-    }
-    if (auto why = round.array_shares.refusal(registry_, instances_, spec); !why.empty()) {
-      refused_[stage] = std::move(why);
-      round.next = std::min(round.next, now + std::chrono::seconds(5));  // The share may be raised.
-    } else if (spec.settings.gang) {
-      is_placed = place_gang(now, stage, round);
-    } else if (auto place = find_next(now, stage, round)) {
-      launch(now, *std::move(place), round);
-      is_placed = true;
-    }
-    if (!is_placed || entry.ready.empty()) round.agents.finish(stage);
-    if (!is_placed) continue;
-    for (std::size_t i = 0; i < together; ++i) round.array_shares.on_launch();
-    served_ = order;
-    return true;
-  }
-  return false;
 }
 
 // Places all instances of a gang or none. An instance of a service that has to start again joins

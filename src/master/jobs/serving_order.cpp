@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "master/jobs/gangs.hpp"
 #include "master/jobs/round.hpp"
 #include "master/state/teams.hpp"
 
@@ -19,6 +20,8 @@ namespace {
 constexpr std::size_t settled_min = 8;
 // Choosing a role compares all of them. With more, those without a chance are removed in one pass.
 constexpr std::size_t unswept_roles_max = 16;
+// After so many stages of a job have found no place, its class is examined instead of the others.
+constexpr std::size_t unplaced_stages_max = 64;
 
 }  // namespace
 
@@ -140,6 +143,52 @@ void JobCore::sweep(std::vector<RoleQueue>& queues, Round& round) {
   std::erase_if(queues, [](const RoleQueue& queue) {
     return queue.first_turns.empty() && queue.again.empty();
   });
+}
+
+// Places one instance of a job, or the instances of a gang. Returns false if no more of the job can
+// be placed in this round.
+bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
+  const JobProgress& book = instances_.jobs().at(order);
+  const auto [known, is_new] = round.open.try_emplace(order);
+  std::vector<std::size_t>& open = known->second;
+  for (std::size_t number = book.stages.size(); is_new && number-- > 0;) {
+    if (JobInstances::launchable(book, book.stages[number]) > 0) open.push_back(number);
+  }
+  for (std::size_t unplaced = 0; !open.empty(); open.pop_back()) {
+    const std::size_t number = open.back();
+    const StageProgress& entry = book.stages[number];
+    if (JobInstances::launchable(book, entry) == 0) continue;
+    if (unplaced > 0) ++counts_.visited;
+    if (unplaced++ == unplaced_stages_max) {
+      const WaitingJobs& waiting = instances_.waiting();
+      if (park(*waiting.classes().find(waiting.jobs().at(order)), order, false, round)) break;
+    }
+    const StageKey stage{order, number};
+    bool is_placed = false;
+    const StageSpec& spec = instances_.record(order).spec.stages[number];
+    const std::size_t together = spec.settings.gang ? entry.ready.size() : 1;
+    if (!holds_.empty() &&
+        holds_.review_exemptions(stage, gang_resources(spec, together), round.market.allocator)) {
+      round.agents.forget(stage);
+      round.were_starved.erase(stage);
+      starved_.erase(stage);
+    }
+    if (auto why = round.array_shares.refusal(registry_, instances_, spec); !why.empty()) {
+      refused_[stage] = std::move(why);
+      round.next = std::min(round.next, now + std::chrono::seconds(5));  // The share may be raised.
+    } else if (spec.settings.gang) {
+      is_placed = place_gang(now, stage, round);
+    } else if (auto place = find_next(now, stage, round)) {
+      launch(now, *std::move(place), round);
+      is_placed = true;
+    }
+    if (!is_placed || entry.ready.empty()) round.agents.finish(stage);
+    if (!is_placed) continue;
+    for (std::size_t i = 0; i < together; ++i) round.array_shares.on_launch();
+    served_ = order;
+    return true;
+  }
+  return false;
 }
 
 }  // namespace cluster::jobs

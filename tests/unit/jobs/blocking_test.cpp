@@ -69,6 +69,15 @@ StageSpec stage_lacking(const std::string& kind, int number) {
   return stage;
 }
 
+JobSpec wide_job_of(std::size_t count) {
+  std::vector<StageSpec> stages(count, stage_of("", 1, "cpus:1"));
+  for (std::size_t i = 0; i < count; ++i) {
+    stages[i].name = "s" + std::to_string(i);
+    stages[i].settings.role = "eng";
+  }
+  return job_of("wide", JobKind::batch, stages);
+}
+
 }  // namespace
 
 TEST_CASE("waiting jobs cost nothing until an agent can run them", "[jobs][blocking]") {
@@ -94,6 +103,40 @@ TEST_CASE("waiting jobs cost nothing until an agent can run them", "[jobs][block
   };
 
   CHECK(cost_beside(60) == cost_beside(6));
+}
+
+TEST_CASE("a round does not try all of many equal stages", "[jobs][blocking]") {
+  const bool has_limit = GENERATE(false, true);
+  CAPTURE(has_limit);
+  const auto cost_with = [&](std::size_t count) {
+    BlockingWorld world;
+    world.join("a", has_limit ? "cpus:4;mem:4096" : "cpus:2;mem:4096");
+    if (has_limit)
+      world.allocator->set_quota("eng", {.guarantee = {}, .limit = {{"cpus", Scalar::whole(2)}}});
+    world.submit(wide_job_of(count));
+    REQUIRE(world.settle().size() == 2);
+    const std::uint64_t cost = world.core->visited_jobs();
+    CHECK(world.core->pending(world.now).rows.back().why == world.why());
+
+    for (std::size_t i = 0; i + 2 < count; ++i) {
+      world.finish("wide.s" + std::to_string(i) + ".0.1");
+      REQUIRE(world.settle().size() == 1);
+    }
+    return cost;
+  };
+
+  CHECK(cost_with(140) == cost_with(70));
+}
+
+TEST_CASE_METHOD(BlockingWorld, "a small stage starts behind many that are too large",
+                 "[jobs][blocking]") {
+  join("a", "cpus:0.5;mem:4096");
+  JobSpec job = wide_job_of(100);
+  job.stages.back().resources = amount("cpus:0.5");
+
+  submit(job);
+
+  CHECK(settle().size() == 1);
 }
 
 TEST_CASE_METHOD(BlockingWorld, "the end of a task unblocks jobs under the same limit",
