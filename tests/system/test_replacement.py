@@ -150,6 +150,8 @@ class Replacement(Machines):
         self.assertEqual(self.ok("run", "--project", "shop", "--network", "host", "--volume", "trial:t", "--", "cat", "t/row"), "first")
         self.assertEqual(self.row("shop~db"), "later")
         started = self.last_use("shop~db.0.data")
+        self.refused("reads with host privileges", "volumes", "recover", "db", "--force", *own)
+        self.ok("rights", "grant", "shop", "host", "--project", "shop")
         self.ok("volumes", "recover", "db", "--force", *own)
 
         self.assertGreater(self.last_use("shop~db.0.data.replaced-"), started)
