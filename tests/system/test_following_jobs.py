@@ -77,7 +77,8 @@ class FollowingJobs(ClusterTest):
 
     def test_the_own_project_is_no_advice_for_an_ended_job(self):
         self.cluster("projects", "create", "lab", check=True)
-        self.cluster("run", "--project", "lab", "--name", "over", "--", "true", check=True)
+        for _ in range(2):
+            self.cluster("run", "--project", "lab", "--name", "over", "--", "true", check=True)
         self.assertIn("has ended\n", self.cluster("kill", "--project", "lab", "over").stderr)
 
     def test_why_advises_no_agent_during_a_retry_delay(self):
