@@ -57,11 +57,12 @@ RequestNeeds needs_for_project(const Context& context, const wire::ChangeProject
   if (const std::string team = registry::team_of(context.state.tables(), caller); !team.empty()) {
     all.needs.insert(
         all.needs.begin(),
-        registry::AccessNeed{.right = Right::run,
-                             .object = {.role = team},
-                             .cause = "to create a project, ",
-                             .advice = "deploy further applications into your present project, or "
-                                       "ask to be `developer` of the role"});
+        registry::AccessNeed{
+            .right = Right::run,
+            .object = {.role = team},
+            .cause = "to create project " + for_terminal(request.name.substr(0, 100)) + ", ",
+            .advice = "deploy further applications into your present project, or "
+                      "ask to be `developer` of the role"});
   }
   return all;
 }
