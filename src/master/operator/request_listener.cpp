@@ -1,5 +1,6 @@
 #include "master/operator/request_listener.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -82,12 +83,17 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
     host_.transport().close(id);
     return on_close(id, {});
   }
-  // A session beyond its share stays until its first request, whose response can say why it ends.
+  // A session beyond its share stays at least until its first request, which is told why.
   if (take_share_ && !session->second.share) {
     const auto share = take_share_(session->second.caller);
     if (!share) {
       ++counts_.sessions_refused;
       host_.transport().send(id, encode_response(message->id, failure(share.error())));
+      // A client that retries would report the closed session instead of the refusal.
+      constexpr std::size_t refused_sessions_max = 16;
+      const auto is_refused = [](const auto& one) { return !one.second.share; };
+      if (std::cmp_less_equal(std::ranges::count_if(sessions_, is_refused), refused_sessions_max))
+        return;
       host_.transport().close(id);
       return on_close(id, {});
     }
