@@ -4,7 +4,7 @@
 namespace cluster::test {
 namespace {
 
-// Of the inputs of the stage "map", a has succeeded, b has failed, and c and d never ran. The stage
+// In the stage "map", the input a has succeeded, b has failed, and c and d never ran. The stage
 // "sum" follows it, and "side" is independent.
 struct FailedSweep : World {
   using enum JobTask::State;
