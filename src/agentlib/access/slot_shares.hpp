@@ -1,4 +1,4 @@
-// Shares an agent's exec sessions and volume operations while permissions are on.
+// Shares an agent's exec sessions, volume operations and image uploads while permissions are on.
 //
 // Agents know no teams. The owner of a task or volume is its top-level role, so that subroles and
 // further projects add nothing to a share, or its project if no role is stored.

@@ -26,6 +26,13 @@ bool mark_as_used(const std::string& path) {
   return ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0;
 }
 
+// The kernel's own timestamps are too coarse for `remove_sender` to notice every use.
+bool mark_layout_as_used(const std::string& layout) {
+  std::error_code error;
+  std::filesystem::last_write_time(layout, std::filesystem::file_time_type::clock::now(), error);
+  return !error;
+}
+
 BlobStore::Clock::time_point time_of_last_use(const std::string& path) {
   struct stat info {};
   ::stat(path.c_str(), &info);
@@ -129,7 +136,8 @@ Result<std::string> BlobStore::keep(const BuiltImageName& image) {
     if (::access(path_of_blob(directory_, blob).c_str(), F_OK) != 0) return missing_blob(blob);
   }
   std::string layout = layout_of(image);
-  if (::access((layout + "/index.json").c_str(), F_OK) == 0 && mark_as_used(layout)) return layout;
+  if (::access((layout + "/index.json").c_str(), F_OK) == 0 && mark_layout_as_used(layout))
+    return layout;
   ::mkdir(layout.c_str(), 0700);
   if (::symlink("../../blobs", (layout + "/blobs").c_str()) != 0 && errno != EEXIST)
     return system_error("create " + layout, errno);

@@ -85,9 +85,8 @@ Result<std::string> ImageReplicas::fetch(const BuiltImageName& image,
   return error;
 }
 
-Result<std::vector<wire::ImageLocation>> ImageReplicas::locate(
-    const std::vector<BlobStore::Stored>& all, const std::stop_token& cancel) const {
-  std::vector<wire::ImageLocation> rows;
+Result<void> ImageReplicas::locate(const std::vector<BlobStore::Stored>& all,
+                                   const std::stop_token& cancel, const OnRow& on_row) const {
   for (std::size_t first = 0; first < all.size(); first += wire::located_images_max) {
     const auto some = std::span(all).subspan(
         first, std::min<std::size_t>(all.size() - first, wire::located_images_max));
@@ -95,23 +94,27 @@ Result<std::vector<wire::ImageLocation>> ImageReplicas::locate(
     for (const BlobStore::Stored& one : some) request.images.push_back(to_string(one.image));
     const auto located = locate_images(ask_masters, request, cancel);
     if (!located) return located.error();
-    rows.insert(rows.end(), located->rows.begin(), located->rows.end());
+    for (std::size_t i = 0; i < some.size(); ++i) on_row(first + i, located->rows[i]);
   }
-  return rows;
+  return {};
 }
 
 void ImageReplicas::repair(BlobStore::Clock::time_point now, bool is_disk_low,
                            const std::stop_token& cancel) const {
   const std::vector<BlobStore::Stored> all = store->list();
-  std::set<AgentId> silent;
-  const auto located = locate(all, cancel);
+  const auto unused_since = is_disk_low ? now - stored_image_age_min : now - unused_image_age_max;
+  std::vector<std::pair<BuiltImageName, std::vector<wire::ImagePeer>>> used;
+  const auto located = locate(all, cancel, [&](std::size_t i, const wire::ImageLocation& row) {
+    if (row.is_used) {
+      used.emplace_back(all[i].image, row.agents);
+    } else {
+      store->remove(all[i].image, unused_since);
+    }
+  });
   if (!located) return;
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const BuiltImageName& image = all[i].image;
-    const wire::ImageLocation& location = (*located)[i];
-    if (!location.is_used) {
-      store->remove(image, is_disk_low ? now - stored_image_age_min : now - unused_image_age_max);
-    } else if (replicate_image(*this, image, location.agents, silent, cancel)) {
+  std::set<AgentId> silent;
+  for (const auto& [image, agents] : used) {
+    if (replicate_image(*this, image, agents, silent, cancel)) {
       store->remove(image, now - stored_image_age_min);
     } else if (!store->keep(image)) {
       store->verify(image);

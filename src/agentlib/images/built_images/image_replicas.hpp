@@ -4,6 +4,8 @@
 // Threads: all methods block, and may be called from any thread but those of the runtime.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -19,9 +21,11 @@ namespace cluster::agentlib {
 struct ImageReplicas {
   // Returns the OCI layout of the image on this machine.
   Result<std::string> fetch(const BuiltImageName&, const std::stop_token& cancel) const;
-  // Returns the leader's row for each image.
-  Result<std::vector<wire::ImageLocation>> locate(const std::vector<BlobStore::Stored>&,
-                                                  const std::stop_token& cancel) const;
+  // Passes on the leader's row for each image before it asks for the next page. An image may come
+  // into use at any time, so remove one only in `on_row`, and wait for no other machine there.
+  using OnRow = std::function<void(std::size_t index, const wire::ImageLocation&)>;
+  Result<void> locate(const std::vector<BlobStore::Stored>&, const std::stop_token& cancel,
+                      const OnRow& on_row) const;
   // Call it regularly. It removes no image while the masters do not answer.
   void repair(BlobStore::Clock::time_point now, bool is_disk_low,
               const std::stop_token& cancel) const;

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <set>
+#include <string>
 #include <thread>
 
 #include "agentlib/images/built_images/image_uploads.hpp"
@@ -31,6 +33,7 @@ class ImageService final : public ImageRequests {
   const std::shared_ptr<const ImageReplicas> replicas_;
   ImageUploads uploads_{replicas_};
   std::size_t open_ = 0;
+  std::multiset<std::string> uploaders_;  // Has the team of each open upload.
   Workers workers_;
   std::jthread repairer_;  // Its end also cancels the waits of `workers_`.
   runtime::Lifeline lifeline_;
