@@ -89,7 +89,7 @@ std::vector<wire::JobFileHolder> job_file_holders(const ClusterView& view, const
   std::vector<wire::JobFileHolder> rows;
   for (const auto& [id, files] : held) {
     const AgentRecord* agent = view.agents.get(id);
-    if (agent == nullptr || agent->state == AgentRecord::State::gone) continue;
+    if (!registry::may_hold_files(agent)) continue;
     const bool may_leave =
         agent->service >= AgentRecord::Service::draining || registry::is_pool_agent(*agent);
     if (leaving.empty() ? !may_leave : !leaving.contains(id)) continue;

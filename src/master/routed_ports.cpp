@@ -38,7 +38,7 @@ Resources withheld_ports(const ClusterState& state, const Resources& among) {
     if (ranges == nullptr || name != "ports") continue;
     for (const Interval& range : *ranges) routed += routed_ports(state, range);
   }
-  if (routed.empty() || registry::team_roles(state.tables()).empty()) return {};
+  if (routed.empty() || !registry::has_teams(state)) return {};
   return routed;
 }
 

@@ -1,6 +1,5 @@
 #include "master/operator/request_listener.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -64,6 +63,7 @@ void RequestListener::on_open(SessionId id, const Endpoint& peer) {
 }
 
 void RequestListener::on_close(SessionId id, const Error&) {
+  refused_.erase(id);
   const auto closed = sessions_.extract(id);
   if (closed) closed.mapped().gone.request_stop();
 }
@@ -87,17 +87,16 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
   if (take_share_ && !session->second.share) {
     const auto share = take_share_(session->second.caller);
     if (!share) {
-      ++counts_.sessions_refused;
+      if (refused_.insert(id).second) ++counts_.sessions_refused;
       host_.transport().send(id, encode_response(message->id, failure(share.error())));
       // A client that retries would report the closed session instead of the refusal.
       constexpr std::size_t refused_sessions_max = 16;
-      const auto is_refused = [](const auto& one) { return !one.second.share; };
-      if (std::cmp_less_equal(std::ranges::count_if(sessions_, is_refused), refused_sessions_max))
-        return;
+      if (refused_.size() <= refused_sessions_max) return;
       host_.transport().close(id);
       return on_close(id, {});
     }
     session->second.share = *share;
+    refused_.erase(id);
   }
   ++counts_.requests;
   ++session->second.open;

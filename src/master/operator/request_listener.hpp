@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <stop_token>
 #include <string>
 
@@ -71,6 +72,7 @@ class RequestListener final : private runtime::SessionHandler {
   const ListenerLimits limits_;
   const TakeShare take_share_;
   std::map<runtime::SessionId, Session> sessions_;
+  std::set<runtime::SessionId> refused_;  // These were told that they exceed their share.
   Counts counts_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;

@@ -54,7 +54,7 @@ void Offers::rescind_overdue(Timestamp at, const AgentId& agent, Effects& effect
 std::vector<OfferId> Offers::unanswered(Time now, Duration patience) const {
   std::vector<OfferId> ids;
   if (outstanding_.oldest() >= now - patience) return ids;
-  const bool has_teams = !registry::team_roles(parts_.state.tables()).empty();
+  const bool has_teams = registry::has_teams(parts_.state);
   for (const auto& [id, offer] : outstanding_.all()) {
     if (now - offer.made_at <= patience) break;
     if (has_teams || !project_of_framework(offer.grant.framework.value()).empty())

@@ -75,8 +75,7 @@ std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject
 // A grant outside the teams has no quota.
 std::string membership_advice(const ClusterState& state, const Caller& caller, Right right) {
   if (caller.name.empty() || is_agent(caller) || !rights_named("developer").has(right) ||
-      !personal_grants(state.tables(), caller.name, caller.groups).empty() ||
-      team_roles(state.tables()).empty())
+      !personal_grants(state.tables(), caller.name, caller.groups).empty() || !has_teams(state))
     return {};
   return "; you are in no team, so first ask an admin for `cluster teams create TEAM --member " +
          caller.name + "`";

@@ -55,7 +55,7 @@ reasons::Statement refusal_of_claim(const ClusterState& state, const ShareClaim&
     own += stored_by_team(state, claim.limit, claim.owner.team);
   }
   if (own <= share && total <= limit_for_teams(state, claim.limit) * row.unit()) return {};
-  if (claim.owner.team.empty() && team_roles(state.tables()).empty()) return {};
+  if (claim.owner.team.empty() && !has_teams(state)) return {};
   if (own > share) return refusal_by_share(state, claim);
   return reasons::limit_reserved(row.name) + ", whose `cluster doctor` shows who uses it";
 }

@@ -4,6 +4,17 @@
 
 namespace cluster::registry {
 
+bool has_teams(const ClusterState& state) {
+  const auto& tables = state.tables();
+  const auto is_team = [&](const auto& term) {
+    return is_team_role(tables, term.first) &&
+           documents::teams.find(tables, term.first).or_empty().state != TeamState::deleted;
+  };
+  if (std::ranges::any_of(projects_by_role.terms(tables), is_team)) return true;
+  return std::ranges::any_of(documents::teams.all(tables),
+                             [](const auto& team) { return team->state != TeamState::deleted; });
+}
+
 std::string problem_of_removed_team(const ClusterState& state, const std::string& role) {
   const auto& tables = state.tables();
   if (state.format() < format_of_team_records || !is_of_removed_team(tables, role)) return {};

@@ -131,6 +131,9 @@ std::vector<std::string> team_roles(const Tables& tables) {
   return {roles.begin(), roles.end()};
 }
 
+// True if `team_roles` would return any.
+bool has_teams(const ClusterState&);
+
 // Finds a team by its name, or else by its role. Among namesakes, the project of that name decides.
 template <class Tables>
 std::optional<TeamRecord> find_team(const Tables& tables, const std::string& name) {

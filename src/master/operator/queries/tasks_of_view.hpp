@@ -53,7 +53,7 @@ void locate_task_files(const Tables& tables, const TaskRecord& task, wire::TaskR
   if (!task.job || !is_terminal(task.status.state)) return;
   const auto find = [&](const AgentId& id) {
     const AgentRecord* agent = id ? tables.agents.get(id) : nullptr;
-    return agent == nullptr || agent->state == AgentRecord::State::gone ? nullptr : agent;
+    return registry::may_hold_files(agent) ? agent : nullptr;
   };
   const AgentRecord* own = find(task.agent);
   const AgentRecord* holder = nullptr;
