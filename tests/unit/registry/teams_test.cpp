@@ -67,6 +67,18 @@ TEST_CASE("one entry ends a team's grants and tokens, and its quota outlasts its
   world.refusal(SetWeight{"shop/a", Scalar::whole(2)});
 }
 
+TEST_CASE("a cluster has teams until the last one is deleted", "[registry][teams]") {
+  CHECK_FALSE(registry::has_teams(ClusterState()));
+  TeamWorld world;
+  world.set_shop(TeamState::deleted);
+  CHECK(registry::has_teams(world.state));
+  world.apply(documents::teams.write(
+      "shopping", {.name = "lab", .role = "shopping", .state = TeamState::deleted}, 0));
+  CHECK_FALSE(registry::has_teams(world.state));
+  world.apply(documents::teams.write("new", {.name = "new", .role = "new"}, 0));
+  CHECK(registry::has_teams(world.state));
+}
+
 TEST_CASE("a team's document has no effect before format 12", "[registry][teams]") {
   TeamWorld world(11);
   world.set_shop(TeamState::deleted);
