@@ -1,5 +1,6 @@
 #include "agentlib/container/task_dns.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <sstream>
 
@@ -9,6 +10,35 @@
 #include "cluster/task.hpp"
 
 namespace cluster::agentlib {
+namespace {
+
+// True for the containers of Docker's API and of Compose, whose names neither wait for readiness
+// nor map ports. So their own address can stand for the virtual one.
+bool has_direct_names(const TaskSettings& settings) {
+  const NetworkSettings& network = settings.network;
+  const auto has_ports = [](const ServiceAlias& alias) { return !alias.ports.empty(); };
+  const auto is_mapped = [](const PortMapping& port) { return port.service_port != 0; };
+  return settings.own_system_files && network.route_unready &&
+         std::ranges::none_of(network.aliases, has_ports) &&
+         std::ranges::none_of(network.ports, is_mapped);
+}
+
+std::string direct_name_lines(const TaskSpec& task) {
+  const TaskSettings& settings = task.settings;
+  std::string text = "direct\n";
+  const auto add = [&](std::string_view name) {
+    if (name.find('\n') == name.npos) text += "name " + lower_case(name) + "\n";
+  };
+  for (const ServiceAlias& alias : settings.network.aliases) add(alias.name);
+  const auto service = task.command.environment.find("CLUSTER_SERVICE");
+  if (service == task.command.environment.end()) return text;
+  add(unqualified_name(service->second));
+  if (task.job && settings.hostname_suffix == HostnameSuffix::index && !settings.project.empty())
+    add(settings.project + "-" + settings.hostname + "-" + std::to_string(task.job->index + 1));
+  return text;
+}
+
+}  // namespace
 
 std::string task_resolv_conf(const TaskSpec& task, std::string_view of_machine) {
   const TaskSettings& settings = task.settings;
@@ -49,6 +79,7 @@ std::string resolver_configuration(const TaskSpec& task) {
     if (option.starts_with("timeout:"))
       text += "options " + option.substr(0, option.find('\n')) + "\n";
   }
+  if (has_direct_names(settings)) text += direct_name_lines(task);
   // Members of a database listen on the address of their own name. The agent does not know whether
   // the service is ordered.
   const auto& variables = task.command.environment;

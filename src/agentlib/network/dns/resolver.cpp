@@ -300,6 +300,8 @@ ResolverOptions parse_resolver_options(std::string_view text) {
     if (key == "directory") options.directory = value;
     if (key == "project") options.scope.project = value;
     if (key == "own") options.scope.own_names.emplace_back(value);
+    if (key == "direct") options.scope.has_direct_names = true;
+    if (key == "name") options.scope.direct_names.emplace_back(value);
     if (key == "segment") options.scope.segments.emplace_back(value);
     if (key == "task") options.scope.task = value;
     if (const std::size_t sign = value.find('='); key == "link" && sign != value.npos)

@@ -36,27 +36,50 @@ std::optional<std::string_view> find_line(std::string_view table, std::string_vi
   return {};
 }
 
-std::optional<std::string_view> find_in_segments(std::string_view name, const TaskScope& scope,
-                                                 std::string_view table) {
+// Returns the addresses and SRV records of a qualified name, as the task sees them.
+std::optional<std::string> find_records(const std::string& key, const TaskScope& scope,
+                                        std::string_view table) {
+  std::optional<std::string> line(find_line(table, key));
+  if (!scope.has_direct_names || scope.own_address.empty() || !is_in_project(scope.project, key))
+    return line;
+  bool is_own = std::ranges::count(scope.direct_names, unqualified_name(key)) > 0;
+  std::string words = scope.own_address + " ";
+  for (auto rest = find_line(table, instances_key_prefix + key).value_or(""); !rest.empty();) {
+    const std::string_view address = take_until(rest, ' ');
+    if (address == scope.own_address) {
+      is_own = true;
+    } else {
+      words.append(address).append(" ");
+    }
+  }
+  if (!is_own) return line;
+  // The SRV records follow the addresses.
+  if (line && line->find(':') != line->npos)
+    words += line->substr(line->rfind(' ', line->find(':')) + 1);
+  return words;
+}
+
+std::optional<std::string> find_in_segments(std::string_view name, const TaskScope& scope,
+                                            std::string_view table) {
   for (const std::string& segment : scope.segments) {
     if (!segment.starts_with('_')) continue;
     std::string key = qualified_name(scope.project, name);
-    if (const auto found = find_line(table, key + "." + segment)) return found;
+    if (auto found = find_records(key + "." + segment, scope, table)) return found;
     if (!key.ends_with("." + segment.substr(1))) continue;
     key.resize(key.size() - segment.size());
-    if (const auto found = find_line(table, key + "." + segment)) return found;
+    if (auto found = find_records(key + "." + segment, scope, table)) return found;
   }
   return {};
 }
 
-std::optional<std::string_view> find_name(std::string_view name, std::string_view domain,
-                                          const TaskScope& scope, std::string_view table) {
+std::optional<std::string> find_name(std::string_view name, std::string_view domain,
+                                     const TaskScope& scope, std::string_view table) {
   if (name.empty() || name.find(project_separator) != name.npos) return {};
   const std::string_view own = scope.project.empty() ? default_project : scope.project;
   const auto find = [&](std::string_view project, std::string_view plain) {
     const bool is_self = project == own && std::ranges::count(scope.own_names, plain) > 0;
-    return is_self ? std::optional<std::string_view>(scope.own_address)
-                   : find_line(table, qualified_name(project, plain));
+    return is_self ? std::optional(scope.own_address)
+                   : find_records(qualified_name(project, plain), scope, table);
   };
   // The search domain appends the project to a short name.
   const bool is_searched = !domain.empty() && name.ends_with("." + std::string(own));
@@ -69,14 +92,14 @@ std::optional<std::string_view> find_name(std::string_view name, std::string_vie
   }
   // BusyBox's nslookup fails unless a name exists with each search domain.
   if (domain.empty() || is_searched || name.find('.') == name.npos) {
-    if (const auto found = find_in_segments(short_name, scope, table)) return found;
+    if (auto found = find_in_segments(short_name, scope, table)) return found;
   }
   // Neither the default project, which all roles share, nor the name of another project may shadow
   // an external domain. Nor may the default project's "db.shop" answer for "db.shop.svc".
   const std::size_t dot = name.rfind('.');
   if (domain == ".cluster" || dot == name.npos || !scope.project.empty() ||
       !short_name_of_instance(name).empty()) {
-    if (const auto found = find(own, name)) return found;
+    if (auto found = find(own, name)) return found;
   }
   if (dot == name.npos) return {};
   const std::string_view project = name.substr(dot + 1);
@@ -125,6 +148,7 @@ void update_scope(std::string_view table, TaskScope& scope, bool& forwards) {
   forwards = take_until(*words, ' ') != "internal";
   scope.segments.clear();
   scope.links.clear();
+  scope.direct_names.clear();  // It may have lost some, and the table has the others.
   while (!words->empty()) {
     std::string_view target = take_until(*words, ' ');
     const std::string_view name = take_until(target, '=');
@@ -160,6 +184,8 @@ std::optional<DnsResponse> answer_task(const Query& query, const TaskScope& scop
   const auto type = static_cast<RecordType>(query.type);
   if (type == RecordType::a || type == RecordType::any) add_addresses(query.name, *words, answers);
   if (type == RecordType::srv) add_srv_records(query.name, *words, table, response);
+  // A server listens on the first address of its name.
+  if (scope.has_direct_names && words->starts_with(scope.own_address + " ")) return response;
   // Ids are random, so clients that take the first answer are spread evenly.
   const auto first = answers.empty() ? 0 : static_cast<std::ptrdiff_t>(query.id % answers.size());
   std::rotate(answers.begin(), answers.begin() + first, answers.end());

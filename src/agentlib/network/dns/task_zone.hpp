@@ -11,6 +11,10 @@
 //
 //   ~shop~job.main.0.1 external _back database=db
 //
+// For `TaskScope::has_direct_names`, a line has the addresses of the instances behind a name:
+//
+//   ~~shop~db 10.112.7.2 10.112.7.3
+//
 // The supervisor uses this too, so it depends on no library.
 #pragma once
 
@@ -24,6 +28,8 @@
 
 namespace cluster::dns {
 
+inline constexpr const char* instances_key_prefix = "~~";
+
 struct TaskScope {
   std::string project{};  // Empty: the default project.
   // These names within the project resolve to `own_address`, even before the table has them.
@@ -33,6 +39,9 @@ struct TaskScope {
   std::vector<std::string> segments{};
   std::map<std::string, std::string> links{};
   std::string task{};
+  // Each name that leads to this task resolves to `own_address`, and then to its other instances.
+  bool has_direct_names = false;
+  std::vector<std::string> direct_names{};  // These lead to it even before the table says so.
 };
 
 // Applies the table's line for the task, if there is one. `forwards` is false for an internal task.

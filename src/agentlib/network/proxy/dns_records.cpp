@@ -29,6 +29,8 @@ std::string record_table(const RouteTable& routes, const AddressBook& book) {
       words = " " + ipv4_text(*address);
       hosts.push_back(key);
     }
+    for (const auto& [label, address] : records.instances)
+      derived[dns::instances_key_prefix + key] += " " + address;
     std::set<std::uint16_t> listed;
     for (const auto& [labels, port] : records.ports) {
       std::string places;

@@ -289,8 +289,8 @@ void RouteTable::make_records(const std::string& name, const std::vector<const M
   for (const Member* member : members) {
     const wire::InstanceRow& row = *member->row;
     const bool is_instance = member->kind == Member::Kind::instance;
-    if (records.is_headless && parse_ipv4(row.address) &&
-        (is_instance || row.is_ready || row.routes_unready)) {
+    if ((records.is_headless || (row.routes_unready && has_own_address(row))) &&
+        parse_ipv4(row.address) && (is_instance || row.is_ready || row.routes_unready)) {
       records.instances[is_instance ? "" : lower_case(instance_label(row))] = row.address;
     }
     for (const wire::InstancePort& port : client_ports(row, member->alias)) {

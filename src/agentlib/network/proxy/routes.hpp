@@ -49,7 +49,8 @@ struct PublishedRoute {
 // DNS tells this about a name, besides its virtual address.
 struct NameRecords {
   bool is_headless = false;
-  // Only if it is headless: the addresses, by their label below the name. An instance has no label.
+  // Only if it is headless or has `route_unready`: the addresses, by their label below the name. An
+  // instance has no label.
   std::map<std::string, std::string> instances{};
   std::set<std::pair<std::string, std::uint16_t>> ports{};  // "_http._tcp", or empty.
   friend bool operator==(const NameRecords&, const NameRecords&) = default;
