@@ -29,16 +29,21 @@ constexpr std::uint32_t members_max = 1000;  // As many as an ordered service ha
 constexpr std::chrono::seconds list_wait_max{10};
 constexpr std::chrono::milliseconds list_pause{50};
 
-TemplateValues values_of(const wire::InstanceRow& row) {
+TemplateValues values_of(const wire::InstanceRow& row, bool is_on_task_network) {
+  // Such a task does not reach the machine's loopback interface, but shares the instance's router.
+  const bool is_direct =
+      is_on_task_network && !row.local_address.empty() && row.address.starts_with("127.");
   TemplateValues values{
       {"name", row.index ? std::string(unqualified_name(row.own_name())) : row.task},
       {"index", row.index ? std::to_string(*row.index) : ""},
-      {"address", row.address},
+      {"address", is_direct ? row.local_address : row.address},
       {"hostname", row.hostname},
       {"ready", row.is_ready ? "true" : ""}};
   for (const wire::InstancePort& port : row.ports) {
-    values.emplace("port", std::to_string(port.port));  // That of the first stays.
-    if (!port.name.empty()) values["ports." + port.name] = std::to_string(port.port);
+    const std::string number =
+        std::to_string(is_direct && port.own_port != 0 ? port.own_port : port.port);
+    values.emplace("port", number);  // That of the first stays.
+    if (!port.name.empty()) values["ports." + port.name] = number;
   }
   return values;
 }
@@ -80,7 +85,8 @@ Result<std::vector<TemplateValues>> find_list(const std::string& name,
   }
   std::vector<TemplateValues> list;
   for (const wire::InstanceRow& row : *instances) {
-    if (ready.empty() || row.is_ready) list.push_back(values_of(row));
+    if (ready.empty() || row.is_ready)
+      list.push_back(values_of(row, variables.contains("env.CLUSTER_ADDRESS")));
   }
   return list;
 }

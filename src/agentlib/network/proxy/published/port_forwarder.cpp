@@ -27,6 +27,7 @@ namespace cluster::proxy {
 namespace {
 
 constexpr const char* any_ipv4 = "0.0.0.0";
+constexpr const char* loopback_ipv6 = "::1";
 
 std::vector<std::string> rootless_listen_addresses() {
   std::set<std::string> addresses{agentlib::rootless_host_gateway};
@@ -163,6 +164,12 @@ std::string PortForwarder::open_tcp(const PublishedRoute& route,
   const PublishedPort& port = route.port;
   const std::string suffix = ":" + std::to_string(port.port);
   const std::size_t before = listeners.size();
+  const auto listen_at = [&](const std::string& address) {
+    listeners.push_back(
+        {.address = address,
+         .port = port.port,
+         .route = {.service = address, .port = port.port, .targets = route.targets}});
+  };
   for (const std::string& address : port.address.empty() ? addresses : std::vector{port.address}) {
     // No other program can listen where HAProxy does.
     const bool is_own =
@@ -171,11 +178,12 @@ std::string PortForwarder::open_tcp(const PublishedRoute& route,
       listeners.resize(before);
       return listen_problem(error, port.port);
     }
-    listeners.push_back(
-        {.address = address,
-         .port = port.port,
-         .route = {.service = address, .port = port.port, .targets = route.targets}});
+    listen_at(address);
   }
+  // "localhost" often resolves to this address first. The port works without it, too.
+  if (port.address.empty() &&
+      (listening_.contains(loopback_ipv6 + suffix) || why_not_free(loopback_ipv6, port.port) == 0))
+    listen_at(loopback_ipv6);
   return {};
 }
 
