@@ -21,6 +21,8 @@ class KeptIdsChoice {
   Result<KeptIds> choose(const TaskSpec& container, Image& image, const PrepareCall& call);
 
  private:
+  // Returns the ids that the tasks which share its files keep; none if the container cannot.
+  KeptIds shared_ids(const TaskSpec& container, const Accounts&) const;
   bool has_files_of(std::uint32_t owner) const;
 
   std::vector<std::string> binds_;

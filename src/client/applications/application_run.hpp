@@ -102,6 +102,8 @@ Result<void> keep_replaced_volumes(ApplicationRun&);
 Result<void> keep_separate_volumes(ApplicationRun&);
 // Lets a single instance keep the host name under which it has stored its data.
 Result<void> keep_host_names(ApplicationRun&);
+// Lets a service keep the id map of its files after it has stopped sharing them.
+Result<void> keep_file_owners(ApplicationRun&);
 // Applies `install_only` and `upgrade_only`.
 Result<void> select_due_jobs(ApplicationRun&);
 // Makes further deployments count as upgrades.

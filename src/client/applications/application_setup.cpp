@@ -300,10 +300,11 @@ Result<void> prepare_application(ApplicationRun& run) {
   std::vector<OperationStep> steps;
   for (const auto step :
        {open_application_project, identify_application, select_due_jobs, warn_of_dropped_routes,
-        keep_replaced_volumes, keep_separate_volumes, keep_host_names, check_external_secrets,
-        check_host_users, provide_application_mounts, check_agents_suit, claim_application_parts,
-        build_application_images, check_unsaved_files, store_application_secrets,
-        store_kept_volumes, reconcile_job_notes, release_application_parts}) {
+        keep_replaced_volumes, keep_separate_volumes, keep_host_names, keep_file_owners,
+        check_external_secrets, check_host_users, provide_application_mounts, check_agents_suit,
+        claim_application_parts, build_application_images, check_unsaved_files,
+        store_application_secrets, store_kept_volumes, reconcile_job_notes,
+        release_application_parts}) {
     steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }
   return run.steps.run(steps);

@@ -151,6 +151,7 @@ class DeploymentReader {
 
   void read_kind(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
     const Restarts restarts = read_restarts(in, deploy);
+    deploy.text("endpoint_mode");                       // It was read with the network.
     if (job_.settings.expose) deploy.skip({"labels"});  // They may declare the routes.
     const bool must_complete = project_.references[name_].must_complete;
     // Users of separate job files wait for a completion with `cluster submit`.

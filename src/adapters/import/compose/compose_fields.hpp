@@ -111,8 +111,8 @@ inline constexpr FieldTable ulimit_fields{"ulimits", {{{converted, "soft hard"}}
 
 inline constexpr FieldTable deploy_fields{
     "deploy",
-    {{{converted, "replicas mode resources restart_policy update_config placement"},
-      {without_effect, "labels endpoint_mode", in_discovery},
+    {{{converted, "replicas mode resources restart_policy update_config placement endpoint_mode"},
+      {without_effect, "labels", in_discovery},
       {unsupported, "rollback_config", "going back follows the same rules as a deployment"}}}};
 inline constexpr FieldTable resources_fields{"resources", {{{converted, "limits reservations"}}}};
 inline constexpr FieldTable limits_fields{

@@ -68,6 +68,8 @@ class ProjectReader {
     }
     // Inactive services count too, so that activating a profile changes no other service.
     place_with_volumes(specs);
+    name_file_owners(specs);
+    scope_aliases(project_.files.model(), jobs_);
   }
 
   bool is_active(const Json& service) const {
@@ -113,10 +115,6 @@ class ProjectReader {
     for (const auto& [variable, value] : field_of(service, "environment").items()) {
       if (variable.find("HOST") != std::string::npos)
         project_.references[scalar_text(value)].has_clients = true;
-    }
-    for (const Json& link : field_of(service, "links")) {
-      const std::vector<std::string> names = split_at(scalar_text(link), ':');
-      project_.references[names.front()].aliases.insert(names.back());
     }
     for (const char* field : {"environment", "command", "entrypoint"}) {
       for (const Json& value : field_of(service, field)) collect_hosts(scalar_text(value));

@@ -110,7 +110,8 @@ class ComposeNetworkReader {
     network_.route_unready = true;  // Docker resolves names regardless of health checks.
     network_.mac_address = in.text("mac_address");
     for (const std::uint16_t port : references_.ports) declare({.port = port});
-    std::set<std::string> aliases = references_.aliases;
+    read_links();
+    std::set<std::string> aliases;
     aliases.insert(in.text("container_name"));
     aliases.insert(in.text("hostname"));
     const Json* listed = in.take("networks");
@@ -134,10 +135,25 @@ class ComposeNetworkReader {
           "ports",
           "are not published, as in Docker, because all networks of the service are internal");
     }
+    add_aliases(aliases);
+  }
+
+  void read_links() {
+    for (const Json& link : field_of(service_, "links")) {
+      const std::vector<std::string> names = split_at(lower_case(scalar_text(link)), ':');
+      const std::string& name = names.back();
+      const std::string target = job_name(names.front());
+      if (!name.empty() && name != "localhost" && name != target) network_.links[name] = target;
+    }
+  }
+
+  void add_aliases(const std::set<std::string>& aliases) {
+    const bool is_headless = field_of(field_of(service_, "deploy"), "endpoint_mode") == "dnsrr";
+    if (is_headless) network_.aliases.push_back({.name = lower_case(job_.name), .headless = true});
     std::set<std::string> taken{"", "localhost", lower_case(job_.name)};
     for (const std::string& alias : aliases) {
       if (taken.insert(lower_case(alias)).second)
-        network_.aliases.push_back({.name = lower_case(alias)});
+        network_.aliases.push_back({.name = lower_case(alias), .headless = is_headless});
     }
   }
 

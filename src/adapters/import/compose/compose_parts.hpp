@@ -35,7 +35,6 @@ struct ServiceReferences {
   bool has_clients = false;  // Another one depends on it while it runs, or names it as a host.
   std::string replica{};     // The name of one of its containers: "shop-web-2".
   std::set<std::uint16_t> ports{};
-  std::set<std::string> aliases{};
 };
 
 struct Project {
@@ -66,6 +65,12 @@ void read_network(ServiceFields&, const std::string& name, Project&, ImportedJob
 // compose_deploy.cpp. Reads the instances, their resources and where they run, and when they
 // restart. The network and the mounts have been read.
 void read_deployment(ServiceFields&, const std::string& name, Project&, ImportedJob&);
+
+// compose_names.cpp. `jobs` has all services, by their names in the file.
+void scope_aliases(const Json& model, std::map<std::string, ImportedJob>& jobs);
+
+// compose_owners.cpp. Sets `file_owner_variable`, unless the file does.
+void name_file_owners(const std::vector<JobSpec*>&);
 
 // compose_options.cpp. The image, the network and the other mounts have been read.
 void read_options(ServiceFields&, std::vector<container::Tmpfs>, StageSpec&);

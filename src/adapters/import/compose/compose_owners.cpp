@@ -1,0 +1,73 @@
+// Gives the services of Docker Compose that share files one id map on rootless agents. An agent
+// cannot choose it, because it starts the first service before it knows the others.
+#include <algorithm>
+#include <cstddef>
+#include <set>
+
+#include "adapters/import/compose/compose_parts.hpp"
+#include "base/task/file_owner_variable.hpp"
+#include "base/task/time_zone_mount.hpp"
+
+namespace cluster::importing::compose {
+namespace {
+
+bool is_bind_of_files(const VolumeMount& mount) {
+  return mount.kind == VolumeKind::host && !is_time_zone_mount(mount);
+}
+
+bool mounts_share_files(const VolumeMount& one, const VolumeMount& other) {
+  if (one.kind != other.kind || (one.read_only && other.read_only)) return false;
+  if (one.kind == VolumeKind::persistent) return !one.per_instance && one.source == other.source;
+  if (!is_bind_of_files(one)) return false;
+  if (one.source == other.source) return true;
+  // A read-only part of another mount is usually a configuration file.
+  return !one.read_only && !other.read_only &&
+         (one.source.starts_with(other.source + "/") || other.source.starts_with(one.source + "/"));
+}
+
+// Takes the first stage, and those that share files with it, also through others.
+std::vector<StageSpec*> take_sharing_group(std::vector<StageSpec*>& stages) {
+  std::vector<StageSpec*> group{stages.front()};
+  stages.erase(stages.begin());
+  for (std::size_t next = 0; next < group.size();) {
+    const std::vector<VolumeMount>& mounts = group[next++]->settings.volumes;
+    const auto sharing = std::stable_partition(stages.begin(), stages.end(), [&](StageSpec* one) {
+      return std::ranges::find_first_of(mounts, one->settings.volumes, mounts_share_files) ==
+             mounts.end();
+    });
+    group.insert(group.end(), sharing, stages.end());
+    stages.erase(sharing, stages.end());
+  }
+  return group;
+}
+
+// Returns the first user with a bind mount, or else the only one besides root; empty: none.
+std::string file_owner_of(const std::vector<StageSpec*>& group) {
+  std::set<std::string> users;
+  for (const StageSpec* stage : group) {
+    const std::string& user = stage->settings.user;
+    const std::string account = user.substr(0, user.find(':'));
+    if (account.empty() || account == "0" || account == "root") continue;
+    if (std::ranges::any_of(stage->settings.volumes, is_bind_of_files)) return user;
+    users.insert(user);
+  }
+  return users.size() == 1 ? *users.begin() : "";
+}
+
+}  // namespace
+
+void name_file_owners(const std::vector<JobSpec*>& jobs) {
+  std::vector<StageSpec*> stages;
+  for (JobSpec* job : jobs) {
+    if (!job->stages.front().settings.volumes.empty()) stages.push_back(&job->stages.front());
+  }
+  while (!stages.empty()) {
+    const std::vector<StageSpec*> group = take_sharing_group(stages);
+    const std::string owner = file_owner_of(group);
+    const auto is_owner = [&](const StageSpec* one) { return one->settings.user == owner; };
+    if (owner.empty() || std::ranges::all_of(group, is_owner)) continue;
+    for (StageSpec* stage : group) stage->command.environment.emplace(file_owner_variable, owner);
+  }
+}
+
+}  // namespace cluster::importing::compose
