@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <set>
+#include <utility>
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/file_owner_variable.hpp"
@@ -31,12 +32,11 @@ std::vector<StageSpec*> take_sharing_group(std::vector<StageSpec*>& stages) {
   stages.erase(stages.begin());
   for (std::size_t next = 0; next < group.size();) {
     const std::vector<VolumeMount>& mounts = group[next++]->settings.volumes;
-    const auto sharing = std::stable_partition(stages.begin(), stages.end(), [&](StageSpec* one) {
-      return std::ranges::find_first_of(mounts, one->settings.volumes, mounts_share_files) ==
-             mounts.end();
-    });
-    group.insert(group.end(), sharing, stages.end());
-    stages.erase(sharing, stages.end());
+    for (StageSpec* other : std::exchange(stages, {})) {
+      const auto shared =
+          std::ranges::find_first_of(mounts, other->settings.volumes, mounts_share_files);
+      (shared == mounts.end() ? stages : group).push_back(other);
+    }
   }
   return group;
 }
