@@ -101,6 +101,23 @@ class ComposeTest(ComposeCase):
         until(lambda: self.inside("names~client", line).split() == ["db"] + ["web-0", "web-1"] * 2, 10,
               "each name leads to its instance")
 
+    def test_links_and_aliases_hold_where_they_are_declared(self):
+        def site(name, network):
+            listeners = " && ".join(f"httpd -h / -p {place}" for place in ("db:80", f"{name}:81", f"{name}-box:82"))
+            return self.script(f"echo {name} > /name; {listeners} && sleep 999", hostname="other", restart="no",
+                               container_name=name + "-box", networks={network: {"aliases": ["db"]}})
+
+        self.deploy(self.write("links", {
+            "live": site("live", "one") | {"ports": ["18003:80"]}, "trial": site("trial", "two"),
+            "shop": self.server("sleep 999", networks=["one", "two"], links=["live:store"]),
+            "suite": self.server("sleep 999", networks=["two"], links=["trial:store"])}, networks={"one": {}, "two": {}}))
+
+        for client, name in (("links~shop", "live"), ("links~suite", "trial")):
+            until(lambda client=client, name=name: self.inside(client, f"wget -qO- {name}:82/name"), 20, f"{name} listens")
+            self.assertEqual(self.inside(client, f"for n in {'store db ' * 8}; do wget -qO- $n/name; done").split(), [name] * 16)
+        if Path("/proc/net/if_inet6").exists():
+            until(lambda: get(18003, "/name", "::1") == "live\n", 10, "the port is open at ::1")
+
     def test_57_idle_services_with_a_common_volume_start(self):
         services = {f"s{i}": self.server("sleep 999", volumes=["v:/v"], cpus=i % 2) for i in range(57)}
         self.addCleanup(program, "projects", "remove", "--dir", self.cluster.directory, "many")

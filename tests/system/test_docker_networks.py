@@ -56,8 +56,15 @@ class NetworkTest(DockerApiTest):
         for host in address, "db", "database", "renamed", "linked":
             until(lambda one=host: self.reaches(client, one), 20, "it reaches " + host)
         self.assertIn("Name:", self.execute(client, "nslookup db.svc.cluster.local"))
+        self.assertIn(address, self.execute(server, "nslookup renamed").split())
         self.change("disconnect", client)
         until(lambda: not self.reaches(client, address), 20, "it is cut off")
+
+    def test_a_container_listens_on_its_alias(self):
+        self.network("own")
+        path = self.create("httpd -p broker:80 -h /www && wget -qO- broker", {"NetworkMode": "own"},
+                           NetworkingConfig={"EndpointsConfig": {"own": {"Aliases": ["broker"]}}})
+        self.assertEqual(self.output_of(path), "one\n")
 
     def test_mac_addresses_and_links_on_the_default_network(self):
         mac = "02:42:ac:11:00:0a"

@@ -10,7 +10,7 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from harness import ClusterTest, until
+from harness import HAS_ADAPTERS, ClusterTest, until
 from namespaces import command, run_in_namespaces
 from ordinary_user import OrdinaryUser, UserCluster
 
@@ -22,6 +22,8 @@ ENTRYPOINT = "chown app:app /data; chmod 700 /data; exec su app -c 'exec sleep 6
 FILL = r"""cd /data; umask 77; mkdir d; echo rows >d/rows; head -c 300000 /dev/urandom >"$(printf 'd/"\n\303')"
 ln -s rows d/link; chown -hR app:extra d; touch root group user; chown :7 group; chown 7 user"""
 LIST = "cd /data; stat -c '%n %u:%g %a %F' . * d/* | cat -v; cat d/rows"
+MAKE_LOGS = "for d in /src/a/b /data/a/b; do mkdir -p $d; touch $d/log; chown app:app $d/log; done"
+APPEND_LOGS = "echo more | tee -a /src/a/b/log /data/a/b/log"
 
 
 def tar_of(*entries):
@@ -149,6 +151,36 @@ class SubordinateIdsTest(RootlessTest):
         self.inside("bound", "touch /host/main")
         self.assertEqual([(one.stat().st_uid, one.stat().st_gid) for one in folder.iterdir()],
                          [(self.user.uid, self.user.gid)] * 2)
+
+    def compose(self, project, **users):
+        """Deploys services that share a directory and a volume."""
+        folder = self.home / project
+        (folder / "src").mkdir(parents=True, exist_ok=True)
+        os.chown(folder / "src", self.user.uid, self.user.gid)
+        common = {"image": self.image, "network_mode": "none", "init": True, "command": "sleep 600",
+                  "volumes": ["./src:/src", "data:/data"], "secrets": ["word"]}
+        (folder / "word").write_text("sesame")
+        (folder / "compose.yaml").write_text(json.dumps({
+            "services": {name: common | {"user": user} for name, user in users.items()},
+            "volumes": {"data": {}}, "secrets": {"word": {"file": "word"}}}))
+        self.ok("deploy", "--remove-orphans", str(folder))
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the adapters")
+    def test_a_user_has_one_id_in_services_that_share_files(self):
+        self.compose("blog", web="root", cron="app")
+        self.inside("blog~web", "echo started >/dev/stdout; touch /etc/new /src/root; " + MAKE_LOGS)
+        self.inside("blog~cron", "touch /src/cron; " + APPEND_LOGS)
+        for name in ("blog~web", "blog~cron"):
+            self.assertEqual(self.inside(name, "stat -c %u /src/root /src/cron; cat /run/secrets/word").split(), ["0", "999", "sesame"])
+        self.compose("blog", web="0")
+        self.inside("blog~web", f"su app -c '{APPEND_LOGS}'")
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the adapters")
+    def test_a_user_keeps_the_files_of_its_subordinate_id(self):
+        self.compose("wiki", web="root")
+        self.inside("wiki~web", MAKE_LOGS)
+        self.compose("wiki", web="root", cron="app")
+        self.inside("wiki~web", f"su app -c '{APPEND_LOGS}'")
 
     def test_an_init_container_gives_a_volume_to_the_main_one(self):
         for name, model in (("job", "false"), ("pod", "true")):

@@ -119,6 +119,15 @@ class RootlessNetworkTest(unittest.TestCase):
               ["shop~web", "shop~web", "shop~cache"], 15, "the ports answer")
         self.await_answers("blog~web", {"machine:7200": "shop~web", "machine:7200:udp": "shop~web"})
 
+    def test_a_template_lists_addresses_that_its_task_reaches(self):
+        for mode in ("cluster", "host"):
+            job = self.cluster.submit(f"""
+                project = "shop"
+                command = {json.dumps(["sh", "-c", '/usr/bin/python3 -Sc "$0" $(cat places) | grep shop~cache', CLIENT])}
+                network.mode = "{mode}"
+                """ + 'templates = [{ path = "places", text = "{{#services.cache}}{{address}}:{{port}}{{/services.cache}}" }]')
+            self.cluster("wait", job, check=True)
+
     def test_only_internal_tasks_cannot_connect_to_the_outside(self):
         self.await_answers("shop~cache", {f"{OUTSIDE}:7200": "shop~web"})
         self.await_answers("shop~db", {"web:80": "shop~web", f"{OUTSIDE}:7200": "refused", "127.1.0.1:7200": "refused"})

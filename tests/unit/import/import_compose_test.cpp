@@ -122,12 +122,41 @@ networks: {back: {internal: true}}
 )");
   const NetworkSettings& db = shop.stage("db").settings.network;
   CHECK(db.mode == NetworkMode::cluster);
-  CHECK(db.aliases ==
-        std::vector<ServiceAlias>{{.name = "shop_db"}, {.name = "sql"}, {.name = "store"}});
+  CHECK(db.aliases == std::vector<ServiceAlias>{{.name = "shop_db"}, {.name = "sql"}});
+  CHECK(shop.stage("web").settings.network.links.at("store") == "db");
   CHECK(db.segments == Lines{"back"});
   CHECK(db.internal);
   CHECK_FALSE(shop.stage("web").settings.network.internal);
   CHECK(shop.imported.remarks.empty());
+}
+
+TEST_CASE("an alias of Docker Compose exists only in its networks", "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  a: {image: x, container_name: a, networks: {one: {aliases: [DB, c]}, two: {}}}
+  b: {image: x, container_name: db, networks: {two: {}, far: {aliases: [api]}}}
+  c: {image: x, container_name: c, deploy: {endpoint_mode: dnsrr}}
+networks: {one: {}, two: {}, far: {external: true}}
+)");
+  using Aliases = std::vector<ServiceAlias>;
+  const auto network = [&](const char* name) { return shop.stage(name).settings.network; };
+  CHECK(network("a").aliases == Aliases{{"c._one"}, {"db._one"}});
+  CHECK(network("a").segments == Lines{"one", "two", "_one", "_two"});
+  CHECK(network("b").aliases == Aliases{{"api"}, {"db._far"}, {"db._two"}});
+  CHECK(network("c").aliases == Aliases{{"c", {}, true}, {"c._default", {}, true}});
+  CHECK(network("c").segments == Lines{"default", "_default"});
+}
+
+TEST_CASE("services that share files name one owner of them", "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  backup: {image: x, volumes: ["data:/data:ro"]}
+  cron: {image: x, user: app, volumes: ["/srv/a:/a"]}
+  other: {image: x, user: "7", volumes: ["/srv/ab:/a", "/srv/a/conf:/conf:ro"]}
+  web: {image: x, volumes: ["/srv/a/files:/a", "data:/data"]}
+volumes: {data: {}}
+)");
+  for (const char* name : {"backup", "cron", "web"})
+    CHECK(shop.stage(name).command.environment.at("CLUSTER_FILE_OWNER") == "app");
+  CHECK_FALSE(shop.stage("other").command.environment.contains("CLUSTER_FILE_OWNER"));
 }
 
 TEST_CASE("empty entrypoints, unlimited limits and anonymous volumes are converted",

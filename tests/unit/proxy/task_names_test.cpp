@@ -139,6 +139,33 @@ TEST_CASE("an ordered instance resolves its own names before it is listed", "[pr
   CHECK(names.ask("zk-1.peers.blog.svc.cluster.local") == "unknown");
 }
 
+TEST_CASE("a container's own names list it first, and then its peers", "[proxy][names]") {
+  TaskSpec task;
+  task.command.environment = {{"CLUSTER_SERVICE", "web"}};
+  task.settings.project = "shop";
+  task.settings.own_system_files = true;
+  task.settings.network = {
+      .aliases = {{.name = "site._red"}}, .route_unready = true, .segments = {"_red"}};
+  std::vector rows{task_row("shop~web", 2), task_row("shop~db", 3), task_row("blog~web", 4)};
+  for (wire::InstanceRow& row : rows) row.routes_unready = true;
+  TaskNames names(rows);
+  const auto start = [&] {
+    names.scope = dns::parse_resolver_options(agentlib::resolver_configuration(task)).scope;
+    names.scope.own_address = "10.112.0.9";
+  };
+
+  start();
+  CHECK(names.ask("site") == "10.112.0.9");
+  CHECK(names.ask("web.shop.svc.cluster.local") == "10.112.0.9 10.112.0.2");
+  CHECK(names.ask("db") == names.address("shop~db"));
+  CHECK(names.ask("web.blog.svc") == names.address("blog~web"));
+
+  // Only the virtual address maps the ports of a Kubernetes Service.
+  task.settings.network.aliases = {{.name = "web", .ports = {{.port = 80, .target = 8080}}}};
+  start();
+  CHECK(names.ask("web") == names.address("shop~web"));
+}
+
 TEST_CASE("a task searches its project, then the machine's or the job's domains",
           "[proxy][names]") {
   TaskSpec task;
