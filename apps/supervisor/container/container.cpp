@@ -89,8 +89,8 @@ bool Container::run_runtime_hooks(pid_t first, std::string& problem) {
   if (order_.container->hooks.empty() || ::read(status_[0], &mounted, 1) != 1) return true;
   needs_poststop_ = true;
   const std::string root = "/proc/" + std::to_string(first) + "/root" + hook_root;
-  const std::string failed = run_hooks(*order_.container, HookStage::create_runtime,
-                                       {hook_id(), first, run_directory_, root});
+  const std::string failed =
+      run_hooks(order_, HookStage::create_runtime, {hook_id(), first, run_directory_, root});
   problem = "could not " + (failed.empty() ? "continue after its CDI hooks" : failed);
   return failed.empty() && ::write(go_[1], "g", 1) == 1;
 }
@@ -98,14 +98,14 @@ bool Container::run_runtime_hooks(pid_t first, std::string& problem) {
 void Container::run_creation_hooks(const LaunchReport& report) const {
   char go = 0;
   if (::write(status_[1], "m", 1) != 1 || ::read(go_[0], &go, 1) != 1) ::_exit(127);
-  const std::string failed = run_hooks(*order_.container, HookStage::create_container,
+  const std::string failed = run_hooks(order_, HookStage::create_container,
                                        {hook_id(), ::getpid(), hook_bundle, hook_root});
   if (!failed.empty()) report.fail(LaunchStep::container, failed);
 }
 
 void Container::on_started(pid_t first) const {
   const std::string root = "/proc/" + std::to_string(first) + "/root";
-  run_hooks(*order_.container, HookStage::poststart, {hook_id(), first, run_directory_, root});
+  run_hooks(order_, HookStage::poststart, {hook_id(), first, run_directory_, root});
 }
 
 void Container::disconnect() {
@@ -116,7 +116,7 @@ void Container::disconnect() {
 void Container::run_poststop_hooks() {
   if (!std::exchange(needs_poststop_, false)) return;
   const std::string root = run_directory_ + "/rootfs";  // The container's root no longer exists.
-  run_hooks(*order_.container, HookStage::poststop, {hook_id(), 0, run_directory_, root});
+  run_hooks(order_, HookStage::poststop, {hook_id(), 0, run_directory_, root});
 }
 
 // The file is mounted when the first process goes on.
@@ -182,7 +182,7 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
   if (const char* action = take_identity(plan)) report.fail(LaunchStep::setting, action);
   die_with_supervisor();
   const std::string failed =
-      run_hooks(plan, HookStage::start_container, {hook_id(), ::getpid(), "/"});
+      run_hooks(order_, HookStage::start_container, {hook_id(), ::getpid(), "/"});
   if (!failed.empty()) report.fail(LaunchStep::container, failed);
   if (has_init(plan)) run_below_init(files.input, report);
   run_command(order_, files.input, report);

@@ -38,6 +38,19 @@ std::string hook_input(HookStage stage, const HookState& state) {
          R"(,"bundle":)" + hook_json_string(state.bundle) + "}\n";
 }
 
+// Hooks are privileged, and variables such as NVIDIA_VISIBLE_DEVICES would let a task ask them for
+// the devices of others. Secrets must not reach the disk.
+std::string variables_for_hooks(const LaunchOrder& order) {
+  std::string list;
+  for (const std::string& variable : order.environment) {
+    const std::string name = variable.substr(0, variable.find('='));
+    if (name.starts_with("NVIDIA_GPU_MEMORY_") &&
+        std::ranges::count(order.secrets, name, &SecretPlace::variable) == 0)
+      list += (list.empty() ? "" : ",") + hook_json_string(variable);
+  }
+  return list;
+}
+
 // The user namespace of a rootless agent may have no root, and exec would then drop them.
 void pass_capabilities_to_hook() {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
@@ -101,12 +114,13 @@ int run_hook(const HookPlan& hook, const std::string& state, std::string& detail
 
 }  // namespace
 
-std::string run_hooks(const ContainerPlan& plan, HookStage stage, const HookState& state) {
+std::string run_hooks(const LaunchOrder& order, HookStage stage, const HookState& state) {
+  const ContainerPlan& plan = *order.container;
   if (std::ranges::count(plan.hooks, stage, &HookPlan::stage) == 0) return {};
   if (!state.root.empty()) {
-    const std::string config =
-        R"({"ociVersion":"1.0.2","process":{"cwd":"/","env":[]},"root":{"path":)" +
-        hook_json_string(state.root) + "}}\n";
+    const std::string config = R"({"ociVersion":"1.0.2","process":{"cwd":"/","env":[)" +
+                               variables_for_hooks(order) + R"(]},"root":{"path":)" +
+                               hook_json_string(state.root) + "}}\n";
     errno = write_file(state.bundle, "config.json", config, {});
     if (errno != 0) return "write config.json for its CDI hooks";
   }

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "agentlib/container/plan.hpp"
+#include "agentlib/process/run_files.hpp"
 
 // While a container is created, its mount namespace has a private tmpfs here. Unlike the run
 // directory, every user can reach it.
@@ -26,5 +27,5 @@ struct HookState {
 
 // Runs the hooks of a stage in the caller's namespaces. Returns the first action that failed and
 // sets errno, or returns "". Only `poststart` and `poststop` continue after a failure.
-std::string run_hooks(const cluster::agentlib::ContainerPlan&, cluster::agentlib::HookStage,
+std::string run_hooks(const cluster::agentlib::LaunchOrder&, cluster::agentlib::HookStage,
                       const HookState&);
