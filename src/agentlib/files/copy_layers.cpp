@@ -10,6 +10,7 @@
 #include <map>
 
 #include "agentlib/files/file_access.hpp"
+#include "agentlib/files/file_attributes.hpp"
 #include "agentlib/files/file_capabilities.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/whiteout.hpp"
@@ -87,6 +88,11 @@ class LayerCopy {
       return system_error("create " + to, errno);
     }
     if (auto made = make(from, to, info); !made) return made;
+    if (const FileAttributes attributes = portable_attributes(from);
+        !attributes.empty() && !S_ISLNK(info.st_mode)) {
+      ::chmod(to.c_str(), 0700);
+      set_layer_attributes(to, attributes);
+    }
     if (auto set = set_owner_and_mode(to, info); !set) return set;
     if (S_ISREG(info.st_mode)) copy_capabilities(from, to);
     const timespec times[2] = {info.st_mtim, info.st_mtim};

@@ -21,6 +21,9 @@ std::string decompressor_of(std::string_view head) {
   using namespace std::string_view_literals;
   if (head.starts_with("\x1f\x8b"sv)) return "gzip";
   if (head.starts_with("\x28\xb5\x2f\xfd"sv)) return "zstd";
+  // pzstd begins with a skippable frame, which has one of 16 magic numbers.
+  if (!head.empty() && (head[0] & 0xf0) == 0x50 && head.substr(1, 3) == "\x2a\x4d\x18"sv)
+    return "zstd";
   if (head.starts_with("\xfd\x37zXZ\0"sv)) return "xz";
   if (head.starts_with("BZh"sv)) return "bzip2";
   return {};
@@ -55,7 +58,9 @@ Result<void> Decompressed::start(const std::string& program) {
   if (::pipe2(pipe, O_CLOEXEC) != 0) return system_error("make a pipe", errno);
   OwnedFile output(pipe[0]);
   OwnedFile input(pipe[1]);
-  auto started = Subprocess::start({.arguments = {program, "-dc"}, .input = output.get()});
+  std::vector<std::string> arguments{program, "-dc"};
+  if (program == "zstd") arguments.emplace_back("--memory=512MB");  // The default is 128 MiB.
+  auto started = Subprocess::start({.arguments = std::move(arguments), .input = output.get()});
   if (!started) return std::move(started).error();
   program_ = *std::move(started);
   feeder_ = start_worker([this, file = std::move(input)](const std::stop_token& cancel) mutable {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 namespace cluster::agentlib {
@@ -27,6 +28,7 @@ struct TarEntry {
   std::int64_t modified = 0;   // In seconds since 1970.
   std::string capabilities{};  // The attribute "security.capability" of a file; empty: none.
   bool is_opaque = false;      // Has the attribute with which overlayfs hides lower directories.
+  std::map<std::string, std::string> user_attributes{};  // Their names begin with "user.".
 };
 
 }  // namespace cluster::agentlib

@@ -68,6 +68,7 @@ TarEntry tar_entry_of(const Libarchive& library, archive_entry* header) {
     const std::string_view name(key);
     const std::string_view value(static_cast<const char*>(data), size);
     if (name == "security.capability") entry.capabilities = value;
+    if (name.starts_with("user.")) entry.user_attributes.emplace(name, value);
     if (name.ends_with(".overlay.opaque") && value == "y") entry.is_opaque = true;
   }
   return entry;

@@ -15,6 +15,7 @@
 #include "agentlib/container/rootless_ids.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/file_access.hpp"
+#include "agentlib/files/file_attributes.hpp"
 #include "agentlib/files/file_capabilities.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/whiteout.hpp"
@@ -32,6 +33,10 @@ FileOwner owner_of(const UnpackOptions& options, std::uint64_t user, std::uint64
   if (!options.layer_ids || ::geteuid() != 0) return {};
   return {.user = outside_id(*options.layer_ids, user),
           .group = outside_id(*options.layer_ids, group)};
+}
+
+std::string path_of_place(const ConfinedDirectory::Place& place) {
+  return "/proc/self/fd/" + std::to_string(place.directory) + "/" + place.name;
 }
 
 class Unpacking {
@@ -71,6 +76,7 @@ class Unpacking {
       return Error{Errc::too_large,
                    "the archive has more than " + std::to_string(options_.files_max) + " files"};
     }
+    for (const auto& [name, value] : entry.user_attributes) bytes_ += name.size() + value.size();
     if (auto charged = charge(entry_bytes); !charged) return charged;
     auto path = path_in_archive(entry.path);
     if (!path) return std::move(path).error();
@@ -90,11 +96,17 @@ class Unpacking {
         if (auto removed = remove(*place); !removed) return removed;
         if (::mkfifoat(place->directory, place->name.c_str(), entry.mode & 0777) != 0) break;
         return describe(entry, *place);
-      case TarKind::device: return {};  // A container gets its devices from the agent only.
+      case TarKind::device: return omit_device(*path);
       case TarKind::whiteout:
         return options_.layer_ids ? hide(place->directory, place->name) : Result<void>();
     }
     return system_error("create it", errno);
+  }
+
+  // A container gets its devices from the agent only.
+  Result<void> omit_device(const std::string& path) {
+    devices_.insert(std::hash<std::string>()(path));
+    return {};
   }
 
   Result<void> charge(std::uint64_t bytes) {
@@ -114,6 +126,7 @@ class Unpacking {
                             O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
     if (!file) return system_error("create it", errno);
     if (auto written = write_contents(file.get()); !written) return written;
+    if (options_.layer_ids) set_layer_attributes(path_of_place(place), entry.user_attributes);
     const auto owner = owner_of(options_, entry.user, entry.group);
     if (owner.user != static_cast<uid_t>(-1) &&
         ::fchown(file.get(), owner.user, owner.group) != 0) {
@@ -166,6 +179,7 @@ class Unpacking {
       if (auto made = make_opaque(place.directory, place.name); !made) return made;
     }
     root_.on_described(place);
+    if (options_.layer_ids) set_layer_attributes(path_of_place(place), entry.user_attributes);
     if (auto described = describe(entry, place); !described) return described;
     if (::fchmodat(place.directory, place.name.c_str(), mode_of(entry), 0) != 0) {
       return system_error("set its mode", errno);
@@ -195,6 +209,7 @@ class Unpacking {
     struct stat info {};
     if (::fstatat(directory.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0 ||
         S_ISDIR(info.st_mode)) {
+      if (devices_.contains(std::hash<std::string>()(*source))) return omit_device(path);
       return Error{Errc::corrupt, "it is a link to " + entry.link + ", which is no earlier file"};
     }
     struct stat own {};
@@ -244,7 +259,7 @@ class Unpacking {
     if (errno != EISDIR) return system_error("replace it", errno);
     if (::unlinkat(place.directory, place.name.c_str(), AT_REMOVEDIR) == 0) return {};
     const int code = errno;
-    const std::string path = "/proc/self/fd/" + std::to_string(place.directory) + "/" + place.name;
+    const std::string path = path_of_place(place);
     if (options_.layer_ids && remove_tree(path)) return {};
     return system_error("replace the directory", code);
   }
@@ -299,6 +314,7 @@ class Unpacking {
                entry.capabilities.empty()) {
       deferred_.erase(inode);
     } else {
+      entry.user_attributes.clear();
       deferred_[inode] = {.entry = std::move(entry), .paths = {path}};
     }
   }
@@ -323,7 +339,7 @@ class Unpacking {
 
   static bool set_subordinate_owner(const TarEntry& entry, const ConfinedDirectory::Place& place) {
     const SubordinateIds& ids = subordinate_ids();
-    const std::string path = "/proc/self/fd/" + std::to_string(place.directory) + "/" + place.name;
+    const std::string path = path_of_place(place);
     struct stat info {};
     if (::lstat(path.c_str(), &info) != 0 ||
         ::lchown(path.c_str(), rootless_owner(ids.users, entry.user),
@@ -358,6 +374,7 @@ class Unpacking {
   };
   std::vector<Directory> directories_;  // The layer's directories.
   std::set<std::string> notes_;         // Names in the layer that only aufs needs.
+  std::set<std::size_t> devices_;       // Hashes of their paths, which may be huge.
   struct Deferred {
     TarEntry entry;
     std::vector<std::string> paths;

@@ -8,13 +8,10 @@
 #include <string_view>
 #include <vector>
 
+#include "agentlib/files/file_attributes.hpp"
+
 namespace cluster::agentlib {
 
-// These handle ACLs and users' attributes. Others give programs privileges, or belong to the
-// machine.
-using FileAttributes = std::map<std::string, std::string>;
-FileAttributes portable_attributes(int file);
-FileAttributes portable_attributes(const std::string& path);
 bool set_portable_attributes(const std::string& path, const FileAttributes& wanted);
 // Names what a copy of this open file lacks: "file capabilities".
 std::vector<std::string> uncopied_properties(int file, const struct stat& info);
