@@ -10,6 +10,19 @@
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
+namespace {
+
+Result<void> normalize_boolean_filter(const std::string& key, std::vector<std::string>& values) {
+  for (std::string& value : values) {
+    value = value == "1" ? "true" : value == "0" ? "false" : lower_case(value);
+    if ((value != "true" && value != "false") || value != values.front())
+      return Error{Errc::invalid_argument,
+                   "invalid filter '" + key + "=" + value + "'; write either true or false"};
+  }
+  return {};
+}
+
+}  // namespace
 
 const Json& json_at(const Json& object, std::string_view name) {
   static const Json none;
@@ -98,6 +111,10 @@ Result<Filters> Filters::parse(const Query& query, std::initializer_list<std::st
       filters.values_[key].push_back(values.is_array() ? value.get<std::string>() : name);
     }
   }
+  for (const char* key : {"all", "dangling", "is-task"}) {
+    if (auto valid = normalize_boolean_filter(key, filters.values_[key]); !valid)
+      return valid.error();
+  }
   return filters;
 }
 
@@ -127,6 +144,16 @@ bool Filters::match_labels(const Labels& labels) const {
            (sign == wanted.npos || found->second == wanted.substr(sign + 1));
   };
   return std::ranges::all_of(values("label"), fits) && std::ranges::none_of(values("label!"), fits);
+}
+
+Result<WallTime> Filters::until(WallTime now) const {
+  WallTime earliest = WallTime::max();
+  for (const std::string& value : values("until")) {
+    const auto time = parse_time(value, now);
+    if (!time) return time.error();
+    earliest = std::min(earliest, *time);
+  }
+  return earliest;
 }
 
 std::string stream_frame(bool is_error, std::string_view data) {

@@ -38,7 +38,7 @@ Result<WallTime> parse_time(std::string_view, WallTime now);
 std::string query_text(const Query&, const std::string& name);
 bool query_flag(const Query&, const std::string& name);
 
-// The parameter `filters`, in either of its forms.
+// The parameter `filters`, in either of its forms. Boolean values become "true" or "false".
 class Filters {
  public:
   static Result<Filters> parse(const Query&, std::initializer_list<std::string_view> known);
@@ -50,6 +50,8 @@ class Filters {
   bool is_prefix_of(std::string_view key, std::string_view text) const;
   // All values of "label" must fit, and none of "label!".
   bool match_labels(const Labels&) const;
+  // Returns the earliest value of "until", or else the latest possible time.
+  Result<WallTime> until(WallTime now) const;
 
  private:
   std::map<std::string, std::vector<std::string>, std::less<>> values_;

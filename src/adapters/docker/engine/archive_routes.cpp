@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <utility>
+#include <vector>
 
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_files.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/routes.hpp"
@@ -35,11 +38,9 @@ Result<void> upload_archive(Request& request, const ExecSession& session) {
   return request.client.close_exec_input(session).get();
 }
 
-Result<void> run_archive(Request& request, const std::string& task,
+Result<void> run_archive(Request& request, const std::string& task, const std::string& path,
                          const TaskArchiveOptions& options, const ArchiveSink& on_output) {
-  const auto session =
-      request.client.start_archive(task, options.skip_mounts ? "/" : archive_path(request), options)
-          .get();
+  const auto session = request.client.start_archive(task, path, options).get();
   if (!session) return session.error();
   Result<void> result = options.extract ? upload_archive(request, *session) : Result<void>();
   auto events = request.client.exec_output(*session);
@@ -51,8 +52,8 @@ Result<void> run_archive(Request& request, const std::string& task,
     if (!event.output.empty()) result = on_output(event.output.view());
     problems += event.error.view();
     if (event.exit == TaskExit{.code = 2} && problems.find("Not a directory") == problems.npos) {
-      result = Error{Errc::not_found, "Could not find the file " + archive_path(request) +
-                                          " in container " + request.name};
+      result = Error{Errc::not_found,
+                     "Could not find the file " + path + " in container " + request.name};
     } else if (event.has_ended && event.exit != TaskExit()) {
       result = Error{event.exit ? Errc::invalid_argument : Errc::failed,
                      std::string(without_spaces(problems)) + event.message};
@@ -62,22 +63,59 @@ Result<void> run_archive(Request& request, const std::string& task,
   return result;
 }
 
-Result<Reply> stat_archive_path(Request& request, const std::string& task) {
+// Devices and sockets have no header.
+Result<std::optional<agentlib::TarEntry>> archive_header_of(Request& request,
+                                                            const std::string& task,
+                                                            const std::string& path) {
   std::string bytes;
-  const auto read = run_archive(request, task, {.header_only = true}, [&](std::string_view part) {
-    bytes += part;
-    return Result<void>();
-  });
+  const auto read =
+      run_archive(request, task, path, {.header_only = true}, [&](std::string_view part) {
+        bytes += part;
+        return Result<void>();
+      });
   if (!read) return read.error();
   agentlib::PlainTarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
     const std::size_t count = bytes.copy(to, size);
     bytes.erase(0, count);
     return count;
   });
-  const auto first = archive.next();
-  if (!first || !*first)
+  return archive.next();
+}
+
+// Follows all links of the path inside the container. As in Docker, the result need not exist.
+Result<std::string> resolve_archive_path(Request& request, const std::string& task) {
+  constexpr int lookups_max = 100;
+  std::vector<std::string> rest = container::split_at(archive_path(request), '/');
+  std::ranges::reverse(rest);
+  std::string resolved;
+  for (int lookups = 0; !rest.empty();) {
+    const std::string name = std::move(rest.back());
+    rest.pop_back();
+    if (name == ".." && !resolved.empty()) resolved.resize(resolved.rfind('/'));
+    if (name.empty() || name == "." || name == "..") continue;
+    if (++lookups > lookups_max)
+      return Error{Errc::failed, "too many links in " + archive_path(request)};
+    const auto header = archive_header_of(request, task, resolved + "/" + name);
+    if (!header && header.error().code != Errc::not_found) return header.error();
+    if (!header || !*header || (*header)->kind != agentlib::TarKind::symbolic_link) {
+      resolved += "/" + name;
+      continue;
+    }
+    if ((*header)->link.starts_with('/')) resolved.clear();
+    const std::vector<std::string> names = container::split_at((*header)->link, '/');
+    rest.insert(rest.end(), names.rbegin(), names.rend());
+  }
+  return resolved.empty() ? "/" : resolved;
+}
+
+Result<Reply> stat_archive_path(Request& request, const std::string& task) {
+  const auto first = archive_header_of(request, task, archive_path(request));
+  if (!first) return first.error();
+  if (!*first)
     return Error{Errc::invalid_argument, archive_path(request) + " is a device or a socket"};
   const agentlib::TarEntry& entry = **first;
+  const auto target = entry.link.empty() ? std::string() : resolve_archive_path(request, task);
+  if (!target) return target.error();
   std::uint32_t mode = entry.mode & 0777;  // The other bits are those of Go's FileMode.
   if (entry.kind == agentlib::TarKind::directory) mode |= 1U << 31;
   if (entry.kind == agentlib::TarKind::symbolic_link) mode |= 1U << 27;
@@ -88,7 +126,7 @@ Result<Reply> stat_archive_path(Request& request, const std::string& task) {
                                    {"size", entry.size},
                                    {"mode", mode},
                                    {"mtime", time_text(WallTime(modified))},
-                                   {"linkTarget", entry.link}}),
+                                   {"linkTarget", *target}}),
                 header);
   return Reply{.content_type = "application/x-tar",
                .headers = {{"X-Docker-Container-Path-Stat", header}}};
@@ -103,14 +141,17 @@ Result<Reply> serve_archive(Request& request, const Container& container) {
     if (method == "PUT") {
       const TaskArchiveOptions options{.extract = true,
                                        .as_user = query_flag(request.query, "copyUIDGID")};
-      if (auto done = run_archive(request, task, options, response_sink(request)); !done)
+      if (auto done =
+              run_archive(request, task, archive_path(request), options, response_sink(request));
+          !done)
         return done.error();
       return empty_reply(200);
     }
     auto head = stat_archive_path(request, task);
     if (!head || method == "HEAD") return head;
     request.exchange.begin_stream(*head);
-    if (!run_archive(request, task, {}, response_sink(request))) request.exchange.abort();
+    if (!run_archive(request, task, archive_path(request), {}, response_sink(request)))
+      request.exchange.abort();
     return streamed_reply();
   });
 }
@@ -148,7 +189,7 @@ ArchiveSink response_sink(Request& request) {
 }
 
 Result<void> export_task(Request& request, const std::string& task, const ArchiveSink& sink) {
-  return run_archive(request, task, {.skip_mounts = true}, sink);
+  return run_archive(request, task, "/", {.skip_mounts = true}, sink);
 }
 
 Result<Reply> read_container_files(Request& request, const Container& container,

@@ -64,6 +64,8 @@ struct Container {
   std::uint64_t checked = 0;
   std::string mac_address{};
   Labels endpoints{};  // The Links and DriverOpts of its networks as JSON, by their ids.
+  // After `docker kill`, the command must not start more often than this in the run. 0: no limit.
+  std::uint32_t starts_max = 0;
 
   std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
   std::uint64_t revision = 0;                  // That of the record.
@@ -71,7 +73,8 @@ struct Container {
   CLUSTER_FIELDS(id, name, image, image_id, command, labels, created, mounts, networks, exposed,
                  has_terminal, auto_remove, has_layer, copy_job, run, phase, kept_until, tasks,
                  agent, host, address, ports, started, finished, exit_code, error, is_out_of_memory,
-                 health, restarts, is_paused, check_failure, checked, mac_address, endpoints)
+                 health, restarts, is_paused, check_failure, checked, mac_address, endpoints,
+                 starts_max)
   friend bool operator==(const Container&, const Container&) = default;
 
   bool is_running() const {

@@ -41,6 +41,26 @@ void read_container_program(ObjectReader& in, StageSpec& stage) {
            "Shell"});
 }
 
+// Returns a number of GPUs. An id is an index, a UUID, or a CDI name such as "nvidia.com/gpu=0".
+double read_gpu_request(ObjectReader& in) {
+  const std::vector<std::string> ids = in.texts("DeviceIDs");
+  const double count = in.number("Count", 0);
+  in.skip({"Driver", "Capabilities"});
+  in.finish();
+  if (ids.empty()) {
+    if (count < 1)
+      in.note("Count", "is no number of GPUs, so the container gets one; use --gpus N");
+    return std::max(count, 1.0);
+  }
+  for (const std::string& id : ids) {
+    if (id.find('=') != id.npos && id.find("/gpu=") == id.npos)
+      in.fatal("DeviceIDs", "has " + id + ", which is no GPU; use a device's path, or --gpus N");
+  }
+  in.note("DeviceIDs", "counts as --gpus " + std::to_string(ids.size()) +
+                           ", because the agent chooses the GPUs; use --gpus N");
+  return static_cast<double>(ids.size());
+}
+
 void read_container_resources(ObjectReader& host, StageSpec& stage) {
   const auto amount = [](double value) {
     return Scalar::from_double(std::clamp(value, 0.001, 1e9));
@@ -56,14 +76,12 @@ void read_container_resources(ObjectReader& host, StageSpec& stage) {
   stage.settings.cpuset = host.text("CpusetCpus");
   if (host.number("PidsLimit", 0) > 0)
     stage.settings.processes_max = host.whole("PidsLimit", 0, 1'000'000'000);
+  double gpus = 0;
   host.each("DeviceRequests", [&](const Json& item, const std::string& place) {
     ObjectReader in(item, place, host.findings());
-    const double count = in.number("Count", 0);
-    if (count < 1) in.note("Count", "is no number of GPUs, so the container gets one");
-    stage.resources.set("gpus", amount(std::max(count, 1.0)));
-    in.skip({"Driver", "Capabilities"});
-    in.finish();
+    gpus += read_gpu_request(in);
   });
+  if (gpus > 0) stage.resources.set("gpus", amount(gpus));
   warn_if_set(host, {"CpuShares", "CpusetMems", "MemorySwap", "MemorySwappiness", "KernelMemory",
                      "KernelMemoryTCP", "OomKillDisable", "OomScoreAdj", "BlkioWeight",
                      "CgroupParent", "Annotations"});
@@ -114,6 +132,11 @@ void apply_container_options(ObjectReader& in, ObjectReader& host, bool is_earli
                              StageSpec& stage) {
   using container::Option;
   container::ContainerOptions options = read_container_options(in, host);
+  options.has_gpus = stage.resources.scalar("gpus") > Scalar();
+  if (options.runtime == "nvidia" && !options.has_gpus) {
+    host.refuse("Runtime", "is nvidia, but the container has no GPUs; add --gpus N");
+    options.runtime.clear();
+  }
   if (is_earlier) {
     options.model = container::ProcessModel::native;
     options.init = true;
@@ -164,7 +187,7 @@ void read_container_restarts(ObjectReader& host, ContainerConfig& config) {
 
 void read_container_networks(ObjectReader& in, ObjectReader& host, ContainerConfig& config) {
   NetworkSettings& network = config.job.stages.front().settings.network;
-  read_port_bindings(in, host, network);
+  config.port_ranges = read_port_bindings(in, host, network);
   network.mac_address = in.text("MacAddress");
   host.texts("Links");  // Each start resolves them.
   std::string mode = host.text("NetworkMode");
@@ -238,6 +261,14 @@ Result<ContainerConfig> read_container_body(const Json& given, const std::string
   return config;
 }
 
+// As in Docker's API before 1.52, a port without bindings gets any port of the host.
+void fill_empty_port_bindings(Json& body) {
+  if (!json_at(json_at(body, "HostConfig"), "PortBindings").is_object()) return;
+  for (Json& bindings : body["HostConfig"]["PortBindings"]) {
+    if (bindings.empty()) bindings = Json::array({{{"HostIp", ""}, {"HostPort", ""}}});
+  }
+}
+
 }  // namespace
 
 Json with_image_defaults(Json body, const Json& image, const std::string& id) {
@@ -265,6 +296,7 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id) {
     if (json_at(image, name).is_object() && (body[name].is_null() || body[name].is_object()))
       body[name].update(json_at(image, name));
   }
+  fill_empty_port_bindings(body);
   if (body["Env"].is_null()) body["Env"] = Json::array();
   const std::vector<std::string> own = texts_at(body, "Env");
   const auto name_of = [](const std::string& variable) {

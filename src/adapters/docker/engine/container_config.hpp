@@ -21,6 +21,7 @@ struct ContainerConfig {
   JobSpec job{};  // It lacks its names, its networks and its layer.
   std::vector<EndpointConfig> networks{};
   VolumeDefinitions volumes{};
+  std::vector<HostPortRange> port_ranges{};
   bool auto_remove = false;
   std::vector<std::string> warnings{};
 };

@@ -1,12 +1,12 @@
 #include "adapters/docker/engine/container_json.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <set>
 #include <utility>
 
+#include "adapters/docker/engine/image_selection.hpp"
 #include "adapters/docker/resources/attachments.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/json_writer.hpp"
@@ -179,6 +179,24 @@ bool is_port_in(const std::string& wanted, unsigned long port, bool is_udp) {
   return first <= port && port <= last && is_udp == wanted.ends_with("udp");
 }
 
+// As in Docker, either filter suffices, and a stopped container has no ports.
+bool has_wanted_port(const Container& one, const Filters& filters) {
+  if (filters.values("publish").empty() && filters.values("expose").empty()) return true;
+  const auto has = [&](const char* key, unsigned long port, bool is_udp) {
+    return std::ranges::any_of(filters.values(key), [&](const std::string& wanted) {
+      return is_port_in(wanted, port, is_udp);
+    });
+  };
+  const auto is_published = [&](const PublishedPort& port) {
+    return has("publish", port.port, port.protocol == "udp");
+  };
+  const auto is_exposed = [&](const std::string& port) {
+    return has("expose", std::strtoul(port.c_str(), nullptr, 10), port.ends_with("udp"));
+  };
+  return one.is_running() && (std::ranges::any_of(one.ports, is_published) ||
+                              std::ranges::any_of(one.exposed, is_exposed));
+}
+
 bool passes_filters(const Container& one, const Filters& filters) {
   const auto some = [&](const char* key, const auto& items, auto fits) {
     return filters.any(key, [&](const std::string& value) {
@@ -191,11 +209,6 @@ bool passes_filters(const Container& one, const Filters& filters) {
          filters.equals("health", one.health.empty() ? "none" : one.health) &&
          filters.equals("exited",
                         one.phase == ContainerPhase::exited ? std::to_string(one.exit_code) : "") &&
-         filters.any("ancestor",
-                     [&](const std::string& image) {
-                       return image == one.image || image + ":latest" == one.image ||
-                              image == one.image + ":latest" || image == one.image_id;
-                     }) &&
          some("network", one.networks,
               [](const auto& network, const auto& value) {
                 return network.name == value || network.id.starts_with(value);
@@ -204,13 +217,35 @@ bool passes_filters(const Container& one, const Filters& filters) {
               [](const auto& mount, const auto& value) {
                 return mount.source == value || mount.target == value;
               }) &&
-         some("publish", one.ports,
-              [](const auto& port, const auto& value) {
-                return is_port_in(value, port.port, port.protocol == "udp");
-              }) &&
-         some("expose", one.exposed, [](const auto& port, const auto& value) {
-           return is_port_in(value, std::strtoul(port.c_str(), nullptr, 10), port.ends_with("udp"));
-         });
+         has_wanted_port(one, filters);
+}
+
+// The images of services have no records, so their names count.
+bool has_wanted_ancestor(const Container& one, const Filters& filters,
+                         const std::set<std::string>& ids) {
+  return ids.contains(one.image_id) || filters.any("ancestor", [&](const std::string& name) {
+    return name == one.image_id || (!one.service_job.empty() &&
+                                    familiar_image_name(name) == familiar_image_name(one.image));
+  });
+}
+
+Result<void> check_state_filters(const Filters& filters) {
+  const auto invalid = [](const std::string& text) {
+    return Error{Errc::invalid_argument, "invalid filter '" + text + "'"};
+  };
+  for (const std::string& state : filters.values("status")) {
+    if (!marathon::has_word("created restarting running removing paused exited dead", state))
+      return invalid("status=" + state);
+  }
+  for (const std::string& health : filters.values("health")) {
+    if (!marathon::has_word("starting healthy unhealthy none", health))
+      return invalid("health=" + health);
+  }
+  for (const std::string& code : filters.values("exited")) {
+    if (!parse_whole_number(code.substr(code.starts_with('-') ? 1 : 0), 0, INT32_MAX))
+      return invalid("exited=" + code);
+  }
+  return {};
 }
 
 Result<void> keep_named_containers(std::vector<const Container*>& rows, const Filters& filters) {
@@ -231,22 +266,21 @@ Result<void> keep_named_containers(std::vector<const Container*>& rows, const Fi
 }  // namespace
 
 Result<std::vector<const Container*>> select_containers(const std::vector<Container>& all,
-                                                        const Query& query) {
-  const auto filters =
-      Filters::parse(query, {"ancestor", "before", "since", "expose", "publish", "exited", "health",
-                             "id", "is-task", "label", "name", "network", "status", "volume"});
+                                                        const Query& query,
+                                                        const ImagesByDigest& images) {
+  const auto filters = Filters::parse(
+      query, {"ancestor", "before", "since", "expose", "publish", "exited", "health", "id",
+              "isolation", "is-task", "label", "name", "network", "status", "volume"});
   if (!filters) return filters.error();
-  constexpr std::array<std::string_view, 7> states{"created", "restarting", "running", "removing",
-                                                   "paused",  "exited",     "dead"};
-  for (const std::string& state : filters->values("status")) {
-    if (std::ranges::count(states, state) == 0)
-      return Error{Errc::invalid_argument, "invalid filter 'status=" + state + "'"};
-  }
+  if (auto valid = check_state_filters(*filters); !valid) return valid.error();
+  const auto image_ids = with_descendants(images, filters->values("ancestor"));
   const auto limit = parse_whole_number(query_text(query, "limit"), 1, UINT32_MAX);
   const bool shows_all = query_flag(query, "all") || limit || !filters->values("status").empty();
   std::vector<const Container*> rows;
   for (const Container& one : all) {
-    if ((shows_all || one.is_running()) && passes_filters(one, *filters)) rows.push_back(&one);
+    if ((shows_all || one.is_running()) && passes_filters(one, *filters) &&
+        has_wanted_ancestor(one, *filters, image_ids))
+      rows.push_back(&one);
   }
   if (auto kept = keep_named_containers(rows, *filters); !kept) return kept.error();
   for (const bool is_before : {true, false}) {

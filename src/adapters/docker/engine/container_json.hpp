@@ -5,12 +5,14 @@
 #include <vector>
 
 #include "adapters/docker/engine/container.hpp"
+#include "adapters/docker/engine/images.hpp"
 
 namespace cluster::docker {
 
 // Applies the parameters all, limit and filters of /containers/json. The newest comes first.
-Result<std::vector<const Container*>> select_containers(const std::vector<Container>&,
-                                                        const Query&);
+// Only the filter "ancestor" needs the images.
+Result<std::vector<const Container*>> select_containers(const std::vector<Container>&, const Query&,
+                                                        const ImagesByDigest& = {});
 std::string container_list_json(const std::vector<const Container*>&, WallTime now);
 // `body` is the stored request that has created it.
 Json container_details(const Container&, Json body);

@@ -15,6 +15,7 @@
 #include "adapters/docker/engine/routes.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "base/task/permitted_host_users.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/signal_name.hpp"
 #include "cluster/text.hpp"
 
@@ -41,6 +42,14 @@ Error explain_name_conflict(const Scope& scope, const std::string& name, const E
           "Conflict. The container name \"/" + name + "\" is already in use by container \"" +
               (owner ? text_at(*owner, "id") : "") +
               "\". You have to remove (or rename) that container to be able to reuse that name."};
+}
+
+// A container whose name is taken must not leave volumes behind.
+Result<void> check_name_is_free(const Scope& scope, const std::string& name) {
+  const auto owner = read_record(scope, container_name_key(name));
+  if (!owner) return owner.error();
+  if (owner->is_null()) return {};
+  return explain_name_conflict(scope, name, {Errc::conflict, ""});
 }
 
 Result<void> check_host_config(Request& request, const Json& host) {
@@ -105,6 +114,7 @@ Result<Reply> post_container(Request& request) {
   JobSpec trial = config->job;
   auto done = complete_job(request, container, trial);
   if (done) done = trial.check();
+  if (done && !container.mounts.empty()) done = check_name_is_free(request, container.name);
   if (done) done = create_mounted_volumes(request, stage.settings, config->volumes);
   if (!done) return done.error();
   const auto dropped = drop_forbidden_host_users(request.client, trial);
@@ -128,9 +138,20 @@ Result<Reply> get_containers(Request& request) {
   const auto of_services = list_service_containers(request, query_flag(request.query, "all"));
   if (!of_services) return of_services.error();
   all->insert(all->end(), of_services->begin(), of_services->end());
-  const auto rows = select_containers(*all, request.query);
+  const bool has_sizes = query_flag(request.query, "size");
+  const bool needs_images =
+      has_sizes || query_text(request.query, "filters").find("ancestor") != std::string::npos;
+  const auto images = needs_images ? stored_images(request) : ImagesByDigest();
+  if (!images) return images.error();
+  const auto rows = select_containers(*all, request.query, *images);
   if (!rows) return rows.error();
-  return Reply{.content_type = "application/json", .body = container_list_json(*rows, wall_now())};
+  std::string text = container_list_json(*rows, wall_now());
+  if (!has_sizes) return Reply{.content_type = "application/json", .body = std::move(text)};
+  Json list = json_from<Json>(text);
+  const auto sizes = volume_sizes(request);
+  for (std::size_t i = 0; i < rows->size(); ++i)
+    add_container_sizes(*(*rows)[i], sizes, *images, list[i]);
+  return json_reply(list);
 }
 
 Result<Reply> get_container(Request& request, const Container& container) {
@@ -141,7 +162,13 @@ Result<Reply> get_container(Request& request, const Container& container) {
   Json body = json_at(*stored, "body");
   // The environment of a task needs this right too.
   if (!request.exchange.require(Right::exec)) body["Env"] = Json::array();
-  return json_reply(container_details(container, std::move(body)));
+  Json details = container_details(container, std::move(body));
+  if (query_flag(request.query, "size")) {
+    const auto images = stored_images(request);
+    if (!images) return images.error();
+    add_container_sizes(container, volume_sizes(request), *images, details);
+  }
+  return json_reply(details);
 }
 
 template <class T>
@@ -151,6 +178,8 @@ Result<Reply> no_content_after(const Result<T>& done) {
 }
 
 Result<Reply> post_container_start(Request& request, const Container& container) {
+  if (container.is_paused)
+    return Error{Errc::conflict, "cannot start a paused container, try unpause instead"};
   if (container.is_running()) return empty_reply(304);
   return no_content_after(start_container(request, container));
 }
@@ -168,9 +197,10 @@ Result<Reply> post_container_stop(Request& request, const Container& container) 
   if (!signal) return signal.error();
   std::optional<Duration> timeout;
   if (const std::string text = query_text(request.query, "t"); !text.empty()) {
-    const auto seconds = parse_whole_number(text == "-1" ? "31536000" : text, 0, INT32_MAX);
+    const bool is_negative = text.starts_with('-');
+    const auto seconds = parse_whole_number(text.substr(is_negative ? 1 : 0), 0, INT32_MAX);
     if (!seconds) return Error{Errc::invalid_argument, "t: " + seconds.error().context};
-    timeout = std::chrono::seconds(*seconds);
+    timeout = is_negative ? std::chrono::years(1) : std::chrono::seconds(*seconds);
   }
   if (auto stopped = stop_container(request, container, *signal, timeout); !stopped)
     return stopped.error();
@@ -198,11 +228,7 @@ Result<Reply> post_container_kill(Request& request, const Container& container) 
   const int number = signal->value_or(SIGKILL);
   if (number == SIGKILL || !container.is_running())
     return no_content_after(stop_container(request, container, SIGKILL, {}));
-  const auto noted = request.records.write(
-      {container_event(container, "kill", {{"signal", std::to_string(number)}})});
-  if (!noted) return noted.error();
-  return no_content_after(
-      request.client.signal_task(container.task(), static_cast<std::uint32_t>(number)).get());
+  return signal_container(request, container, number);
 }
 
 Result<Reply> post_container_rename(Request& request, const Container& container) {
@@ -247,9 +273,7 @@ Result<Reply> delete_container(Request& request, const Container& found) {
 Result<Reply> prune_containers(Request& request) {
   const auto filters = Filters::parse(request.query, {"label", "label!", "until"});
   if (!filters) return filters.error();
-  const auto& limits = filters->values("until");
-  const auto until =
-      limits.empty() ? Result<WallTime>(WallTime::max()) : parse_time(limits.front(), wall_now());
+  const auto until = filters->until(wall_now());
   if (!until) return until.error();
   const auto all = list_containers(request);
   if (!all) return all.error();

@@ -9,9 +9,9 @@
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_volumes.hpp"
 #include "adapters/docker/engine/images.hpp"
+#include "adapters/docker/engine/port_choice.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "api/model/colocation.hpp"
-#include "base/random.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/text/signal_name.hpp"
@@ -19,9 +19,8 @@
 namespace cluster::docker {
 namespace {
 
-constexpr std::chrono::seconds placement_time_max{45};  // docker-py gives up after a minute.
+constexpr std::chrono::minutes kill_watch_time{1};
 constexpr std::chrono::seconds job_end_time_max{30};
-constexpr int port_choices_max = 5;
 
 Result<JobSpec> runnable_job_of(const Scope& scope, const Container& container) {
   auto job = stored_job_of(scope, container);
@@ -49,20 +48,20 @@ Result<void> end_copy_job(const Scope& scope, const Container& container) {
                    qualified_name(scope.project, container.copy_job) + "`"};
 }
 
-std::vector<PublishedPort> with_chosen_ports(std::vector<PublishedPort> ports) {
-  for (PublishedPort& port : ports) {
-    while (port.port == 0) {
-      const auto number = static_cast<std::uint16_t>(20000 + system_random() % 10000);
-      if (std::ranges::count(ports, number, &PublishedPort::port) == 0) port.port = number;
-    }
-  }
-  return ports;
+Result<PortChoice> port_choice_of(const Scope& scope, const Container& container,
+                                  const std::vector<PublishedPort>& wanted) {
+  if (wanted.empty()) return PortChoice({}, {});
+  const auto stored = read_record(scope, container_config_key(container.id));
+  const auto config = stored ? convert_stored_container(*stored, container.id) : stored.error();
+  if (!config) return config.error();
+  return PortChoice(wanted, config->port_ranges);
 }
 
 // The record names the run before its job exists, so no job is ever without a container.
 Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
   TaskSettings& settings = job.stages.front().settings;
-  const std::vector<PublishedPort> wanted = settings.network.publish;
+  auto ports = port_choice_of(scope, container, settings.network.publish);
+  if (!ports) return ports.error();
   for (int choice = 1;; ++choice) {
     auto begun = change_container(scope, container, [&](Container& now, Writes&) -> Result<void> {
       if (now.is_active() && choice == 1) return {};
@@ -71,9 +70,9 @@ Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
       if (choice == 1) now.run += 1;
       now.phase = ContainerPhase::starting;
       now.started = stamp_of(wall_now());
-      now.ports = with_chosen_ports(wanted);
+      now.ports = ports->chosen();
       now.health = settings.checks.empty() ? "" : "starting";
-      now.kept_until = now.exit_code = now.restarts = 0;
+      now.kept_until = now.exit_code = now.restarts = now.starts_max = 0;
       now.is_out_of_memory = false;
       now.error = now.copy_job = now.check_failure = "";
       return {};
@@ -85,14 +84,15 @@ Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
     settings.network.publish = container.ports;
     const auto submitted = lasting_client(scope).submit(job).get();
     if (submitted) return {};
-    if (submitted.error().code != Errc::already_exists) return submitted.error();
+    const Error& error = submitted.error();
+    const bool is_taken = error.code == Errc::already_exists;
+    if (!is_taken && error.reason != reasons::port_reserved) return error;
     if (scope.client.job(container.job()).get()) return {};  // Another request has started it.
-    if (container.ports == wanted || choice == port_choices_max) {
-      const std::string& why = submitted.error().context;
-      return Error{Errc::failed, submitted.error().reason == reasons::port_taken
-                                     ? "port is already allocated: " + why
-                                     : why};
-    }
+    if (ports->avoid(error.reason.value("port"))) continue;
+    if (!is_taken) return error;
+    return Error{
+        Errc::failed,
+        (error.reason == reasons::port_taken ? "port is already allocated: " : "") + error.context};
   }
 }
 
@@ -146,10 +146,25 @@ bool may_add_agents(const Scope& scope) {
   return !pools || !pools->empty();
 }
 
+// Returns the message of an attempt whose agent could not reach a registry; empty if there is none.
+std::string download_failure_of(const Scope& scope, const std::string& job) {
+  const auto tasks = scope.client.tasks({.job = job}).get();
+  if (!tasks) return {};
+  const auto failed = std::ranges::find(*tasks, "source", &TaskInfo::reason);
+  return failed == tasks->end() ? "" : failed->message;
+}
+
+// Without a stop signal, Docker counts every signal, even one that only reloads a configuration.
+bool asks_to_end(int signal, const TaskSettings& settings) {
+  if (!settings.stop_signal.empty()) return signal_number(settings.stop_signal) == signal;
+  return signal == SIGTERM || signal == SIGINT || signal == SIGQUIT;
+}
+
 }  // namespace
 
 Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
-                              const std::function<void(const std::string&)>& on_progress) {
+                              const std::function<void(const std::string&)>& on_progress,
+                              Duration retry_time) {
   const auto began = std::chrono::steady_clock::now();
   for (std::string told;;) {
     const auto found = latest_task(scope, job);
@@ -158,6 +173,10 @@ Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
     const TaskInfo& task = **found;
     if (task.state == TaskState::running || is_terminal(task.state)) return task;
     const auto waited = std::chrono::ceil<Duration>(std::chrono::steady_clock::now() - began);
+    if (task.agent.empty() && waited > retry_time) {
+      if (const std::string failure = download_failure_of(scope, job); !failure.empty())
+        return Error{Errc::insufficient, failure};
+    }
     if (task.agent.empty() && !task.why.empty() &&
         (waited > placement_time_max || task.detail == reasons::volumes_scattered ||
          (fits_no_agent(task) && !may_add_agents(scope))))
@@ -268,6 +287,34 @@ Result<void> stop_container(const Scope& request, const Container& container,
       record_task(scope, container,
                   task->value_or(TaskInfo{.state = TaskState::killed, .updated_at = wall_now()}));
   return saved || saved.error().code == Errc::not_found ? Result<void>() : saved.error();
+}
+
+Result<Reply> signal_container(Request& request, const Container& container, int signal) {
+  const Scope scope{lasting_client(request), request.records, request.project, {}};
+  const auto job = stored_job_of(scope, container);
+  if (!job) return job.error();
+  const TaskSettings& settings = job->stages.front().settings;
+  const bool ends = asks_to_end(signal, settings);
+  if (ends && container.phase == ContainerPhase::restarting) {
+    if (auto stopped = stop_container(scope, container, {}, {}); !stopped) return stopped.error();
+    return empty_reply();
+  }
+  const auto noted = scope.records.write(
+      {container_event(container, "kill", {{"signal", std::to_string(signal)}})});
+  if (!noted) return noted.error();
+  if (auto sent = signal_and_await(scope, container, signal, {}); !sent) return sent.error();
+  if (ends && container.is_paused)
+    static_cast<void>(set_container_paused(request, container, false));
+  if (!ends || settings.restart.restarts_max == 0) return empty_reply();
+  const auto marked = change_container(scope, container, [&](Container& now, Writes&) {
+    if (now.run == container.run) now.starts_max = container.restarts + 1;
+    return Result<void>();
+  });
+  if (!marked) return marked.error();
+  request.exchange.respond(empty_reply());
+  // Whoever sees the end stops the job. The leader's cleanup may be slower than the restart.
+  static_cast<void>(await_command_end(scope, container, kill_watch_time));
+  return streamed_reply();
 }
 
 Result<Reply> with_container_files(const Scope& scope, Container container,

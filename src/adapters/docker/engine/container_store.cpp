@@ -89,6 +89,22 @@ bool is_removal_due(const Container& container) {
          time_of(container.kept_until) < wall_now();
 }
 
+bool restarts_after_kill(const Container& container) {
+  return container.starts_max != 0 && container.is_running() &&
+         (container.phase == ContainerPhase::restarting ||
+          container.restarts >= container.starts_max);
+}
+
+// If this fails, the next request or the leader's cleanup repeats it.
+Result<Container> cancel_container_restart(const Scope& scope, const Container& container) {
+  const Client client = lasting_client(scope).with({.timeout = std::chrono::seconds(2)});
+  const auto job = client.stop_job(container.job()).get();
+  if (!job || !client.wait(*job).get()) return container;
+  const auto task = latest_task(scope, container.job());
+  if (!task || !*task || !is_terminal((*task)->state)) return container;
+  return record_task(scope, container, **task);
+}
+
 Result<Container> refresh_container(const Scope& scope, Container container) {
   if (!container.is_active()) return container;
   const auto task = latest_task(scope, container.job());
@@ -194,6 +210,7 @@ Result<Container> record_task(const Scope& scope, Container container, const Tas
     return {};
   };
   auto saved = change_container(scope, container, follow);
+  if (saved && restarts_after_kill(*saved)) return cancel_container_restart(scope, *saved);
   if (saved && is_removal_due(*saved)) static_cast<void>(erase_container(scope, *saved, true));
   if (saved || saved.error().code != Errc::permission) return saved;
   follow_task(container, task);  // The caller may only view.

@@ -34,6 +34,17 @@ std::map<std::string, std::uint64_t> volume_sizes(const Scope& scope) {
   return sizes;
 }
 
+void add_container_sizes(const Container& container,
+                         const std::map<std::string, std::uint64_t>& sizes,
+                         const ImagesByDigest& images, Json& row) {
+  const auto layer = sizes.find(container.layer());
+  const auto image = images.find(container.image_id);
+  const auto written = static_cast<std::int64_t>(layer == sizes.end() ? 0 : layer->second);
+  row["SizeRw"] = written;
+  row["SizeRootFs"] =
+      written + (image == images.end() ? 0 : number_at(image->second.back(), "size"));
+}
+
 Result<Reply> get_disk_usage(Request& request) {
   auto containers = list_containers(request);
   if (!containers) return containers.error();
@@ -49,7 +60,8 @@ Result<Reply> get_disk_usage(Request& request) {
     usage[list] = Json::array();
   for (const Container& one : *containers) {
     const auto row = marathon::parse_json(container_list_json({&one}, wall_now()));
-    if (row) usage["Containers"].emplace_back(row->front())["SizeRw"] = sizes[one.layer()];
+    if (row)
+      add_container_sizes(one, sizes, *images, usage["Containers"].emplace_back(row->front()));
     ++users[one.image_id];
     for (const VolumeMount& mount : one.mounts) ++users[mount.source];
   }

@@ -84,12 +84,19 @@ hosting::RecordWrite exec_write(const std::string& id, Json exec, const char* st
   return {exec_key(id), marathon::printed(exec)};
 }
 
+Result<Container> find_exec_container(const Scope& scope, const std::string& name) {
+  auto container = find_running_container(scope, name);
+  if (container && container->is_paused)
+    return Error{Errc::conflict, "container " + container->id + " is paused; unpause it first"};
+  if (container && container->phase == ContainerPhase::restarting)
+    return Error{Errc::conflict, "container " + container->id + " is restarting; try again"};
+  return container;
+}
+
 Result<Reply> post_exec(Request& request) {
   if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
-  const auto container = find_running_container(request, request.name);
+  const auto container = find_exec_container(request, request.name);
   if (!container) return container.error();
-  if (container->is_paused)
-    return Error{Errc::conflict, "container " + container->id + " is paused; unpause it first"};
   if (const auto valid = exec_options_of(request.body); !valid) return valid.error();
   const std::string id = random_id();
   const auto written = request.records.write(
@@ -141,7 +148,7 @@ Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
   if (!exec) return exec.error();
   if (text_at(*exec, "state") != "created")
     return Error{Errc::conflict, "exec command " + request.name + " has already run"};
-  const auto container = find_running_container(request, text_at(*exec, "container"));
+  const auto container = find_exec_container(request, text_at(*exec, "container"));
   if (!container) return container.error();
   const Json body = json_at(*exec, "body");
   auto options = exec_options_of(body);

@@ -111,12 +111,9 @@ Result<Reply> delete_image(Request& request) {
 Result<Reply> prune_images(Request& request) {
   const auto filters = Filters::parse(request.query, {"dangling", "label", "label!", "until"});
   if (!filters) return filters.error();
-  const auto& limits = filters->values("until");
-  const auto until =
-      limits.empty() ? Result<WallTime>(WallTime::max()) : parse_time(limits.front(), wall_now());
+  const auto until = filters->until(wall_now());
   if (!until) return until.error();
-  const bool keeps_named = filters->any(
-      "dangling", [](const std::string& value) { return value != "false" && value != "0"; });
+  const bool keeps_named = filters->equals("dangling", "true");
   auto images = stored_images(request);
   if (!images) return images.error();
   const auto containers = list_containers(request);
@@ -130,8 +127,7 @@ Result<Reply> prune_images(Request& request) {
   for (const auto& [digest, names] : *images) {
     const Json summary = image_summary(names);
     if ((keeps_named && std::ranges::any_of(names, is_named_record)) ||
-        !filters->match_labels(labels_at(summary, "Labels")) ||
-        WallTime(std::chrono::seconds(number_at(summary, "Created"))) > *until)
+        !filters->match_labels(labels_at(summary, "Labels")) || creation_of(names.back()) > *until)
       continue;
     if (auto done = erase_image(request, names, false, report); !done) return done.error();
     size += number_at(summary, "Size");

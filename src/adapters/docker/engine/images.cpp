@@ -2,18 +2,21 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <map>
 #include <utility>
 
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
+#include "adapters/docker/engine/image_selection.hpp"
 #include "adapters/docker/engine/routes.hpp"
-#include "base/text/line_pattern.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
 namespace {
+
+constexpr std::chrono::seconds pull_retry_time{3};  // Another agent may reach the registry.
+// Some clients notice only the errors that have an HTTP status, so the head waits this long.
+constexpr std::chrono::seconds pull_quiet_time{10};
 
 // No client can pull these names, which need no registry.
 bool is_native_image(std::string_view name) {
@@ -26,7 +29,7 @@ Result<Json> describe_image(const Scope& scope, const std::string& name,
                             const std::function<void(const std::string&)>& on_progress) {
   const auto handle = scope.client.submit(image_job(name, BuiltinCommand::describe_image)).get();
   if (!handle) return handle.error();
-  const auto task = await_launch(scope, handle->id, on_progress);
+  const auto task = await_launch(scope, handle->id, on_progress, pull_retry_time);
   if (!task) {
     abandon_job(scope, handle->id);
     return task.error();
@@ -65,14 +68,6 @@ Result<Json> pull_image(const Scope& scope, const std::string& name, const Query
   return store_image(scope, record, name, "pull");
 }
 
-// An image that does not say when it was built has the time of its first pull.
-WallTime creation_of(const Json& image) {
-  const auto time = parse_utc_time(text_at(image, "created"));
-  return time && *time >= WallTime()
-             ? *time
-             : WallTime(std::chrono::milliseconds(number_at(image, "pulled")));
-}
-
 Result<Reply> get_distribution(Request& request) {
   const auto image = describe_image(request, familiar_image_name(request.name), {});
   if (!image) return image.error();
@@ -82,34 +77,12 @@ Result<Reply> get_distribution(Request& request) {
       {{"Descriptor", {{"digest", text_at(*image, "digest")}}}, {"Platforms", platforms}});
 }
 
-bool matches_reference(const std::string& wanted, const std::string& name) {
-  std::string expression = "^\\Q";
-  for (const char c : wanted) expression += c == '*' ? "\\E[^/\\n]*\\Q" : std::string(1, c);
-  const auto pattern = LinePattern::compile(expression + "\\E$", false);
-  const std::string forms = name + "\n" + repository_of(name) + "\n";
-  std::string_view lines = forms;
-  return pattern && pattern->take_match(lines);
-}
-
 Result<Reply> get_images(Request& request) {
-  const auto filters = Filters::parse(request.query, {"reference", "dangling", "label"});
-  if (!filters) return filters.error();
   const auto images = stored_images(request);
   if (!images) return images.error();
-  Json rows = Json::array();
-  for (std::vector<Json>& names : newest_images_first(*images)) {
-    std::erase_if(names, [&](const Json& one) {
-      return !filters->any("reference", [&](const std::string& wanted) {
-        return matches_reference(wanted, text_at(one, "name"));
-      });
-    });
-    if (names.empty()) continue;
-    const Json row = image_summary(names);
-    if (filters->equals("dangling", row["RepoTags"].empty() ? "true" : "false") &&
-        filters->match_labels(labels_at(row, "Labels")))
-      rows.push_back(row);
-  }
-  return json_reply(rows);
+  const auto rows = select_images(*images, request.query, wall_now());
+  if (!rows) return rows.error();
+  return json_reply(*rows);
 }
 
 Result<Reply> get_image(Request& request) {
@@ -142,8 +115,7 @@ Result<Reply> post_image(Request& request) {
       request.exchange.begin_stream({.content_type = "application/json"});
     request.exchange.write(json_reply(line).body);
   };
-  // Some clients notice only the errors that have an HTTP status, so the head waits a little.
-  const WallTime quiet_until = wall_now() + std::chrono::seconds(3);
+  const WallTime quiet_until = wall_now() + pull_quiet_time;
   const auto before = read_record(request, image_records + name);
   const auto image = pull_image(request, name, request.query, [&](const std::string& text) {
     if (wall_now() > quiet_until) send({{"status", text}});
@@ -164,8 +136,11 @@ Result<Reply> post_image(Request& request) {
 Result<Reply> tag_image(Request& request) {
   if (query_text(request.query, "repo").empty())
     return Error{Errc::invalid_argument, "the parameter repo is missing"};
+  const std::string name = image_name_in(request.query, "repo");
+  if (name.find('@') != name.npos)
+    return Error{Errc::invalid_argument, "refusing to create a tag with a digest reference"};
   auto image = find_image(request, request.name);
-  if (image) image = store_image(request, *image, image_name_in(request.query, "repo"), "tag");
+  if (image) image = store_image(request, *image, name, "tag");
   if (!image) return image.error();
   return empty_reply(201);
 }
@@ -188,8 +163,17 @@ std::string image_name_in(const Query& query, const std::string& parameter) {
 Result<Json> store_image(const Scope& scope, Json image, const std::string& name,
                          const char* action) {
   image["name"] = name;
-  const auto written = scope.records.write({{image_records + name, marathon::printed(image)},
-                                            event_record("image", action, name, {{"name", name}})});
+  Writes writes{{image_records + name, marathon::printed(image)},
+                event_record("image", action, name, {{"name", name}})};
+  auto earlier = read_record(scope, image_records + name);
+  if (!earlier) return earlier;
+  // A pulled image that loses its tag stays known by its id. A held one has that record already.
+  if (!earlier->is_null() && !is_native_image(text_at(*earlier, "source")) &&
+      text_at(*earlier, "digest") != text_at(image, "digest")) {
+    (*earlier)["name"] = untagged_name(*earlier);
+    writes.push_back({image_records + untagged_name(*earlier), marathon::printed(*earlier)});
+  }
+  const auto written = scope.records.write(std::move(writes));
   if (!written) return written.error();
   return image;
 }
@@ -215,6 +199,13 @@ Result<ImagesByDigest> stored_images(const Scope& scope) {
       images[text_at(*image, "digest")].push_back(*image);
   }
   return images;
+}
+
+WallTime creation_of(const Json& image) {
+  const auto time = parse_utc_time(text_at(image, "created"));
+  return time && *time >= WallTime()
+             ? *time
+             : WallTime(std::chrono::milliseconds(number_at(image, "pulled")));
 }
 
 std::vector<std::vector<Json>> newest_images_first(const ImagesByDigest& images) {
@@ -283,17 +274,7 @@ Result<Json> find_image(const Scope& scope, const std::string& name) {
   if (is_native_image(name)) return pull_image(scope, name, {}, {});
   const auto images = stored_images(scope);
   if (!images) return images.error();
-  std::string id = name.substr(name.find('@') + 1);
-  if (!id.starts_with("sha256:")) id.insert(0, "sha256:");
-  const auto found = images->lower_bound(id);
-  constexpr std::size_t id_size_min = 13;  // Shorter ones, such as "db", are more likely names.
-  const auto fits = [&](auto at) { return at != images->end() && at->first.starts_with(id); };
-  if (id.size() < id_size_min || !fits(found))
-    return Error{Errc::not_found, "No such image: " + familiar_image_name(name)};
-  if (fits(std::next(found)))
-    return Error{Errc::invalid_argument,
-                 "several images have the prefix " + name + "; use more of the id"};
-  return found->second.front();
+  return select_image(*images, name);
 }
 
 Result<Json> find_held_image(const Scope& scope, const std::string& name) {

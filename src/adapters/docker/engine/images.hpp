@@ -27,6 +27,8 @@ using ImagesByDigest = std::map<std::string, std::vector<Json>>;  // Each name h
 Result<ImagesByDigest> stored_images(const Scope&);
 // Returns the records of each image, in the order of Docker's lists. Scripts delete by position.
 std::vector<std::vector<Json>> newest_images_first(const ImagesByDigest&);
+// An image that does not say when it was built has the time of its first pull.
+WallTime creation_of(const Json& image);
 Json image_summary(const std::vector<Json>& names);
 std::string repository_of(std::string name);  // Removes the tag and the digest.
 

@@ -122,6 +122,8 @@ Result<Reply> attach_container(Request& request, const Container& found) {
     return allowed.error();
   const auto keys = DetachKeys::parse(query_text(request.query, "detachKeys"));
   if (!keys) return keys.error();
+  if (found.is_paused)
+    return Error{Errc::conflict, "container " + found.id + " is paused; unpause it first"};
   const bool replays = query_flag(request.query, "logs");
   LogsOptions options{.follow = query_flag(request.query, "stream"),
                       .standard_output = query_flag(request.query, "stdout"),

@@ -109,6 +109,7 @@ Result<Reply> get_engine_events(Request& request) {
   const auto until = parse_time(query_text(request.query, "until"), wall_now());
   if (!since || !until) return since ? until.error() : since.error();
   const WallTime end = *until == WallTime() ? WallTime::max() : *until;
+  if (*since > end) return Error{Errc::invalid_argument, "since cannot be after until"};
   auto past = request.records.list(event_records);
   if (!past) return past.error();
   request.exchange.begin_stream({.content_type = "application/json"});

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
 
@@ -56,20 +57,27 @@ std::optional<PortMapping> read_port_key(ObjectReader& in, const std::string& ke
   return std::nullopt;
 }
 
-void read_port_binding(ObjectReader& in, const PortMapping& target, NetworkSettings& network) {
+void read_port_binding(ObjectReader& in, const PortMapping& target, NetworkSettings& network,
+                       std::vector<HostPortRange>& ranges) {
   std::string address = in.text("HostIp");
   const std::string text = in.text("HostPort");
   const auto port =
       parse_whole_number(text.empty() ? "0" : text.substr(0, text.find('-')), 0, UINT16_MAX);
-  if (!port) return in.fatal("HostPort", "is " + text + "; write a number up to 65535");
+  const auto last =
+      text.empty() ? port : parse_whole_number(text.substr(text.find('-') + 1), 0, UINT16_MAX);
+  if (!port || !last || *last < *port)
+    return in.fatal("HostPort", "is " + text + "; write a number up to 65535, or a range");
   if (address.find(':') != address.npos)
     return in.note("HostIp", "is not published, because it is an IPv6 address");
-  if (text.find('-') != text.npos)
-    in.note("HostPort", "is a range, of which the first port is used");
-  const PublishedPort published{.address = address,
-                                .port = static_cast<std::uint16_t>(*port),
-                                .target = target.port,
-                                .protocol = target.protocol};
+  PublishedPort published{.address = address,
+                          .port = static_cast<std::uint16_t>(*port),
+                          .target = target.port,
+                          .protocol = target.protocol};
+  if (*last > *port) {
+    HostPortRange range{published, static_cast<std::uint16_t>(*last)};
+    range.first = published = first_unused_port(range, network.publish).value_or(published);
+    ranges.push_back(range);
+  }
   if (std::ranges::count(network.publish, published) == 0) network.publish.push_back(published);
 }
 
@@ -121,7 +129,24 @@ Result<void> attach_networks(const std::vector<NetworkAttachment>& attachments, 
   return {};
 }
 
-void read_port_bindings(ObjectReader& config, ObjectReader& host_config, NetworkSettings& network) {
+std::optional<PublishedPort> first_unused_port(const HostPortRange& range,
+                                               const std::vector<PublishedPort>& used) {
+  std::vector<bool> is_used(UINT16_MAX + 1);
+  PublishedPort port = range.first;
+  for (const PublishedPort& other : used) {
+    port.port = other.port;
+    if (ports_overlap(port, other)) is_used[other.port] = true;
+  }
+  for (std::size_t number = range.first.port; number <= range.last; ++number) {
+    port.port = static_cast<std::uint16_t>(number);
+    if (!is_used[number]) return port;
+  }
+  return std::nullopt;
+}
+
+std::vector<HostPortRange> read_port_bindings(ObjectReader& config, ObjectReader& host_config,
+                                              NetworkSettings& network) {
+  std::vector<HostPortRange> ranges;
   ObjectReader bindings(host_config, "PortBindings");
   if (const Json* all = host_config.take("PortBindings")) {
     for (const auto& entry : all->items()) {
@@ -129,13 +154,13 @@ void read_port_bindings(ObjectReader& config, ObjectReader& host_config, Network
       if (!target) continue;
       bindings.each(entry.key(), [&](const Json& item, const std::string& place) {
         ObjectReader in(item, place, config.findings());
-        read_port_binding(in, *target, network);
+        read_port_binding(in, *target, network, ranges);
       });
     }
   }
   const bool publishes_all = host_config.truth("PublishAllPorts", false);
   ObjectReader exposed(config, "ExposedPorts");
-  if (exposed.is_missing()) return;
+  if (exposed.is_missing()) return ranges;
   for (const auto& entry : config.take("ExposedPorts")->items()) {
     const auto port = read_port_key(exposed, entry.key());
     if (!port) continue;
@@ -148,6 +173,7 @@ void read_port_bindings(ObjectReader& config, ObjectReader& host_config, Network
     if (publishes_all && std::ranges::none_of(network.publish, is_same))
       network.publish.push_back({.target = port->port, .protocol = port->protocol});
   }
+  return ranges;
 }
 
 }  // namespace cluster::docker

@@ -1,7 +1,9 @@
 // Converts the networks, mounts and ports of containers and services. Pure.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,7 +47,16 @@ void add_inherited_mount(const std::string& owner_id, const VolumeMount&, TaskSe
 Result<void> apply_volume_driver(const Json& volume, VolumeMount&);
 Json mounts_json(const TaskSettings&);  // Returns the Mounts of an inspected container.
 
-// Reads ExposedPorts, PortBindings and PublishAllPorts.
-void read_port_bindings(ObjectReader& config, ObjectReader& host_config, NetworkSettings&);
+// A binding such as "8070-8075", for which any one port will do.
+struct HostPortRange {
+  PublishedPort first{};
+  std::uint16_t last = 0;
+};
+std::optional<PublishedPort> first_unused_port(const HostPortRange&,
+                                               const std::vector<PublishedPort>& used);
+
+// Reads ExposedPorts, PortBindings and PublishAllPorts. The settings get `first` of each range.
+std::vector<HostPortRange> read_port_bindings(ObjectReader& config, ObjectReader& host_config,
+                                              NetworkSettings&);
 
 }  // namespace cluster::docker

@@ -101,7 +101,8 @@ Result<Reply> get_networks(Request& request) {
                      [&](const std::string& part) {
                        return TextPattern(".*(" + part + ").*").matches(one.name);
                      }) &&
-        filters->is_prefix_of("id", one.id) &&
+        filters->any("id",
+                     [&](const std::string& part) { return one.id.find(part) != part.npos; }) &&
         filters->match_labels(labels_at(one.json, "Labels")) &&
         filters->equals("driver", text_at(one.json, "Driver")) &&
         filters->equals("scope", text_at(one.json, "Scope")) &&
@@ -186,9 +187,7 @@ Result<Reply> remove_network(Request& request) {
 Result<Reply> prune_networks(Request& request) {
   const auto filters = Filters::parse(request.query, {"label", "label!", "until"});
   if (!filters) return filters.error();
-  const auto until = filters->values("until").empty()
-                         ? wall_now()
-                         : parse_time(filters->values("until").front(), wall_now());
+  const auto until = filters->until(wall_now());
   if (!until) return until.error();
   const auto networks = list_objects(request, "network");
   if (!networks) return networks.error();
@@ -197,7 +196,7 @@ Result<Reply> prune_networks(Request& request) {
   Json deleted = Json::array();
   for (const StoredObject& one : *networks) {
     if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")) ||
-        text_at(one.json, "Created") > time_text(*until))
+        text_at(one.json, "Created") > time_text(std::min(*until, wall_now())))
       continue;
     if (const auto erased = erase_object(request, one); !erased) return erased.error();
     deleted.push_back(one.name);

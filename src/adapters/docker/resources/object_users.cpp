@@ -49,8 +49,7 @@ Result<void> filter_dangling(const Scope& scope, const Filters& filters,
   if (filters.values("dangling").empty()) return {};
   const auto users = find_object_users(scope);
   if (!users) return users.error();
-  const bool wants_unused =
-      query_flag({{"dangling", filters.values("dangling").front()}}, "dangling");
+  const bool wants_unused = filters.equals("dangling", "true");
   std::erase_if(objects, [&](const StoredObject& one) {
     return (one.revision != 0 && check_unused(users, one)) != wants_unused;
   });

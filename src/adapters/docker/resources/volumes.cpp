@@ -95,8 +95,7 @@ Result<Reply> remove_volume(Request& request) {
 Result<Reply> prune_volumes(Request& request) {
   const auto filters = Filters::parse(request.query, {"all", "label", "label!"});
   if (!filters) return filters.error();
-  const bool includes_named = !filters->values("all").empty() &&
-                              (filters->equals("all", "true") || filters->equals("all", "1"));
+  const bool includes_named = !filters->values("all").empty() && filters->equals("all", "true");
   const auto volumes = list_objects(request, "volume");
   if (!volumes) return volumes.error();
   const auto users = find_object_users(request);
