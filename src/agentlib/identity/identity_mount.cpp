@@ -46,7 +46,7 @@ Result<void> add_identity_mount(const std::string& agent_directory, const TaskSp
   const bool is_hidden = !settings.image.empty() || settings.confined || !settings.user.empty() ||
                          (::geteuid() == 0 && (needs_container(settings) || !mounts.empty()));
   if (!settings.identity || !is_hidden) return {};
-  std::string target = "/run/cluster-identity";
+  std::string target = identity_mount_target;
   // Below a directory such as /root, the task's user cannot use the path of its sandbox.
   const bool has_target =
       !settings.image.empty() ||

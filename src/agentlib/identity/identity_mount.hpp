@@ -11,6 +11,11 @@
 
 namespace cluster::agentlib {
 
+inline constexpr const char* identity_mount_target = "/run/cluster-identity";
+inline constexpr const char* identity_docker_socket = "docker.sock";
+// This symbolic link is mounted instead of the socket, which each start of the agent replaces.
+inline constexpr const char* identity_docker_link = ".docker-link";
+
 inline std::string identities_directory(const std::string& agent_directory) {
   return agent_directory + "/identities";
 }

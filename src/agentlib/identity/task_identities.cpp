@@ -63,6 +63,7 @@ void TaskIdentities::on_tick() {
     if (entry.kept_until > host_.now() ||
         core_.tasks().find(TaskKey{jobs_framework(), task}) != nullptr)
       return false;
+    if (docker_) docker_->close(directory_ + "/" + task.value());
     std::error_code ignored;
     std::filesystem::remove_all(directory_ + "/" + task.value(), ignored);
     return true;
@@ -115,7 +116,8 @@ Result<void> TaskIdentities::write(const std::string& path, Entry& entry, const 
     if (auto done = publish_identity_file(path, name, text); !done) return done;
     entry.written[name] = text;
   }
-  return {};
+  if (!docker_) docker_ = std::make_unique<DockerSockets>(host_, masters_);
+  return docker_->serve(path, entry.token);
 }
 
 }  // namespace cluster::agentlib

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agentlib/core.hpp"
+#include "agentlib/identity/docker_sockets.hpp"
 #include "agentlib/identity/task_socket.hpp"
 #include "agentlib/known_masters.hpp"
 #include "runtime/host.hpp"
@@ -42,6 +43,8 @@ class TaskIdentities {
   const AgentCore& core_;
   const KnownMasters& masters_;
   std::map<TaskId, Entry> entries_;
+  std::unique_ptr<DockerSockets>
+      docker_;  // It is made for the first task, because it has a thread.
   std::unique_ptr<runtime::Alarm> alarm_;
 };
 

@@ -15,6 +15,7 @@
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/layered_files.hpp"
+#include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/storage/external_storage.hpp"
@@ -22,6 +23,7 @@
 #include "agentlib/storage/volume_inventory.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/record_fields.hpp"
+#include "base/task/docker_socket.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_memory.hpp"
@@ -151,6 +153,11 @@ class VolumePreparation {
     } else if (volume.kind == VolumeKind::tmpfs) {
       mount.type = "tmpfs";
       mount.options = tmpfs_options(volume, task_);
+    } else if (is_docker_socket(volume)) {
+      mount = {.target = volume.target,
+               .source = identities_directory(agent_directory()) + "/" + task_.id.value() + "/" +
+                         identity_docker_link,
+               .read_only = true};
     } else if (is_time_zone_mount(volume)) {
       mount.source = real_host_path(volume.source);
       mount.read_only = mount.is_optional = true;

@@ -2,12 +2,17 @@
 
 #include <algorithm>
 
+#include "base/task/docker_socket.hpp"
+
 namespace cluster {
 
 std::string problem_of_task_identity(const TaskSettings& settings) {
   const Duration lifetime = settings.identity_lifetime;
   if (!settings.identity && (!settings.identity_rights.empty() || lifetime != Duration()))
     return "identity_rights and identity_lifetime need identity = true";
+  if (mounts_docker_socket(settings) && (!settings.identity || settings.image.empty()))
+    return "a mount of ./.identity/docker.sock needs identity = true and an image; without an "
+           "image, use $CLUSTER_IDENTITY/docker.sock";
   for (const std::string& right : settings.identity_rights) {
     if (std::ranges::count(task_rights, right) == 0)
       return "identity_rights has \"" + right +

@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "base/task/device_setting.hpp"
+#include "base/task/docker_socket.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/framework_names.hpp"
 #include "base/task/process_model.hpp"
@@ -107,6 +108,7 @@ constexpr InnerNeed inner_needs[] = {
     {"secrets.containers", is_set_in_any<&TaskSettings::secrets, &SecretUse::containers>},
     {"templates.containers", is_set_in_any<&TaskSettings::templates, &ConfigTemplate::containers>},
     {"volumes.containers", is_set_in_any<&TaskSettings::volumes, &VolumeMount::containers>},
+    {"volumes.docker_socket", mounts_docker_socket},
     {"volumes.keep", is_set_in_any<&TaskSettings::volumes, &VolumeMount::keep>},
     {"volumes.mode", is_set_in_any<&TaskSettings::volumes, &VolumeMount::mode>},
     {"volumes.no_exec", is_set_in_any<&TaskSettings::volumes, &VolumeMount::no_exec>},

@@ -1,4 +1,6 @@
-cluster_layer(http COLD LINK cluster_net cluster_base NEEDS openssl)
+cluster_layer(http_client COLD LINK cluster_net cluster_base NEEDS openssl
+              SOURCES client_connection.cpp relayed_head.cpp token_relay.cpp)
+cluster_layer(http COLD LINK cluster_http_client NEEDS openssl)
 # libcluster.so, which Python's package builds, contains no HTTP server.
 if(cluster_has_llhttp OR CLUSTER_APPS OR cluster_on_demand)
   cluster_needs(cluster_http PRIVATE llhttp)

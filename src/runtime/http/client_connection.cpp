@@ -46,6 +46,14 @@ void ClientConnection::send(ByteView bytes) {
   flush();
 }
 
+void ClientConnection::end_sending() {
+  if (!is_over_) ::shutdown(socket_.get(), SHUT_WR);
+}
+
+void ClientConnection::resume() {
+  if (std::exchange(is_paused_, false) && !is_over_) wait_readable();
+}
+
 void ClientConnection::close() {
   is_over_ = true;
   socket_.close();
@@ -60,7 +68,7 @@ void ClientConnection::wait_readable() {
 
 void ClientConnection::on_readable() {
   // Other connections get their turns after some portions.
-  for (int portion = 0; portion < 16 && !is_over_; ++portion) {
+  for (int portion = 0; portion < 16 && !is_over_ && !is_paused_; ++portion) {
     auto& buffer = context_.read_buffer;
     const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
     if (size == 0) return fail("it has closed the connection");
@@ -70,7 +78,7 @@ void ClientConnection::on_readable() {
     const ByteView bytes(buffer.data(), static_cast<std::size_t>(size));
     tls_ ? on_cipher(bytes) : observer_.on_data(bytes);
   }
-  if (!is_over_) wait_readable();
+  if (!is_over_ && !is_paused_) wait_readable();
 }
 
 void ClientConnection::on_cipher(ByteView cipher) {
@@ -88,7 +96,10 @@ void ClientConnection::on_cipher(ByteView cipher) {
 void ClientConnection::flush() {
   while (is_writable_ && !is_over_) {
     const ByteView bytes = next_to_send();
-    if (bytes.empty()) return;
+    if (bytes.empty()) {
+      if (!is_over_ && queue_.is_empty() && observer_.on_drained) observer_.on_drained();
+      return;
+    }
     const ssize_t size = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (size >= 0) {
       const auto sent = static_cast<std::size_t>(size);

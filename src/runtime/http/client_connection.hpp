@@ -31,6 +31,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   struct Observer {
     std::function<void(ByteView)> on_data;
     std::function<void(const Error&)> on_closed;  // It is not called after `close`.
+    std::function<void()>
+        on_drained{};  // All data has left. It may be called again without new data.
   };
 
   // With `tls`, the server must show the certificate of a master.
@@ -39,6 +41,9 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   // Both may call the observer. Data waits until the connection is established.
   void start(Observer);
   void send(ByteView);
+  void end_sending();                  // Call it after `on_drained`.
+  void pause() { is_paused_ = true; }  // Stops reading. Call it inside `on_data`.
+  void resume();                       // Call it outside `on_data`.
   void close();
 
   bool has_connected() const { return has_connected_; }  // False: no data has left.
@@ -60,6 +65,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   Observer observer_;
   bool has_connected_ = false;
   bool is_writable_ = false;
+  bool is_paused_ = false;
   bool is_over_ = false;
 };
 

@@ -11,6 +11,7 @@
 #include "adapters/marathon/option_findings.hpp"
 #include "api/model/colocation.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/task/docker_socket.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -82,6 +83,7 @@ class MountReader {
     for (const auto& [target, options] : in.map("Tmpfs")) add_tmpfs({target, options}, in, "Tmpfs");
     in.texts("VolumesFrom");  // `inherit_volumes` applies these two.
     in.text("VolumeDriver");
+    add_docker_identity(settings_);
     return std::move(definitions_);
   }
 
@@ -153,12 +155,11 @@ class MountReader {
 
   void add(VolumeMount mount, const std::string& place) {
     const std::string target = mount.target;
+    if (mount.kind == VolumeKind::host && is_docker_socket_path(mount.source))
+      mount = docker_socket_mount(target);
     if (!target.starts_with('/') || target == "/") {
       findings_.push_back(
           {place, "has the target '" + target + "'; write an absolute path below /"});
-    } else if (mount.kind == VolumeKind::host && mount.source.ends_with("/docker.sock")) {
-      findings_.push_back(
-          {place, "mounts the Docker socket, which agents do not have; set DOCKER_HOST instead"});
     } else if (mount.kind == VolumeKind::persistent && !is_object_name(mount.source)) {
       findings_.push_back({place, "has the source '" + mount.source +
                                       "'; write the name of a volume, or an absolute path"});
@@ -195,11 +196,14 @@ bool is_own_volume(const std::string& owner_id, const VolumeMount& mount) {
 
 void add_inherited_mount(const std::string& owner_id, const VolumeMount& mount,
                          TaskSettings& settings) {
-  if (mount.kind != VolumeKind::persistent && mount.kind != VolumeKind::host) return;
+  if (mount.kind != VolumeKind::persistent && mount.kind != VolumeKind::host &&
+      !is_docker_socket(mount))
+    return;
   VolumeMount own{.target = mount.target};
   make_volume_mount(own, "", owner_id);
   std::erase_if(settings.volumes, [&](const VolumeMount& one) { return one.source == own.source; });
   insert_mount(mount, settings.volumes);
+  add_docker_identity(settings);
 }
 
 Result<void> apply_volume_driver(const Json& volume, VolumeMount& mount) {
@@ -221,7 +225,8 @@ Result<void> apply_volume_driver(const Json& volume, VolumeMount& mount) {
 
 Json mounts_json(const TaskSettings& settings) {
   Json all = Json::array();
-  for (const VolumeMount& mount : settings.volumes) {
+  for (VolumeMount mount : settings.volumes) {
+    if (is_docker_socket(mount)) make_bind_mount(mount, "/var/run/docker.sock");
     if (mount.target == "/" || mount.kind == VolumeKind::sandbox) continue;
     Json one = {{"Type", mount.kind == VolumeKind::host ? "bind" : "tmpfs"},
                 {"Source", mount.source},

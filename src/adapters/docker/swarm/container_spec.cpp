@@ -11,6 +11,7 @@
 #include "adapters/docker/swarm/service_conversion.hpp"
 #include "adapters/marathon/declared_routes.hpp"
 #include "adapters/marathon/option_findings.hpp"
+#include "base/task/docker_socket.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/rules.hpp"
 
@@ -159,8 +160,8 @@ void drop_anonymous_volumes(TaskSettings& settings) {
     const auto covers = [&](const VolumeMount& other) {
       return mount.target.starts_with(other.target + "/");
     };
-    return mount.kind == VolumeKind::sandbox && !settings.read_only && !mount.read_only &&
-           std::ranges::none_of(all, covers);
+    return mount.kind == VolumeKind::sandbox && !is_docker_socket(mount) && !settings.read_only &&
+           !mount.read_only && std::ranges::none_of(all, covers);
   });
 }
 

@@ -5,6 +5,7 @@
 
 #include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
+#include "base/task/docker_socket.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing {
@@ -215,6 +216,7 @@ class ProjectReader {
         own.push_back(std::move(mount));
       }
     }
+    add_docker_identity(job.job.stages.front().settings);
   }
 
   const ImportRequest& request_;

@@ -8,6 +8,7 @@
 #include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/backup_policy.hpp"
+#include "base/task/docker_socket.hpp"
 
 namespace cluster::importing::compose {
 namespace {
@@ -80,9 +81,14 @@ class StorageReader {
     }
     if (type == "bind" && !mount.source.empty()) {
       mount.create = bind.truth("create_host_path", false);
-      if (mount.source.ends_with("/docker.sock")) {
-        return findings_.push_back(fatal_finding(
-            place, "mounts the Docker socket, but no Docker daemon manages these services"));
+      if (is_docker_socket_path(mount.source)) {
+        add(docker_socket_mount(mount.target));
+        add_docker_identity(settings_);
+        return findings_.push_back(
+            {place,
+             "leads to the cluster's Docker API (`cluster apis enable docker`) with your "
+             "permissions in this project; it does not list this file's services unless `docker "
+             "compose` starts them"});
       }
       bind_source(mount);
     } else if (type != "volume") {
