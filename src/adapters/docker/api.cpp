@@ -39,7 +39,7 @@ class DockerApi final : public hosting::OptionalApi {
     const std::string_view path = without_version(request.path);
     if (path == "/version") return version_reply();
     if (path != "/_ping") return std::nullopt;
-    // With the builder 1, clients send /build and get its advice, instead of trying BuildKit.
+    // With the builder 1, clients send /build instead of trying BuildKit.
     return Reply{.content_type = "text/plain; charset=utf-8",
                  .body = "OK",
                  .headers = {{"Api-Version", api_version},

@@ -47,6 +47,10 @@ class Exchange {
   virtual const http::HttpRequest& request() const = 0;
   // Fails with `permission` unless the caller has this right for the whole project.
   virtual Result<void> require(Right) const = 0;
+  // Fails with `unsupported` unless the masters and the client use only this machine's loopback,
+  // and with `permission` unless the caller is an admin. Then the caller's code may run on the
+  // master.
+  virtual Result<void> require_local_admin() const = 0;
   // Opens the records of any project that the caller may view, until the handler returns.
   virtual Result<std::shared_ptr<Records>> records_of(const std::string& project) = 0;
   // Finds the gateway of the agent with this id, or that of the leader for an empty one.

@@ -60,6 +60,24 @@ class ServedRequest final : public Exchange {
   const ApiSetting& setting() const override { return enabled_.setting; }
   Result<void> require(Right right) const override { return require_for(project_, right); }
 
+  Result<void> require_local_admin() const override {
+    return master_.with_master([&](const MasterParts& parts) -> Result<void> {
+      const auto is_local = [](const Peer& member) { return is_loopback(member.endpoint); };
+      if (!is_loopback(Endpoint{request_.address, 0}) ||
+          !is_loopback(parts.master.own_endpoint()) ||
+          !std::ranges::all_of(parts.master.members(), is_local))
+        return Error{Errc::unsupported, "this cluster is not local"};
+      const auto caller = parts.master.identify(sender_);
+      if (!caller) return caller.error();
+      for (const Right right : {Right::members, Right::host}) {
+        const auto denial =
+            registry::AccessControl(parts.registry.state()).denial(*caller, right, {});
+        if (!denial.empty()) return audited(parts, *caller, denial.as(Errc::permission));
+      }
+      return {};
+    });
+  }
+
   Result<std::shared_ptr<Records>> records_of(const std::string& name) override {
     const auto select = [&](const MasterParts& parts) -> Result<ProjectRecord> {
       const auto caller = parts.master.identify(sender_);

@@ -176,19 +176,6 @@ Result<Reply> load_images(Request& request) {
   return streamed_reply();
 }
 
-Result<SpooledImage> flatten_image(Request& request, ImageSpool& spool, const Json& image) {
-  const auto job = lasting_client(request)
-                       .submit(image_job(text_at(image, "source"), BuiltinCommand::pause))
-                       .get();
-  if (!job) return job.error();
-  auto task = await_launch(request, job->id);
-  if (task && is_terminal(task->state)) task = Error{Errc::failed, task->message};
-  const auto layer =
-      task ? spool.add(std::bind_front(export_task, std::ref(request), task->id)) : task.error();
-  abandon_job(request, job->id);
-  return single_layer_image(spool, layer, image);
-}
-
 // If this fails, loading the archive makes an equal image with another id.
 void note_saved_image(const Scope& scope, const std::string& digest, const SpooledImage& saved) {
   const auto all = scope.records.list(image_records);
@@ -250,6 +237,19 @@ Result<Reply> save_images(Request& request) {
 }
 
 }  // namespace
+
+Result<SpooledImage> flatten_image(Request& request, ImageSpool& spool, const Json& image) {
+  const auto job = lasting_client(request)
+                       .submit(image_job(text_at(image, "source"), BuiltinCommand::pause))
+                       .get();
+  if (!job) return job.error();
+  auto task = await_launch(request, job->id);
+  if (task && is_terminal(task->state)) task = Error{Errc::failed, task->message};
+  const auto layer =
+      task ? spool.add(std::bind_front(export_task, std::ref(request), task->id)) : task.error();
+  abandon_job(request, job->id);
+  return single_layer_image(spool, layer, image);
+}
 
 Result<Reply> import_image(Request& request) {
   const auto id = import_body(request);

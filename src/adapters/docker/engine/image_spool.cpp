@@ -126,7 +126,7 @@ Result<SpooledBlob> ImageSpool::add(
   blob.compression = magic.starts_with("\x1f\x8b") ? "+gzip"
                      : magic == "\x28\xb5\x2f\xfd" ? "+zstd"
                                                    : "";
-  if (::rename(path.c_str(), agentlib::path_of_blob(layout_->directory, blob.digest).c_str()) != 0)
+  if (::rename(path.c_str(), path_of(blob).c_str()) != 0)
     return agentlib::system_error("rename " + path, errno);
   return blob;
 }
@@ -135,10 +135,12 @@ Result<SpooledBlob> ImageSpool::add_json(const Json& json) {
   return add([&](const ArchiveSink& sink) { return sink(marathon::printed(json)); });
 }
 
+std::string ImageSpool::path_of(const SpooledBlob& blob) const {
+  return agentlib::path_of_blob(layout_->directory, blob.digest);
+}
+
 Result<Json> ImageSpool::read_json(const SpooledBlob& blob) const {
-  return marathon::parse_json(
-      agentlib::read_file(agentlib::path_of_blob(layout_->directory, blob.digest), spooled_json_max)
-          .value_or(""));
+  return marathon::parse_json(agentlib::read_file(path_of(blob), spooled_json_max).value_or(""));
 }
 
 Result<std::vector<SpooledImage>> ImageSpool::read_archive(agentlib::TarReader& archive) {
@@ -194,8 +196,7 @@ Result<void> ImageSpool::write_archive(const std::vector<SpooledImage>& images,
 
 Result<void> ImageSpool::write_entry(const std::string& name, const SpooledBlob& blob,
                                      const ArchiveSink& sink) const {
-  const agentlib::OwnedFile file(::open(
-      agentlib::path_of_blob(layout_->directory, blob.digest).c_str(), O_RDONLY | O_CLOEXEC));
+  const agentlib::OwnedFile file(::open(path_of(blob).c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return agentlib::system_error("open " + name, errno);
   auto done = sink(agentlib::tar_header('0', {.path = name, .size = blob.size, .mode = 0644}));
   const agentlib::ByteSource source = agentlib::read_from(file.get());
@@ -206,23 +207,35 @@ Result<void> ImageSpool::write_entry(const std::string& name, const SpooledBlob&
 }
 
 Result<Json> ImageSpool::store(const Scope& scope, const SpooledImage& image) {
-  const auto config = read_json(image.config);
-  if (!config) return config;
-  // Without a record, nobody could release the stored image.
-  if (marathon::printed(json_at(*config, "config")).size() > hosting::record_size_max / 2)
-    return Error{Errc::too_large,
-                 "the image's configuration is too large; shorten its labels and variables"};
   Json manifest = {{"schemaVersion", 2},
                    {"mediaType", "application/vnd.oci.image.manifest.v1+json"},
                    {"config", blob_descriptor("config.v1+json", image.config)}};
   for (const SpooledBlob& layer : image.layers)
     manifest["layers"].push_back(blob_descriptor("layer.v1.tar", layer));
   const auto blob = add_json(manifest);
-  if (!blob) return blob.error();
+  return blob ? store_manifest(scope, *blob) : blob.error();
+}
+
+Result<Json> ImageSpool::store_built(const Scope& scope,
+                                     std::unique_ptr<transfers::ImageLayout> layout) {
+  ImageSpool spool;
+  spool.layout_ = std::move(layout);
+  return spool.store_manifest(scope, {spool.layout_->digest});
+}
+
+Result<Json> ImageSpool::store_manifest(const Scope& scope, const SpooledBlob& manifest) const {
+  const auto parts = read_json(manifest);
+  const auto config = parts ? read_json({text_at(json_at(*parts, "config"), "digest")}) : parts;
+  if (!config) return config;
+  // Without a record, nobody could release the stored image.
+  if (marathon::printed(json_at(*config, "config")).size() > hosting::record_size_max / 2)
+    return Error{Errc::too_large,
+                 "the image's configuration is too large; shorten its labels and variables"};
   const auto stored =
-      scope.client.store_image("docker-" + scope.project, layout_->directory, blob->digest).get();
+      scope.client.store_image("docker-" + scope.project, layout_->directory, manifest.digest)
+          .get();
   if (!stored) return stored.error();
-  Json record = {{"digest", blob->digest},
+  Json record = {{"digest", manifest.digest},
                  {"source", stored->image},
                  {"size", stored->bytes},
                  {"held", true},

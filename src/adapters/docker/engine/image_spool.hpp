@@ -41,6 +41,7 @@ class ImageSpool {
   Result<SpooledBlob> add(const std::function<Result<void>(const ArchiveSink&)>& produce);
   Result<SpooledBlob> add_json(const Json&);
   Result<Json> read_json(const SpooledBlob&) const;
+  std::string path_of(const SpooledBlob&) const;
 
   // These read and write the format of `docker save`.
   Result<std::vector<SpooledImage>> read_archive(agentlib::TarReader&);
@@ -48,13 +49,18 @@ class ImageSpool {
 
   // Sends the image to the agents, and returns its record.
   Result<Json> store(const Scope&, const SpooledImage&);
+  static Result<Json> store_built(const Scope&, std::unique_ptr<transfers::ImageLayout>);
 
  private:
+  Result<Json> store_manifest(const Scope&, const SpooledBlob& manifest) const;
   Result<void> write_entry(const std::string& name, const SpooledBlob&, const ArchiveSink&) const;
 
   std::unique_ptr<transfers::ImageLayout> layout_;
   std::vector<registry::DiskBudget> budgets_;
   std::uint64_t bytes_ = 0;
 };
+
+// Exports the image of a record from an agent, as one layer.
+Result<SpooledImage> flatten_image(Request&, ImageSpool&, const Json& image);
 
 }  // namespace cluster::docker

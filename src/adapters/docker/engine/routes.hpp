@@ -23,6 +23,7 @@ Routes archive_routes();
 Routes image_routes();
 Routes system_routes();
 
+Result<Reply> post_build(Request&);
 Result<Reply> import_image(Request&);
 Result<Reply> remove_link(Request&);
 

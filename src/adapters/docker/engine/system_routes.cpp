@@ -166,8 +166,8 @@ Reply version_reply() {
 
 Routes system_routes() {
   constexpr const char* build =
-      "this cluster does not build images through Docker's API; use `cluster deploy compose.yaml` "
-      "or `cluster build`, or build elsewhere and use `docker load` or a registry";
+      "this cluster has no BuildKit; set DOCKER_BUILDKIT=0, or use `cluster deploy compose.yaml` "
+      "or `cluster build`";
   const auto nothing_to_prune = [](Request&) -> Result<Reply> {
     return json_reply({{"SpaceReclaimed", 0}});
   };
@@ -175,7 +175,7 @@ Routes system_routes() {
           {"GET", "/events", get_engine_events},
           {"GET", "/system/df", get_disk_usage},
           {"POST", "/build/prune", nothing_to_prune},
-          rejected_route("POST", "/build", build),
+          {"POST", "/build", post_build},
           rejected_route("POST", "/session", build),
           rejected_route("POST", "/grpc", build),
           rejected_route("POST", "/images/*/push",
