@@ -1,12 +1,14 @@
 #include "exec_identity.hpp"
 
 #include <linux/capability.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <vector>
 
+#include "agentlib/access/privileged_exec.hpp"
 #include "agentlib/container/users.hpp"
 #include "base/files/whole_file.hpp"
 
@@ -28,6 +30,14 @@ bool is_mapped_id(const std::vector<IdRange>& ranges, std::uint32_t id) {
   });
 }
 
+std::uint64_t bounding_capabilities() {
+  std::uint64_t all = 0;
+  for (int i = 0; i < 64; ++i) {
+    if (::prctl(PR_CAPBSET_READ, i, 0, 0, 0) == 1) all |= std::uint64_t{1} << i;
+  }
+  return all;
+}
+
 // Without an image, the users would be those of the machine.
 bool has_own_users(const LaunchOrder& order) {
   return order.container && !order.container->layers.empty();
@@ -35,9 +45,14 @@ bool has_own_users(const LaunchOrder& order) {
 
 }  // namespace
 
-std::string choose_exec_user(const std::string& name, LaunchOrder& order) {
+std::string choose_exec_user(std::string name, LaunchOrder& order) {
   if (!has_own_users(order)) return "only a task with an image has other users";
   ContainerPlan& plan = *order.container;
+  if (name.starts_with(privileged_user_prefix)) {
+    plan.capabilities = bounding_capabilities();
+    name.erase(0, privileged_user_prefix.size());
+    if (name.empty()) return {};
+  }
   const auto user =
       find_user(name, {.users = account_file("/etc/passwd"), .groups = account_file("/etc/group")});
   if (!user) return user.error().context;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agentlib/access/file_requests.hpp"
+#include "agentlib/access/privileged_exec.hpp"
 #include "agentlib/access/task_log.hpp"
 #include "agentlib/audit_texts.hpp"
 #include "agentlib/container/service_names.hpp"
@@ -28,6 +29,11 @@
 namespace cluster::agentlib {
 
 namespace {
+
+bool is_privileged_exec(const wire::StartExec& start) {
+  return (start.kind == wire::ExecKind::command_as || start.kind == wire::ExecKind::terminal_as) &&
+         start.arguments.size() > 1 && start.arguments[1].starts_with(privileged_user_prefix);
+}
 
 constexpr std::size_t readers_max = 256;
 constexpr std::size_t reported_changes_max = 4096;  // For one request.
@@ -131,16 +137,23 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                           .job = need.job,
                           .enters_task = need.enters_task,
                           .is_reported = need.is_reported};
-  gate_.check(std::move(query),
-              lifeline_.guard([this, session, is_new, report, caller, id = decoded->id,
-                               body = std::move(decoded->body)](const std::string& refusal) {
-                if (!sessions_.contains(session)) return;
-                if (refusal.empty()) {
-                  report();
-                  return serve_admitted(session, id, caller, body);
-                }
-                if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
-                refuse(session, id, Errc::permission, refusal);
+  const bool needs_host = start != nullptr && is_privileged_exec(*start);
+  auto on_verdict = lifeline_.guard([this, session, is_new, report, caller, id = decoded->id,
+                                     body = std::move(decoded->body)](const std::string& refusal) {
+    if (!sessions_.contains(session)) return;
+    if (refusal.empty()) {
+      report();
+      return serve_admitted(session, id, caller, body);
+    }
+    if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
+    refuse(session, id, Errc::permission, refusal);
+  });
+  if (!needs_host) return gate_.check(std::move(query), std::move(on_verdict));
+  wire::AccessQuery for_host = query;
+  for_host.right = Right::host;
+  gate_.check(std::move(for_host),
+              lifeline_.guard([this, query, on_verdict](const std::string& refusal) mutable {
+                refusal.empty() ? gate_.check(query, on_verdict) : on_verdict(refusal);
               }));
 }
 

@@ -11,6 +11,7 @@
 #include "adapters/docker/engine/exec_requests.hpp"
 #include "adapters/docker/engine/output_stream.hpp"
 #include "adapters/docker/engine/routes.hpp"
+#include "agentlib/access/privileged_exec.hpp"
 #include "base/reasons/reasons.hpp"
 
 namespace cluster::docker {
@@ -57,7 +58,7 @@ Result<StartExecOptions> exec_options_of(const Json& body) {
   if (options.terminal) options.environment.emplace("TERM", "xterm");
   if (in.texts("Cmd").empty() || texts_at(body, "Cmd").empty()) in.fatal("Cmd", "is missing");
   if (const auto keys = DetachKeys::parse(in.text("DetachKeys")); !keys) return keys.error();
-  if (in.truth("Privileged", false)) in.refuse("Privileged", marathon::unsupported_field);
+  if (in.truth("Privileged", false)) options.user.insert(0, agentlib::privileged_user_prefix);
   if (const auto valid = warnings_of(body, findings); !valid) return valid.error();
   return options;
 }
@@ -98,6 +99,9 @@ Result<Reply> post_exec(Request& request) {
   const auto container = find_exec_container(request, request.name);
   if (!container) return container.error();
   if (const auto valid = exec_options_of(request.body); !valid) return valid.error();
+  if (json_at(request.body, "Privileged") == true) {
+    if (auto allowed = request.exchange.require(Right::host); !allowed) return allowed.error();
+  }
   const std::string id = random_id();
   const auto written = request.records.write(
       {exec_write(id, {{"container", container->id}, {"body", request.body}}, "created"),
@@ -212,6 +216,7 @@ Result<Reply> get_exec(Request& request, const RelayedExecs& relayed) {
                      {"ProcessConfig",
                       {{"entrypoint", program},
                        {"arguments", arguments},
+                       {"privileged", json_at(body, "Privileged") == true},
                        {"tty", json_at(body, "Tty") == true},
                        {"user", text_at(body, "User")}}}});
 }
