@@ -80,6 +80,14 @@ void Member::withhold_others(const SecretTexts& secrets) {
   });
 }
 
+void Member::take_exit_rule(const LaunchOrder& task) {
+  const std::string begin = std::string(cluster::exit_rules_variable) + "=";
+  for (const std::string_view variable : task.environment) {
+    if (variable.starts_with(begin))
+      rule_ = cluster::find_exit_rule(variable.substr(begin.size()), name_);
+  }
+}
+
 std::optional<ExitRecord> Member::start(SharedSpaces& shared) {
   restart_at_ = 0;
   started_at_ = now_ms();
@@ -158,6 +166,18 @@ void Member::kill() const {
 int Member::on_reaped(int status) {
   process_ = 0;
   return container_ ? container_->command_status().value_or(status) : status;
+}
+
+bool Member::restarts_after(int status) const {
+  if (!rule_.decides_restarts()) return kind_ == Kind::sidecar && !ignores_exit_;
+  return is_sidecar() &&
+         rule_.restarts_after(std::chrono::milliseconds(now_ms() - started_at_),
+                              WEXITSTATUS(status), WIFSIGNALED(status) ? WTERMSIG(status) : 0);
+}
+
+std::int64_t Member::overdue_at() const {
+  if (kind_ != Kind::init || process_ <= 0 || rule_.time_max.count() == 0) return 0;
+  return started_at_ + std::chrono::milliseconds(rule_.time_max).count();
 }
 
 void Member::plan_restart(std::int64_t now) {

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "agentlib/process/run_files.hpp"
+#include "base/task/exit_rules.hpp"
 #include "container/container.hpp"
 #include "container/shared_spaces.hpp"
 #include "launch_report.hpp"
@@ -39,6 +40,8 @@ class Member {
 
   // Call it before `start` with all secrets of the task. The program can read only its own.
   void withhold_others(const cluster::agentlib::SecretTexts& secrets);
+  // Call it before `start` with the order of the task's own command.
+  void take_exit_rule(const cluster::agentlib::LaunchOrder& task);
   // Sets the program's input. Call it before `start`; by default it reads nothing.
   void set_input(const InputFiles& input) { input_ = input; }
   // Returns none once the program runs, and otherwise why it does not.
@@ -50,6 +53,10 @@ class Member {
   // Call it after its process was reaped. Returns the status of the program, as of waitpid.
   int on_reaped(int status);
 
+  // True if it is a sidecar that starts again after this end. `status` is as of waitpid.
+  bool restarts_after(int status) const;
+  // Returns when a running init container exceeds its time limit, in milliseconds; 0: never.
+  std::int64_t overdue_at() const;
   // Plans the next start of a sidecar that has ended. The pause doubles each time, until it has run
   // for a while.
   void plan_restart(std::int64_t now_ms);
@@ -73,6 +80,7 @@ class Member {
   const std::string run_;
   const cluster::agentlib::LaunchOrder order_;
   InputFiles input_;
+  cluster::ExitRule rule_;
   bool hides_memory_ = false;
   std::optional<Container> container_;
   std::optional<OutputCopier> output_;

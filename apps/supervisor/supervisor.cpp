@@ -131,6 +131,7 @@ bool Supervisor::add_members(const SecretTexts& secrets) {
     const Kind sidecar = one.is_essential ? Kind::essential_sidecar : Kind::sidecar;
     members_.emplace_back(one.is_init ? Kind::init : sidecar, one.name, directory,
                           *std::move(order), one.ignores_exit);
+    members_.back().take_exit_rule(order_);
   }
   LaunchOrder own = order_;
   is_complete = add_secrets(own, secrets) && is_complete;
@@ -282,12 +283,11 @@ void Supervisor::reap() {
 }
 
 void Supervisor::on_ended(Member& member, int status) {
-  const bool is_over = result_.has_value();
+  if (!result_ && member.restarts_after(status)) return member.plan_restart(now_ms());
   ExitRecord how = record_of(status);
   switch (member.kind()) {
     case Member::Kind::command: return end(std::move(how));
-    case Member::Kind::sidecar:
-      return is_over || member.ignores_exit() ? void() : member.plan_restart(now_ms());
+    case Member::Kind::sidecar: return;
     case Member::Kind::init:
       if (status == 0 || member.ignores_exit()) return start_next();
       break;
@@ -373,6 +373,11 @@ int Supervisor::next_signal() {
       end({.kind = ExitRecord::Kind::launch_failed,
            .message = "nobody connected to its input within a minute"});
     }
+    for (const Member& member : members_) {
+      if (member.overdue_at() == 0 || member.overdue_at() > now_ms()) continue;
+      end({.kind = ExitRecord::Kind::launch_failed,
+           .message = member.title() + "did not end within its time limit"});
+    }
     if (result_.has_value() != was_over) return 0;
     if (life_ >= 0 && !is_locked(life_)) return destroy_signal;
     if (stop_at_ != 0 && stop_at_ <= now_ms()) return terminate_signal;
@@ -402,6 +407,7 @@ int Supervisor::pause_ms() const {
   if (input_until_ != 0) wait_until(input_until_);
   for (const Member& member : members_) {
     if (!result_ && member.restart_at() != 0) wait_until(member.restart_at());
+    if (!result_ && member.overdue_at() != 0) wait_until(member.overdue_at());
     if (member.waits_for_reader()) wait_until(now_ms() + reader_pause_ms);
   }
   return static_cast<int>(std::min<std::int64_t>(pause, 3'600'000));

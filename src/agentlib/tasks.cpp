@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agentlib/restart_rule.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 
@@ -292,6 +293,7 @@ void Tasks::on_started(const Timestamp& at, const TaskKey& key, Effects& effects
   const bool is_known = status.state == TaskState::running && status.reason != reason_restarting;
   watch(at, task);
   if (is_known) return;  // A restarted agent hears again that its tasks run.
+  note_run_start(task.row, task.policy, at.wall);
   status.reason.clear();
   status.message = task.row.restarts == 0
                        ? ""
@@ -332,7 +334,8 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
   const bool may_restart = !task.row.kill_requested && (is_unhealthy || !is_ended_early(status));
   const bool has_new_files = may_restart && !is_unhealthy && end.reason == reason_new_files;
   if (has_new_files ||
-      (may_restart && task.policy.restarts_after(end, is_unhealthy, task.row.restarts))) {
+      (may_restart && task.policy.restarts_after(end, is_unhealthy, task.row.restarts) &&
+       rule_allows_restart(task.row, end, at.wall))) {
     await_restart(at, task, end, !has_new_files, effects, told);
     return end_tasks_of(at, task, true, effects, told);
   }

@@ -13,6 +13,7 @@
 #include "adapters/ecs/signature.hpp"
 #include "api/model/aws_access_key.hpp"
 #include "base/check.hpp"
+#include "base/task/exit_rules.hpp"
 #include "runtime/net/tls/secret_keys.hpp"
 
 using namespace cluster;
@@ -23,6 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string first = text.substr(0, text.find('\f'));
   const std::string second = text.substr(text.find('\f') + 1);
   static_cast<void>(parse_expression(first));
+  CLUSTER_CHECK(find_exit_rule(first, ".").run_min.count() >= 0, "no time is negative");
   if (const auto given = parse_authorization(first)) {
     const auto box = net::open_secret_keys("", true).value();
     CLUSTER_CHECK(token_of_aws_key(box.get(), given->key_id).empty(), "the box has no key");
@@ -53,6 +55,7 @@ std::vector<std::string> fuzz_corpus() {
      "dependsOn":[{"containerName":"d","condition":"HEALTHY"}]},
     {"name":"d","image":"c","healthCheck":{"command":["CMD","x"]}}]})";
   return {"(attribute:a =~ (b|c).*) and ec2InstanceId !in ['d', e]",
+          ".:run_min=300 .:final_code=0 a:time_max=3",
           "AWS4-HMAC-SHA256 Credential=CLUSTER" + std::string(80, 'A') +
               "/19700101/r/ecs/aws4_request, SignedHeaders=host;x-amz-target, "
               "Signature=00\f19700101T000000Z",

@@ -80,6 +80,24 @@ class EcsTest(ClusterTest):
         missing = self.call("DescribeTasks", tasks=["x", "x.1.main.0.1"])["failures"]
         self.assertEqual([one["reason"] for one in missing], ["MISSING"] * 2)
 
+    def test_attributes_are_listed(self):
+        target = self.call("ListContainerInstances")["containerInstanceArns"][0]
+        disk = {"name": "disk", "value": "ssd", "targetType": "container-instance", "targetId": target}
+        self.call("PutAttributes", attributes=[disk])
+        for value, expected in (("ssd", [disk]), ("hdd", [])):
+            found = self.call("ListAttributes", targetType="container-instance", attributeName="disk", attributeValue=value)
+            self.assertEqual(expected, found["attributes"])
+        self.call("ListAttributes", fails="InvalidParameter", targetType="container-instance", attributeValue="ssd")
+
+    def test_a_wrong_choice_is_an_error_and_a_missing_count_an_event(self):
+        self.register("g", tags=[{"key": "ä" * 128, "value": "1"}])
+        self.call("ListTaskDefinitions", fails="InvalidParameter", sort="desc")
+        self.call("ListTasks", fails="InvalidParameter", desiredStatus="stopped")
+        self.call("RunTask", fails="InvalidParameter", taskDefinition="g", propagateTags="SERVICE")
+        created = self.call("CreateService", serviceName="g", taskDefinition="g")
+        self.addCleanup(self.call, "DeleteService", service="g")
+        self.assertIn("without desiredCount", created["service"]["events"][-1]["message"])
+
     def test_a_missing_service_volume_or_architecture_is_an_error(self):
         self.call("ListTasks", fails="ServiceNotFound", serviceName="none")
         storage = {"scope": "shared", "autoprovision": False}

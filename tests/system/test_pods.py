@@ -237,6 +237,51 @@ class PodTest(ClusterTest):
                 self.assertEqual(1, runs_seen(family, "StartTask", containerInstances=[agent]))
             self.assertEqual(2, runs_seen(family), family)
 
+    def test_an_ecs_container_restarts_only_after_its_period_and_not_after_an_ignored_code(self):
+        def counter(line, **policy):
+            return {"name": "counter", "command": ["echo >>/v/f; n=$(wc -l </v/f); " + line + "; exit $n"],
+                    "mountPoints": [{"sourceVolume": "v", "containerPath": "/v"}],
+                    "restartPolicy": {"enabled": True} | policy}
+
+        idle = {"name": "idle", "command": ["exec sleep 999"], "stopTimeout": 0}
+        cases = [(1, counter("true")), (2, counter("[ $n = 2 ] || sleep 4", restartAttemptPeriod=2)),
+                 (1, counter("sleep 2", restartAttemptPeriod=1, ignoredExitCodes=[1]))]
+        tasks = [(runs, self.run_ecs_task(*others, one | {"stopTimeout": 0}, volumes=[{"name": "v"}]))
+                 for runs, one in cases for others in ([], [idle])]
+        for runs, task in tasks:
+            until(lambda task=task: task()["lastStatus"] == "STOPPED", 30, "the task has ended")
+            self.assertEqual(runs, task()["containers"][-1].get("exitCode"), task())
+
+    def test_an_ecs_task_fails_to_start_if_a_dependency_hangs_or_fails(self):
+        def start(condition, line, **fields):
+            return self.run_ecs_task(
+                {"name": "first", "command": [line], "essential": False, "stopTimeout": 0} | fields,
+                {"name": "app", "command": ["true"], "stopTimeout": 0,
+                 "dependsOn": [{"containerName": "first", "condition": condition}]})
+
+        start("SUCCESS", "sleep 999")
+        for task in (start("COMPLETE", "sleep 999", startTimeout=1), start("SUCCESS", "exit 3"),
+                     start("HEALTHY", "sleep 999", startTimeout=1, healthCheck={"command": ["CMD", "sleep", "999"]})):
+            until(lambda task=task: task()["lastStatus"] == "STOPPED", 20, "the task has ended")
+            self.assertEqual("TaskFailedToStart", task()["stopCode"], task())
+            self.assertIn("container first", task()["stoppedReason"])
+        until(lambda: "waits for its init containers" in str(self.cluster.json("tasks")), 20, "the wait is shown")
+
+    def test_each_ecs_container_has_its_own_health(self):
+        def health(task):
+            return [one["healthStatus"] for one in (task, *task["containers"])]
+
+        for check, status in (("false", "UNHEALTHY"), ("true", "HEALTHY")):
+            task = self.run_ecs_task({"name": "web", "command": ["exec sleep 999"]}, {
+                "name": "app", "command": ["exec sleep 999"],
+                "healthCheck": {"command": ["CMD", check], "interval": 1, "retries": 1}})
+            until(lambda task=task, status=status: health(task()) == [status, "UNKNOWN", status], 20, status)
+        self.call("CreateService", serviceName="pair", taskDefinition=task()["taskDefinitionArn"], desiredCount=1)
+        self.addCleanup(self.call, "DeleteService", service="pair", force=True)
+        arns = until(lambda: self.call("ListTasks", serviceName="pair")["taskArns"], 20, "the service has a task")
+        until(lambda: health(self.call("DescribeTasks", tasks=arns)["tasks"][0]) == ["HEALTHY", "UNKNOWN", "HEALTHY"],
+              20, "the service's task is healthy")
+
     def test_an_ecs_task_has_an_interface_and_no_health_within_its_start_period(self):
         starting, failing = (self.run_ecs_task({"name": "a", "command": ["exec sleep 999"], "healthCheck": {
             "command": ["CMD", "false"], "interval": 1, "retries": 1, "startPeriod": period}}) for period in (300, 0))

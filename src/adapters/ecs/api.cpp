@@ -52,6 +52,7 @@ Operation find_operation(std::string_view target) {
       {"DescribeContainerInstances", describe_container_instances},
       {"ListContainerInstances", list_container_instances},
       {"UpdateContainerInstancesState", update_container_instances_state},
+      {"ListAttributes", list_attributes},
       {"PutAttributes", put_attributes},
       {"DeleteAttributes", delete_attributes},
       {"TagResource", tag_resource},

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
+#include <set>
 #include <utility>
 
 #include "base/check.hpp"
@@ -19,13 +19,41 @@ std::string last_status(const TaskInfo& task) {
   return task.state == TaskState::running ? "RUNNING" : "PENDING";
 }
 
-std::string health_status(const TaskInfo& task) {
-  const std::optional<bool> passes = task.healthy ? task.healthy : task.ready;
-  if (!passes) return "UNKNOWN";
-  if (*passes) return "HEALTHY";
-  // A task is also not ready while its check has no verdict yet.
-  const bool has_verdict = task.healthy.has_value() || task.detail.values.contains("check");
-  return has_verdict ? "UNHEALTHY" : "UNKNOWN";
+// Records of release 1.0 do not say which containers have checks.
+bool is_checked(const Json& container) {
+  return container.contains("checked") ? field(container, "checked") == true
+                                       : text_in(container, "native").empty();
+}
+
+// The command of a service has a liveness check. All other checks make up the task's readiness.
+std::string container_health(const Json& container, const TaskInfo& task, const Json& fixed) {
+  if (!is_checked(container)) return "UNKNOWN";
+  const std::string name = text_in(container, "native");
+  if (task.detail.values.contains("check") &&
+      (task.detail.value("container") == name || !container.contains("checked")))
+    return "UNHEALTHY";
+  const bool has_liveness = name.empty() && text_in(fixed, "group").starts_with("service:");
+  if (has_liveness && task.healthy == false) return "UNHEALTHY";
+  return (has_liveness ? task.healthy : task.ready) == true ? "HEALTHY" : "UNKNOWN";
+}
+
+std::string task_health(const TaskInfo& task, const Json& fixed) {
+  std::set<std::string> all;
+  for (const Json& container : list_in(fixed, "containers")) {
+    if (is_checked(container)) all.insert(container_health(container, task, fixed));
+  }
+  if (all.contains("UNHEALTHY")) return "UNHEALTHY";
+  return all.size() == 1 ? *all.begin() : "UNKNOWN";
+}
+
+// True if an init container has ended the task. That of a HEALTHY condition is not in `fixed`.
+bool has_failed_dependency(const TaskInfo& task, const Json& fixed) {
+  const Json containers = list_in(fixed, "containers");
+  return task.reason == "container_failed" &&
+         std::none_of(containers.begin(), containers.end(), [&](const Json& one) {
+           return text_in(one, "native") == task.detail.value("container") &&
+                  !one.contains("condition");
+         });
 }
 
 Json attachment_json(const TaskInfo& task) {
@@ -49,7 +77,6 @@ bool has_ended_task(const Json& container, const TaskInfo& task) {
 Json container_json(const Json& fixed, const TaskInfo& task) {
   Json container = pick(fixed, "name image");
   container["lastStatus"] = task.state == TaskState::killing ? "RUNNING" : last_status(task);
-  container["healthStatus"] = text_in(fixed, "native").empty() ? health_status(task) : "UNKNOWN";
   container["runtimeId"] = task.id;
   container["networkInterfaces"] = Json::array();
   if (!task.address.empty())
@@ -81,7 +108,7 @@ void add_end(Json& json, const TaskInfo& task, const Json& fixed) {
     set(text_in(fixed, "group").starts_with("service:") ? "ServiceSchedulerInitiated"
                                                         : "UserInitiated",
         task.message);
-  } else if (task.exit) {
+  } else if (task.exit && !has_failed_dependency(task, fixed)) {
     set("EssentialContainerExited", "Essential container in task exited");
   } else {
     set("TaskFailedToStart", task.message);
@@ -167,7 +194,7 @@ Json task_json(const ClusterName& cluster, const std::string& id,
                {"clusterArn", cluster.arn()},
                {"lastStatus", last_status(task)},
                {"desiredStatus", "RUNNING"},
-               {"healthStatus", health_status(task)},
+               {"healthStatus", task_health(task, fixed)},
                {"createdAt", seconds_of(task.launched_at)},
                {"enableExecuteCommand", false},
                {"attachments", Json::array()},
@@ -181,7 +208,7 @@ Json task_json(const ClusterName& cluster, const std::string& id,
   if (!task.agent.empty())
     json["containerInstanceArn"] = cluster.arn("container-instance", task.agent);
   // A new leader knows only when the task was launched.
-  if (task.state == TaskState::running || task.exit)
+  if (task.state == TaskState::running || (task.exit && !has_failed_dependency(task, fixed)))
     json["startedAt"] = seconds_of(task.launched_at);
   const auto start =
       std::ranges::find(description.history, TaskState::running, &TaskTransition::state);
@@ -191,6 +218,7 @@ Json task_json(const ClusterName& cluster, const std::string& id,
   std::size_t mapped = 0;
   for (const Json& one : list_in(fixed, "containers")) {
     Json container = container_json(one, task);
+    container["healthStatus"] = container_health(one, task, fixed);
     container["taskArn"] = json["taskArn"];
     container["containerArn"] = cluster.arn("container", id + "/" + text_in(one, "name"));
     container["networkBindings"] = Json::array();

@@ -110,6 +110,8 @@ Json read_common(const Json& definition, ObjectReader& in, ConvertedDefinition& 
   for (const Json& defined : list_in(definition, "containerDefinitions")) {
     Json container = pick(defined, "name image");
     container["native"] = converted.containers[text_in(defined, "name")];
+    container["checked"] =
+        field(defined, "healthCheck").is_object() && field(defined, "essential") != false;
     container["ports"] = Json::array();
     for (const Json& port : list_in(defined, "portMappings"))
       container["ports"].push_back(pick(port, "containerPort hostPort protocol"));
@@ -120,6 +122,18 @@ Json read_common(const Json& definition, ObjectReader& in, ConvertedDefinition& 
     task["containers"].push_back(std::move(container));
   }
   return task;
+}
+
+std::uint32_t read_failure_threshold(ObjectReader& breaker, std::uint32_t instances) {
+  constexpr std::uint32_t most = 1'000'000;
+  ObjectReader in(breaker, "thresholdConfiguration");
+  const std::string type =
+      read_choice(in, "type", "COUNT BOUNDED_PERCENT UNBOUNDED_PERCENT", "BOUNDED_PERCENT");
+  const std::uint64_t value = in.whole("value", 50, most);
+  in.finish();
+  const auto count = static_cast<std::uint32_t>(
+      std::clamp<std::uint64_t>(type == "COUNT" ? value : (value * instances + 99) / 100, 1, most));
+  return type == "BOUNDED_PERCENT" ? std::clamp(count, 3u, 200u) : count;
 }
 
 void read_deployment(ObjectReader& parameters, DeploymentSettings& deployment,
@@ -133,7 +147,9 @@ void read_deployment(ObjectReader& parameters, DeploymentSettings& deployment,
   ObjectReader breaker(in, "deploymentCircuitBreaker");
   const bool may_fail = breaker.truth("enable", false);
   deployment.rollback = breaker.truth("rollback", false) && may_fail;
-  deployment.failures_max = may_fail ? std::clamp((instances + 1) / 2, 3u, 200u) : 1'000'000;
+  breaker.skip({"resetOnHealthyTask"});  // All failures of a deployment count.
+  const std::uint32_t threshold = read_failure_threshold(breaker, instances);
+  deployment.failures_max = may_fail ? threshold : 1'000'000;
   deployment.deadline = std::chrono::hours(24 * 365);
   breaker.finish();
   const std::string strategy = in.text("strategy", "ROLLING");

@@ -35,6 +35,7 @@ Result<Json> describe_service_deployments(const Call&);
 Result<Json> describe_container_instances(const Call&);
 Result<Json> list_container_instances(const Call&);
 Result<Json> update_container_instances_state(const Call&);
+Result<Json> list_attributes(const Call&);
 Result<Json> put_attributes(const Call&);
 Result<Json> delete_attributes(const Call&);
 

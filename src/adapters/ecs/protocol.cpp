@@ -129,12 +129,24 @@ Result<Json> page(ObjectReader& request, const char* name, const std::map<std::s
   return response;
 }
 
+std::string read_choice(ObjectReader& in, std::string_view name, std::string_view words,
+                        const std::string& otherwise) {
+  std::string word = in.text(name);
+  if (word.empty()) return otherwise;
+  if (!marathon::has_word(words, word)) in.fatal(name, "is one of " + std::string(words));
+  return word;
+}
+
 Tags read_tags(ObjectReader& in) {
   Tags tags = pairs_of(in, "tags", "key", "value");
-  const bool is_long = std::ranges::any_of(
-      tags, [](const auto& tag) { return tag.first.size() > 128 || tag.second.size() > 256; });
+  const auto characters = [](const std::string& utf8) {
+    return std::ranges::count_if(utf8, [](unsigned char c) { return (c & 0xc0) != 0x80; });
+  };
+  const bool is_long = std::ranges::any_of(tags, [&](const auto& tag) {
+    return characters(tag.first) > 128 || characters(tag.second) > 256;
+  });
   if (is_long || tags.size() > 50)
-    in.fatal("tags", "has at most 50 keys of 128 bytes with values of 256");
+    in.fatal("tags", "has at most 50 keys of 128 characters with values of 256");
   return tags;
 }
 

@@ -56,6 +56,10 @@ struct PageOptions {
 Result<Json> page(ObjectReader& request, const char* name, const std::map<std::string, Json>& items,
                   PageOptions = {});
 
+// Reads a field that is missing or one of the `words`, which are separated by spaces.
+std::string read_choice(ObjectReader&, std::string_view name, std::string_view words,
+                        const std::string& otherwise = {});
+
 Tags read_tags(ObjectReader&);
 Tags tags_in(const Json& object);
 Json json_of(const Tags&);

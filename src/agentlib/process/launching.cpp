@@ -1,4 +1,5 @@
 // How the process launcher starts a task: sandbox, preparation, order, supervisor.
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 #include <utility>
@@ -198,6 +199,10 @@ void ProcessLauncher::on_prepared(const TaskKey& key, Preparation done) {
     return end(key, run, end_of_failed_preparation({.code = Errc::cancelled}));
   }
   run.images = std::move(done.prepared->images);
+  // Otherwise the last message about a pull would stay while they run.
+  if (!done.spec.settings.image.empty() &&
+      std::ranges::any_of(done.prepared->order.containers, &OrderedContainer::is_init))
+    tell_progress(key, done.number, "waits for its init containers");
   run_order(key, run, done.request, done.spec, std::move(done.prepared->order));
 }
 

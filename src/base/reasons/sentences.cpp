@@ -114,6 +114,8 @@ TypedReason of_status(Text word, Text message) {
     if (word.empty() || word == "unhealthy") kind = check_failed;
     const std::string failures = number_after(message, "check failed ");
     values["check"] = has(message, "liveness check failed") ? "liveness" : "readiness";
+    if (message.starts_with("its container "))
+      values["container"] = after(message, "container ", "'");
     values["failures"] = failures.empty() ? "1" : failures;
     values["exit_code"] = number_after(message, "code ");
   }

@@ -103,6 +103,42 @@ TEST_CASE("a task has its overrides, and the exit code of the container that end
   CHECK(containers.at(1).value("exitCode", 0) == 137);
 }
 
+TEST_CASE("a sidecar may wait for the start of the only essential container", "[ecs]") {
+  Json definition = parse_object(R"({"family": "f", "memory": "64", "containerDefinitions": [
+    {"name": "log", "image": "l", "essential": false,
+     "dependsOn": [{"containerName": "app", "condition": "START"}]},
+    {"name": "app", "image": "a", "dependsOn": [{"containerName": "init", "condition": "SUCCESS"}]},
+    {"name": "init", "image": "i", "essential": false}]})");
+  Findings findings;
+
+  const StageSpec stage = convert_definition(definition, "", findings).job.stages.front();
+
+  CHECK(registered_definition(definition));
+  CHECK(stage.settings.image == "a");
+  CHECK(stage.settings.containers.at(1).name == "log");
+  definition["containerDefinitions"][1]["dependsOn"][0]["containerName"] = "log";
+  CHECK_FALSE(registered_definition(definition));
+}
+
+TEST_CASE("the circuit breaker has the threshold of its configuration", "[ecs]") {
+  const auto threshold = [](const char* type, int value) {
+    Json request = {{"serviceName", "s"}, {"desiredCount", 9}};
+    request["deploymentConfiguration"]["deploymentCircuitBreaker"] = {
+        {"enable", true},
+        {"resetOnHealthyTask", true},
+        {"thresholdConfiguration", {{"type", type}, {"value", value}}}};
+    Findings findings;
+    ObjectReader in(request, "", findings);
+    const Launch launch = service_launch(web_definition(), in);
+    CHECK(check_findings(findings));
+    return launch.job.service_settings.deployment.failures_max;
+  };
+  CHECK(threshold("COUNT", 7) == 7);
+  CHECK(threshold("BOUNDED_PERCENT", 50) == 5);
+  CHECK(threshold("BOUNDED_PERCENT", 10) == 3);
+  CHECK(threshold("UNBOUNDED_PERCENT", 10) == 1);
+}
+
 TEST_CASE("a page continues after an item that was removed", "[ecs]") {
   const auto next = [](const Json& request, const std::map<std::string, Json>& items) {
     Findings findings;

@@ -80,10 +80,25 @@ container::ContainerOptions read_container_options(ContainerFields& in) {
   return options;
 }
 
+ExitRule read_exit_rule(ContainerFields& defined) {
+  ExitRule rule{.time_max = std::chrono::seconds(defined.whole("startTimeout", 0, INT32_MAX))};
+  ObjectReader in(defined, "restartPolicy");
+  if (!in.truth("enabled", false)) return rule;
+  rule.run_min =
+      std::chrono::seconds(std::max(in.whole("restartAttemptPeriod", 300, INT32_MAX), 1u));
+  in.each("ignoredExitCodes", [&](const Json& code, const std::string&) {
+    if (!code.is_number_integer() || code < 0 || code > 255)
+      return in.fatal("ignoredExitCodes", "has numbers from 0 to 255");
+    rule.final_codes.push_back(code.get<int>());
+  });
+  in.finish();
+  return rule;
+}
+
 }  // namespace
 
 ContainerSettings read_container_settings(ContainerFields& in, const SharedSettings& shared) {
-  ContainerSettings own{.options = read_container_options(in)};
+  ContainerSettings own{.options = read_container_options(in), .exit_rule = read_exit_rule(in)};
   in.each("mountPoints", [&](const Json& item, const std::string& at) {
     ObjectReader point(item, at, in.findings());
     const auto found = shared.volumes().find(point.text("sourceVolume"));

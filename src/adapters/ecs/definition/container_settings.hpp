@@ -7,6 +7,7 @@
 
 #include "adapters/container/container_options.hpp"
 #include "adapters/ecs/definition/shared_settings.hpp"
+#include "base/task/exit_rules.hpp"
 
 namespace cluster::ecs {
 
@@ -15,6 +16,7 @@ struct ContainerSettings {
   std::vector<VolumeMount> mounts{};
   std::map<std::string, bool> volumes_from{};  // Other containers, and whether it only reads.
   std::vector<SecretUse> secrets{};
+  ExitRule exit_rule{};
 };
 
 ContainerSettings read_container_settings(ContainerFields&, const SharedSettings&);

@@ -32,7 +32,6 @@ struct DefinedContainer {
   std::string place{};
   TaskContainer native{};
   std::map<std::string, std::string> depends_on{};  // Maps containers to conditions.
-  bool restarts = false;
   ContainerSettings own{};
 };
 
@@ -100,10 +99,6 @@ class DefinitionReader {
     for (std::string& word : in.texts("command")) one.native.command.push_back(std::move(word));
     one.native.environment = pairs_of(in, "environment", "name", "value");
     one.depends_on = pairs_of(in, "dependsOn", "containerName", "condition");
-    ObjectReader restart(in, "restartPolicy");
-    one.restarts = restart.truth("enabled", false);
-    restart.skip({"restartAttemptPeriod"});
-    if (one.restarts) restart.finish();
     if (in.text("versionConsistency") == "disabled") result_.pins_images = false;
     stage_.kill_grace =
         std::clamp(in.seconds("stopTimeout", 30), stage_.kill_grace, rules::kill_grace_max);
@@ -203,22 +198,52 @@ class DefinitionReader {
   }
 
   // The task's own command starts last, so it is an essential container that no other waits for.
-  void arrange() {
-    const auto main = std::ranges::find_if(containers_, [&](const DefinedContainer& one) {
-      return one.native.essential && conditions_on(one).empty();
-    });
-    if (main == containers_.end())
-      return in_.fatal("containerDefinitions",
-                       "needs an essential container on which no other container depends");
-    set_command(*main);
-    std::set<std::string> started;
-    for (std::size_t round = 0; round < containers_.size(); ++round) {
+  // Failing that, others may wait for its START, and are started immediately before it.
+  const DefinedContainer* find_main() const {
+    for (const auto& conditions : {std::set<std::string>(), std::set<std::string>{"START"}}) {
       for (const DefinedContainer& one : containers_) {
-        const bool may_start = std::ranges::all_of(
-            one.depends_on, [&](const auto& other) { return started.contains(other.first); });
-        if (may_start && started.insert(one.name).second && &one != &*main) add_container(one);
+        if (one.native.essential && conditions_on(one) == conditions && !precedes_essential(one))
+          return &one;
       }
     }
+    return nullptr;
+  }
+
+  bool precedes_essential(const DefinedContainer& one) const {
+    return std::ranges::any_of(containers_, [&](const DefinedContainer& other) {
+      return other.native.essential && other.depends_on.contains(one.name);
+    });
+  }
+
+  static bool may_start(const DefinedContainer& one, const std::set<std::string>& started) {
+    return std::ranges::all_of(one.depends_on,
+                               [&](const auto& other) { return started.contains(other.first); });
+  }
+
+  void add_startable(const DefinedContainer& main, std::set<std::string>& started) {
+    for (std::size_t round = 0; round < containers_.size(); ++round) {
+      for (const DefinedContainer& one : containers_) {
+        if (&one == &main || !may_start(one, started) || !started.insert(one.name).second) continue;
+        add_container(one);
+        if (started.contains(main.name) &&
+            conditions_on(one).size() > conditions_on(one).count("START"))
+          reject(one, "dependsOn",
+                 "leads to " + main.name + ", so others can wait only for this container's START");
+      }
+    }
+  }
+
+  void arrange() {
+    const DefinedContainer* main = find_main();
+    if (main == nullptr)
+      return in_.fatal("containerDefinitions",
+                       "needs an essential container on which others depend at most with START");
+    set_command(*main);
+    std::set<std::string> started;
+    add_startable(*main, started);
+    if (may_start(*main, started)) started.insert(main->name);
+    add_startable(*main, started);
+    if (!exit_rules_.empty()) stage_.command.environment[exit_rules_variable] = exit_rules_;
     for (const DefinedContainer& one : containers_) {
       if (!started.contains(one.name))
         reject(one, "dependsOn", "has a cycle or an unknown container");
@@ -245,8 +270,8 @@ class DefinitionReader {
     const TaskContainer checked = native;
     // Only essential containers decide about a task's health.
     if (!native.essential) native.checks.clear();
-    native.ignore_exit = !native.essential && !one.restarts;
-    native.essential = native.essential && !one.restarts;
+    native.ignore_exit = !native.essential && !one.own.exit_rule.decides_restarts();
+    append_exit_rule(exit_rules_, native.name, one.own.exit_rule);
     if (conditions.contains("SUCCESS") || conditions.contains("COMPLETE")) {
       if (one.native.essential)
         return reject(one, "essential",
@@ -260,6 +285,8 @@ class DefinitionReader {
       return reject(one, "healthCheck", "is missing, but another container waits for it");
     stage_.settings.containers.push_back(health_gate(checked));
     give_mounts_and_secrets(one.own, stage_.settings.containers.back().name);
+    append_exit_rule(exit_rules_, stage_.settings.containers.back().name,
+                     {.time_max = one.own.exit_rule.time_max});
   }
 
   void set_command(const DefinedContainer& main) {
@@ -277,7 +304,9 @@ class DefinitionReader {
       if (tmpfs.target != "/dev/shm") tmpfs.containers = {main_container};
     }
     give_mounts_and_secrets(main.own, main_container);
-    if (main.restarts) settings.restart = {.restarts_max = 1000, .on_success = true};
+    if (!main.own.exit_rule.decides_restarts()) return;
+    append_exit_rule(exit_rules_, main_container, main.own.exit_rule);
+    settings.restart = {.restarts_max = 1000, .on_success = true};
   }
 
   void reject(const DefinedContainer& one, std::string_view field, std::string what) {
@@ -290,6 +319,7 @@ class DefinitionReader {
   SharedSettings shared_;
   ConvertedDefinition result_;
   std::vector<DefinedContainer> containers_;
+  std::string exit_rules_;
   double cpu_ = 0;
   double memory_request_ = 0;
   double memory_ = 0;
@@ -309,7 +339,10 @@ JobSpec service_of(ConvertedDefinition converted) {
   TaskSettings& settings = job.stages.front().settings;
   for (HealthCheck& check : settings.checks) check.purpose = CheckPurpose::liveness;
   for (TaskContainer& container : settings.containers) {
-    for (HealthCheck& check : container.checks) check.purpose = CheckPurpose::liveness;
+    if (container.checks.empty()) continue;
+    // The readiness check stays, because only that of a sidecar is reported and delays a rollout.
+    container.checks.push_back(container.checks.front());
+    container.checks.back().purpose = CheckPurpose::liveness;
   }
   return job;
 }

@@ -33,8 +33,9 @@ inline constexpr FieldTable container_fields{
        "user workingDirectory hostname portMappings links dnsServers dnsSearchDomains extraHosts "
        "mountPoints volumesFrom dependsOn healthCheck stopTimeout restartPolicy privileged "
        "readonlyRootFilesystem linuxParameters ulimits logConfiguration resourceRequirements "
-       "versionConsistency dockerSecurityOptions interactive pseudoTerminal systemControls"},
-      {without_effect, "dockerLabels startTimeout"},
+       "versionConsistency dockerSecurityOptions interactive pseudoTerminal systemControls "
+       "startTimeout"},
+      {without_effect, "dockerLabels"},
       {unsupported, "repositoryCredentials", "store them as the secret cluster/registry-auth"},
       {unsupported, "environmentFiles", "use environment or secrets", true},
       {unsupported, "disableNetworking", "use the networkMode none", true},

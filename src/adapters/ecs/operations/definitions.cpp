@@ -208,17 +208,18 @@ Result<Json> describe_task_definition(const Call& call) {
 
 Result<Json> list_task_definitions(const Call& call) {
   const std::string family = call.in.text("familyPrefix");  // ECS takes it as the whole name.
-  const std::string status = call.in.text("status", "ACTIVE");
+  const std::string status =
+      read_choice(call.in, "status", "ACTIVE INACTIVE DELETE_IN_PROGRESS", "ACTIVE");
   auto all = own_definitions(call, family.empty() ? "" : family + " ");
   if (!all) return all.error();
   std::erase_if(*all, [&](const auto& one) { return text_in(one.second, "status") != status; });
   for (auto& [key, definition] : *all) definition = text_in(definition, "taskDefinitionArn");
   return page(call.in, "taskDefinitionArns", *all,
-              {.is_descending = call.in.text("sort") == "DESC"});
+              {.is_descending = read_choice(call.in, "sort", "ASC DESC") == "DESC"});
 }
 
 Result<Json> list_task_definition_families(const Call& call) {
-  const std::string status = call.in.text("status", "ALL");
+  const std::string status = read_choice(call.in, "status", "ACTIVE INACTIVE ALL", "ALL");
   const auto all = own_definitions(call, call.in.text("familyPrefix"));
   if (!all) return all.error();
   std::map<std::string, Json> families;

@@ -66,7 +66,9 @@ Result<Json> list_container_instances(const Call& call) {
       });
     }
   }
-  const std::string states = call.in.text("status", "ACTIVE DRAINING");
+  const std::string states = read_choice(
+      call.in, "status", "ACTIVE DRAINING INACTIVE REGISTERING DEREGISTERING REGISTRATION_FAILED",
+      "ACTIVE DRAINING");
   std::map<std::string, Json> arns;
   for (const AgentInfo& agent : *agents) {
     if (marathon::has_word(states, status_of(agent)))
@@ -88,6 +90,32 @@ Result<Json> update_container_instances_state(const Call& call) {
     if (!done && done.error().code != Errc::not_found) return done.error();
   }
   return describe_container_instances(call);
+}
+
+Result<Json> list_attributes(const Call& call) {
+  const auto cluster = open_cluster(call);
+  if (!cluster) return cluster.error();
+  const std::string type = call.in.text("targetType");
+  if (type != "container-instance") return invalid("targetType is container-instance");
+  const std::string wanted_name = call.in.text("attributeName");
+  const std::string wanted_value = call.in.text("attributeValue");
+  if (wanted_name.empty() && !wanted_value.empty())
+    return invalid("attributeValue needs an attributeName");
+  const auto agents = call.client.agents().get();
+  if (!agents) return agents.error();
+  std::map<std::string, Json> found;
+  for (const AgentInfo& agent : *agents) {
+    if (status_of(agent) == "INACTIVE") continue;
+    for (const auto& [name, value] : attributes_of(agent)) {
+      if (!wanted_name.empty() && name != wanted_name) continue;
+      if (!wanted_value.empty() && value != wanted_value) continue;
+      found[agent.id.value() + " " + name] = {{"name", name},
+                                              {"value", value},
+                                              {"targetType", type},
+                                              {"targetId", cluster->arn(type, agent.id.value())}};
+    }
+  }
+  return page(call.in, "attributes", found);
 }
 
 Result<Json> put_attributes(const Call& call) { return change_attributes(call, false); }

@@ -86,7 +86,7 @@ class TaskRun {
     record_.value["taskDefinition"] = text_in(found->definition(), "taskDefinitionArn");
     Launch launch = task_launch(found->definition(), call_.in);
     Tags tags = read_tags(call_.in);
-    if (call_.in.text("propagateTags") == "TASK_DEFINITION")
+    if (read_choice(call_.in, "propagateTags", "TASK_DEFINITION NONE") == "TASK_DEFINITION")
       tags.merge(tags_in(found->record.value));
     launch.task["tags"] = json_of(tags);
     launch.task["createdAt"] = seconds_of(call_.now);

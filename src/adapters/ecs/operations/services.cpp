@@ -124,7 +124,8 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
     return invalid(arn + " is no longer the service's task definition; specify taskDefinition");
   note["registeredAt"] = registered;
   Launch launch = service_launch(found->definition(), in);
-  const std::string source = in.text("propagateTags");
+  const std::string source =
+      read_choice(in, "propagateTags", "TASK_DEFINITION SERVICE NONE", "NONE");
   if (source != "NONE")
     launch.task["tags"] = list_in(source == "SERVICE" ? note : found->record.value, "tags");
   in.finish();
@@ -164,6 +165,13 @@ Result<Json> describe_service(const EcsCluster& cluster, const std::string& name
   auto events = events_of(cluster, name, json);
   if (!events) return events;
   json["events"] = *std::move(events);
+  if (note_in(primary_version(*service)->settings.notes).contains("lacksCount")) {
+    json["events"].push_back(
+        {{"id", name + "/count"},
+         {"createdAt", json["createdAt"]},
+         {"message",
+          fmt::format("(service {}) was created without desiredCount, so with no tasks.", name)}});
+  }
   add_placement_event(cluster, *service, json);
   return json;
 }
@@ -178,12 +186,14 @@ Result<Json> create_service(const Call& call) {
   const std::string name = call.in.text("serviceName");
   if (!is_ecs_name(name))
     return invalid("serviceName has 1 to 255 letters, digits, hyphens and underscores");
-  const Json note = {
-      {"service", default_parameters(call.in.text("schedulingStrategy") == "DAEMON")},
-      {"tags", json_of(read_tags(call.in))},
-      {"createdAt", seconds_of(call.now)},
-      {"request",
-       call.in.has("clientToken") ? sha256_hex(marathon::printed(call.request)) : call.invocation}};
+  Json note = {{"service", default_parameters(call.in.text("schedulingStrategy") == "DAEMON")},
+               {"tags", json_of(read_tags(call.in))},
+               {"createdAt", seconds_of(call.now)},
+               {"request", call.in.has("clientToken") ? sha256_hex(marathon::printed(call.request))
+                                                      : call.invocation}};
+  // ECS refuses this, but clients of release 1.0 may rely on the default of 0.
+  if (!call.in.has("desiredCount") && call.in.text("schedulingStrategy") != "DAEMON")
+    note["lacksCount"] = true;
   if (auto valid = check_findings(call.in.findings()); !valid) return valid.error();
   const auto known = cluster->client.service(name).get();
   if (known) {
@@ -266,8 +276,9 @@ Result<Json> list_services(const Call& call) {
   if (!cluster) return cluster.error();
   const auto services = cluster->client.services().get();
   if (!services) return services.error();
-  const std::string type = call.in.text("launchType");
-  const std::string strategy = call.in.text("schedulingStrategy");
+  const std::string type =
+      read_choice(call.in, "launchType", "EC2 FARGATE EXTERNAL MANAGED_INSTANCES");
+  const std::string strategy = read_choice(call.in, "schedulingStrategy", "REPLICA DAEMON");
   std::map<std::string, Json> arns;
   for (const ServiceInfo& service : *services) {
     if (service.is_stopping || primary_version(service) == nullptr) continue;

@@ -173,10 +173,12 @@ Result<Json> list_tasks(const Call& call) {
     if (!known) return service_error(known.error());
   }
   const std::string family = call.in.text("family");
-  const std::string status = call.in.text("desiredStatus", "RUNNING");
-  const Tags wanted{{"startedBy", call.in.text("startedBy")},
-                    {"launchType", call.in.text("launchType")},
-                    {"group", service.empty() ? "" : "service:" + service}};
+  const std::string status =
+      read_choice(call.in, "desiredStatus", "RUNNING PENDING STOPPED", "RUNNING");
+  const Tags wanted{
+      {"startedBy", call.in.text("startedBy")},
+      {"launchType", read_choice(call.in, "launchType", "EC2 FARGATE EXTERNAL MANAGED_INSTANCES")},
+      {"group", service.empty() ? "" : "service:" + service}};
   const auto tasks = cluster->client.tasks({.open_only = status != "STOPPED"}).get();
   if (!tasks) return tasks.error();
   const auto jobs = tasks_by_job(*cluster);
