@@ -60,6 +60,9 @@ struct ImportRequest {
   bool finds_override = true;
   std::string
       directory{};  // The absolute path of the application. Default: that of the first file.
+  // Returns the manifests for the kustomization among `files` that has this name. If it is missing
+  // or fails with `unsupported`, only lists of local files and literal values are accepted.
+  std::function<Result<std::string>(const std::string& file)> kustomize{};
 };
 
 // Something that was not converted, or only in part.
@@ -111,6 +114,8 @@ ImportedApplication import_application(const ImportRequest&);
 
 // Makes a request with these files and folders of this machine, and with this program's
 // environment. A folder that has a compose.yaml stands for that file alone.
+// Importing the request runs `kustomize` or `kubectl` for the kustomizations among these files,
+// which may download what they list. Clear its member `kustomize` to prevent that.
 Result<ImportRequest> read_import_files(const std::vector<std::string>& paths);
 
 // Replaces the contents of the request's ".aurora" files by the JSON of their jobs. These files are

@@ -1,5 +1,6 @@
 """`cluster import` writes job files that `cluster submit --check` accepts, and names each loss."""
 import os
+import pathlib
 import shutil
 import tempfile
 import unittest
@@ -109,8 +110,49 @@ class ImportTest(unittest.TestCase):
             with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
         for paths in ["k8s"], ["overlay"], ["overlay/kustomization.yaml", self.folder + "/k8s/web.yaml"]:
-            checked = program("deploy", "--check", "--project", "shop", *paths, cwd=self.folder, check=True)
+            checked = program("deploy", "--check", "--project", "shop", *paths, cwd=self.folder, check=True,
+                              env=os.environ | {"PATH": self.folder})
             self.assertEqual("project shop is valid: web\n", checked.stdout)
+
+    def write(self, files):
+        for name, text in files.items():
+            path = pathlib.Path(self.folder, name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+            path.chmod(0o755)
+
+    def test_an_overlay_needs_kustomize_or_kubectl_and_stands_for_their_output(self):
+        def check(*arguments, **options):
+            return program("deploy", "--check", "--project", "shop", *arguments, cwd=self.folder,
+                           env=os.environ | {"PATH": self.folder + "/bin"}, **options)
+
+        overlay = "kind: Kustomization\nresources: [../base]\npatches: [{path: patch.yaml}]"
+        pod = "kind: Pod\nmetadata: {name: %s}\nspec: {containers: [{name: c, image: i}]}"
+        self.write({"k/base/kustomization.yaml": "resources: [a.yaml]", "k/base/a.yaml": pod % "a",
+                    "k/prod/kustomization.yaml": overlay, "k/prod/patch.yaml": pod % "a", "k/prod/reset.yaml": pod % "r"})
+        refused = check("k/prod")
+        self.assertEqual(2, refused.returncode)
+        self.assertIn("install `kustomize` or `kubectl`", refused.stderr)
+        for tool, verb in (("kubectl", "kustomize"), ("kustomize", "build")):
+            self.write({f"bin/{tool}": '#!/bin/sh\necho "' + pod % "$1-${2##*/}" + '"'})
+            for paths in ["k/prod"], ["k"], ["k/prod/kustomization.yaml", "k/prod/patch.yaml", "k/base/a.yaml"]:
+                self.assertEqual(f"project shop is valid: {verb}-prod\n", check(*paths, check=True).stdout)
+        self.assertIn("patches is not supported", check("-", input=overlay).stderr)
+        self.write({"k/test/kustomization.yaml": overlay})
+        self.assertIn("name the overlay", check("k").stderr)
+        self.write({"bin/kustomize": f'#!/bin/sh\necho "{pod % "half"}"; echo no such base >&2; exit 1'})
+        failed = check("--accept-losses", "k/prod", "k/prod/reset.yaml")
+        self.assertEqual(2, failed.returncode)
+        self.assertIn("no such base", failed.stderr)
+
+    @unittest.skipUnless(shutil.which("kustomize"), "needs kustomize")
+    def test_kustomize_applies_prefixes_images_and_files_of_variables(self):
+        self.write({"k8s/pages.env": "title=Hello\n", "k8s/kustomization.yaml": (
+            "resources: [web.yaml]\nnamePrefix: prod-\nimages: [{name: nginx, newTag: '2'}]\n"
+            "configMapGenerator: [{name: pages, envs: [pages.env]}]")})
+        job = self.run_import("k8s", check=True).stdout
+        for text in ('name = "prod-web"', '"nginx:2"', '"/pages/title"'):
+            self.assertIn(text, job)
 
     def test_a_script_of_slurm_becomes_a_batch(self):
         done = self.run_import("simulation.sh", check=True)

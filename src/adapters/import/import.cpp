@@ -94,7 +94,7 @@ class Importer {
 
   Imported run() {
     read_variable_files();
-    const auto files = kubernetes::select_kustomized_files(request_, result_.remarks);
+    const auto files = kubernetes::select_kustomized_files(request_, result_);
     for (const InputFile& file : files) read(file);
     std::vector<Source*> manifests;
     for (Source& source : sources_) {

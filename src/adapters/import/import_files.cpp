@@ -12,6 +12,7 @@
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kustomization_files.hpp"
+#include "adapters/import/kubernetes/kustomize_program.hpp"
 #include "cluster/import.hpp"
 
 namespace cluster {
@@ -117,6 +118,7 @@ Result<ImportRequest> read_import_files(const std::vector<std::string>& paths) {
   request.read_file = [](const std::string& file, const std::string& path) {
     return read_imported_file((fs::path(file).parent_path() / path).string());
   };
+  importing::kubernetes::enable_kustomize(request);
   return request;
 }
 

@@ -33,16 +33,16 @@ inline constexpr FieldTable secret_fields{
     "Secret",
     {{{converted, "apiVersion kind metadata data stringData"},
       {without_effect, "type immutable", "the cluster stores any value"}}}};
-inline constexpr std::string_view by_kustomize = "deploy the output of `kubectl kustomize`";
+inline constexpr std::string_view by_kustomize =
+    "install `kustomize` or `kubectl` and name the folder, or pass their output";
 inline constexpr FieldTable kustomization_fields{
     "Kustomization",
     {{{converted,
        "apiVersion kind metadata namespace resources bases secretGenerator configMapGenerator"},
-      {without_effect, "generatorOptions labels commonLabels commonAnnotations",
-       "the listed files are converted as they are"},
+      {unsupported, "generatorOptions labels commonLabels commonAnnotations", by_kustomize},
       {unsupported,
        "components patches patchesStrategicMerge patchesJson6902 images replicas "
-       "replacements vars namePrefix nameSuffix helmCharts",
+       "replacements vars namePrefix nameSuffix helmCharts generators transformers",
        by_kustomize, true}}}};
 inline constexpr FieldTable generator_fields{
     "secretGenerator, configMapGenerator",
