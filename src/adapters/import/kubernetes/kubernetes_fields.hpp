@@ -61,7 +61,7 @@ inline constexpr FieldTable stateful_set_fields{
        "replicas template updateStrategy minReadySeconds volumeClaimTemplates selector "
        "podManagementPolicy serviceName"},
       {without_effect, "revisionHistoryLimit", no_history},
-      {without_effect, "persistentVolumeClaimRetentionPolicy",
+      {unsupported, "persistentVolumeClaimRetentionPolicy",
        "volumes stay until `cluster volumes --remove`"},
       {unsupported, "ordinals"}}}};
 inline constexpr FieldTable daemon_set_fields{
@@ -83,7 +83,8 @@ inline constexpr FieldTable batch_job_fields{
     {{{converted,
        "template completions parallelism completionMode backoffLimit backoffLimitPerIndex "
        "maxFailedIndexes podFailurePolicy activeDeadlineSeconds suspend selector"},
-      {without_effect, "ttlSecondsAfterFinished manualSelector", no_history},
+      {without_effect, "manualSelector", "a job has only its own tasks"},
+      {unsupported, "ttlSecondsAfterFinished", "a Job runs again only when it has changed"},
       {without_effect, "podReplacementPolicy", "a task never runs twice at the same time"},
       {unsupported, "successPolicy", "a job succeeds when all its tasks have"},
       {unsupported, "managedBy"}}}};
@@ -93,7 +94,7 @@ inline constexpr FieldTable failure_rule_fields{
 inline constexpr FieldTable exit_code_fields{
     "onExitCodes",
     {{{converted, "operator values"},
-      {without_effect, "containerName", "the exit code of the main container counts"}}}};
+      {unsupported, "containerName", "the exit code of the main container counts"}}}};
 inline constexpr FieldTable cron_job_fields{
     "CronJob",
     {{{converted,
@@ -129,15 +130,18 @@ inline constexpr FieldTable claim_resources_fields{
 inline constexpr FieldTable storage_class_fields{
     "StorageClass",
     {{{converted, "apiVersion kind metadata provisioner parameters mountOptions"},
-      {without_effect, "reclaimPolicy volumeBindingMode allowVolumeExpansion",
-       "a volume is created with its first task, may grow, and stays until it is removed"},
+      {unsupported, "reclaimPolicy", "a volume stays until it is removed"},
+      {without_effect, "volumeBindingMode allowVolumeExpansion",
+       "a volume is created with its first task, and may grow"},
       {unsupported, "allowedTopologies", "write placement rules"}}}};
 
 inline constexpr FieldTable service_fields{
     "Service",
     {{{converted, "selector ports type clusterIP externalName publishNotReadyAddresses"},
-      {without_effect, "clusterIPs ipFamilies ipFamilyPolicy", "services have IPv4 addresses"},
-      {without_effect, "externalTrafficPolicy healthCheckNodePort allocateLoadBalancerNodePorts",
+      {without_effect, "clusterIPs", "it repeats clusterIP"},
+      {unsupported, "ipFamilies ipFamilyPolicy", "services have IPv4 addresses"},
+      {unsupported, "externalTrafficPolicy", "every machine routes to all instances"},
+      {without_effect, "healthCheckNodePort allocateLoadBalancerNodePorts",
        "every machine routes a published port to all instances"},
       {unsupported, "externalIPs loadBalancerIP loadBalancerClass",
        "ports are published at the machines' addresses"},
@@ -153,7 +157,8 @@ inline constexpr FieldTable service_port_fields{
 inline constexpr FieldTable ingress_fields{
     "Ingress",
     {{{converted, "rules defaultBackend"},
-      {without_effect, "ingressClassName tls",
+      {without_effect, "ingressClassName", "every ingress serves the routes"},
+      {unsupported, "tls",
        "`cluster ingress` has the certificates (docs/applications/ingress.md)"}}}};
 inline constexpr FieldTable ingress_rule_fields{"rules of an Ingress",
                                                 {{{converted, "host http"}}}};
@@ -177,12 +182,12 @@ inline constexpr FieldTable pod_fields{
        "securityContext hostname activeDeadlineSeconds enableServiceLinks hostPID hostIPC "
        "hostUsers runtimeClassName"},
       {without_effect, "tolerations", "agents have no taints"},
-      {without_effect, "priority priorityClassName preemptionPolicy",
-       "services have no priorities"},
-      {without_effect, "imagePullSecrets", "agents have the credentials of registries"},
-      {without_effect, "serviceAccount serviceAccountName automountServiceAccountToken",
+      {unsupported, "priority priorityClassName preemptionPolicy", "write class and priority"},
+      {unsupported, "imagePullSecrets",
+       "store the credentials as the secret cluster/registry-auth"},
+      {unsupported, "serviceAccount serviceAccountName automountServiceAccountToken",
        "there is no API of Kubernetes"},
-      {without_effect, "schedulerName dnsPolicy os readinessGates", "the cluster has only one way"},
+      {unsupported, "schedulerName dnsPolicy os readinessGates", "the cluster has only one way"},
       {unsupported,
        "shareProcessNamespace subdomain setHostnameAsFQDN "
        "overhead resourceClaims ephemeralContainers schedulingGates resources"}}}};
@@ -192,7 +197,7 @@ inline constexpr FieldTable pod_security_fields{
        "runAsUser runAsGroup seccompProfile appArmorProfile fsGroup supplementalGroups sysctls "
        "runAsNonRoot"},
 
-      {without_effect, "fsGroupChangePolicy", "it is always OnRootMismatch"},
+      {unsupported, "fsGroupChangePolicy", "it is always OnRootMismatch"},
       {unsupported,
        "supplementalGroupsPolicy seLinuxOptions seLinuxChangePolicy windowsOptions"}}}};
 inline constexpr FieldTable named_value_fields{"sysctls, options of dnsConfig",
@@ -203,8 +208,9 @@ inline constexpr FieldTable dns_config_fields{"dnsConfig",
 inline constexpr FieldTable spread_fields{
     "topologySpreadConstraints",
     {{{converted, "topologyKey whenUnsatisfiable"},
-      {without_effect, "labelSelector matchLabelKeys", "the instances of the service are meant"},
-      {without_effect, "maxSkew minDomains nodeAffinityPolicy nodeTaintsPolicy",
+      {unsupported, "labelSelector matchLabelKeys", "the instances of the service are meant"},
+      {unsupported, "minDomains nodeAffinityPolicy"},
+      {without_effect, "maxSkew nodeTaintsPolicy",
        "instances are divided as evenly as possible"}}}};
 inline constexpr FieldTable affinity_fields{
     "affinity", {{{converted, "nodeAffinity podAffinity podAntiAffinity"}}}};
@@ -232,7 +238,7 @@ inline constexpr FieldTable container_fields{
     {{{converted,
        "name image command args workingDir ports env envFrom resources volumeMounts livenessProbe "
        "readinessProbe startupProbe lifecycle securityContext restartPolicy tty stdin"},
-      {without_effect, "imagePullPolicy", "agents look up each tag again"},
+      {unsupported, "imagePullPolicy", "agents look up each tag again"},
       {without_effect, "terminationMessagePath terminationMessagePolicy",
        "`cluster logs` shows all output"},
       {unsupported, "stdinOnce", "the input stays open"},
@@ -275,7 +281,7 @@ inline constexpr FieldTable probe_fields{
     "probes",
     {{{converted,
        "httpGet tcpSocket exec initialDelaySeconds periodSeconds timeoutSeconds failureThreshold"},
-      {without_effect, "successThreshold", "one success is enough"},
+      {unsupported, "successThreshold", "one success is enough"},
       {unsupported, "grpc terminationGracePeriodSeconds"}}}};
 inline constexpr FieldTable http_get_fields{
     "httpGet",

@@ -60,6 +60,8 @@ class WorkloadReader {
       read_periodic(spec);
     } else if (object.kind == "StatefulSet") {
       FieldReader<stateful_set_fields> spec(in, "spec");
+      accept_default(spec, "persistentVolumeClaimRetentionPolicy",
+                     {{"whenDeleted", "Retain"}, {"whenScaled", "Retain"}});
       read_stateful(spec);
     } else if (object.kind == "DaemonSet") {
       FieldReader<daemon_set_fields> spec(in, "spec");

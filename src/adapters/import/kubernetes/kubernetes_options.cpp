@@ -23,6 +23,7 @@ PodOptions::PodOptions(FieldReader<pod_fields>& in, PodContext& pod) : in_(in), 
   FieldReader<pod_security_fields> context(in, "securityContext");
   read_identity(context, defaults_);
   accept_default(context, "supplementalGroupsPolicy", "Merge");
+  accept_default(context, "fsGroupChangePolicy", "OnRootMismatch");
   pod.stage.settings.volume_group = context.text("fsGroup");
   options.groups = context.texts("supplementalGroups");
   context.each("sysctls", [&](const Json& item, const std::string& at) {

@@ -40,6 +40,13 @@ class PlacementReader {
     if (const std::string node = in.text("nodeName"); !node.empty()) add({.value = node});
     in.each("topologySpreadConstraints", [&](const Json& item, const std::string& at) {
       FieldReader<spread_fields> one(item, at, pod_.findings);
+      if (const Json* selector = one.ObjectReader::take("labelSelector")) {
+        const auto labels = read_selector(*selector, one.place_of("labelSelector"), pod_.findings);
+        if (!labels || pod_.objects.select(pod_.space(), *labels).size() != 1 ||
+            !std::ranges::includes(pod_.workload.labels, *labels))
+          one.refuse("labelSelector", "selects other pods, but only those of this workload count");
+      }
+      accept_default(one, "nodeAffinityPolicy", "Honor");
       const bool is_wish = one.text("whenUnsatisfiable") == "ScheduleAnyway";
       add_label({.attribute = attribute_of(one.text("topologyKey")),
                  .rule = PlacementOperator::spread,

@@ -53,6 +53,11 @@ class PodReader {
     settings_.time_max = in.seconds("activeDeadlineSeconds", 0);
     in.take("restartPolicy");  // `restart_policy_of` has read it.
     accept_default(in, "dnsPolicy", "ClusterFirst");
+    accept_default(in, "schedulerName", "default-scheduler");
+    accept_default(in, "os", {{"name", "linux"}});
+    accept_default(in, "priority", 0);
+    accept_default(in, "serviceAccount", "default");
+    accept_default(in, "serviceAccountName", "default");
     accept_default(in, "automountServiceAccountToken", false);
     collect_port_names(object, pod_);
     read_volumes(in, pod_);
@@ -197,6 +202,7 @@ class PodReader {
     in.take("restartPolicy");
     const Amounts amounts = read_amounts(in);
     add(amounts);
+    accept_default(in, "imagePullPolicy", "Always");
     settings_.image = image_name(in.text("image"), in.place_of("image"), pod_.findings);
     read_ports(in);
     Variables variables = read_variables(in, amounts, pod_);
@@ -217,6 +223,7 @@ class PodReader {
     FieldReader<container_fields> in(object, place, pod_.findings);
     TaskContainer container{.name = in.text("name"), .kind = kind};
     pod_.container = container.name;
+    accept_default(in, "imagePullPolicy", "Always");
     container.image = image_name(in.text("image"), in.place_of("image"), pod_.findings);
     if (in.text("restartPolicy") == "Always") container.kind = ContainerKind::sidecar;
     const Amounts amounts = read_amounts(in);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <sstream>
 #include <utility>
 
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
@@ -51,6 +52,34 @@ std::optional<HealthCheck> read_probe(FieldReader<probe_fields>& in, CheckPurpos
   return std::nullopt;
 }
 
+struct StopCommand {
+  Duration pause{};  // That of a `sleep` at its end.
+  bool does_more = false;
+};
+
+StopCommand read_stop_command(std::vector<std::string> words) {
+  if (words.size() == 3 && is_shell_line({words[0], words[1]})) {
+    std::istringstream line(words[2].substr(0, words[2].find_last_not_of("; \n") + 1));
+    words.clear();
+    for (std::string word; line >> word;) words.push_back(word);
+    if (!words.empty() && words.front() == "exec") words.erase(words.begin());
+  }
+  if (words.size() < 2 || !words[words.size() - 2].ends_with("sleep"))
+    return {.does_more = !words.empty()};
+  const std::string& time = words.back();
+  double seconds = -1;
+  const std::string_view unit =
+      std::from_chars(time.data(), time.data() + time.size(), seconds).ptr;
+  if (unit == "m") seconds *= 60;
+  const bool is_time =
+      seconds >= 0 && seconds <= 3600 && (unit.empty() || unit == "s" || unit == "m");
+  if (!is_time) return {.does_more = true};
+  return {.pause =
+              std::chrono::round<std::chrono::milliseconds>(std::chrono::duration<double>(seconds)),
+          .does_more = words.size() > 2 ||
+                       !marathon::has_word("sleep /bin/sleep /usr/bin/sleep", words.front())};
+}
+
 }  // namespace
 
 std::vector<HealthCheck> read_probes(FieldReader<container_fields>& in, PodContext& pod) {
@@ -84,22 +113,15 @@ void read_lifecycle(FieldReader<container_fields>& in, PodContext& pod, bool is_
   }
   FieldReader<pre_stop_fields> before(of, "preStop");
   if (before.is_missing()) return;
-  std::uint32_t seconds =
-      FieldReader<sleep_action_fields>(before, "sleep").whole("seconds", 0, 3600);
-  const std::vector<std::string> command =
-      FieldReader<exec_fields>(before, "exec").texts("command");
+  const std::chrono::seconds pause(
+      FieldReader<sleep_action_fields>(before, "sleep").whole("seconds", 0, 3600));
+  const StopCommand command =
+      read_stop_command(FieldReader<exec_fields>(before, "exec").texts("command"));
   // A pause before the end lets clients turn to other instances.
-  std::string line;
-  for (const std::string& word : command) line += word + " ";
-  const std::size_t digits = line.find_first_of("0123456789");
-  const bool is_sleep = line.find("sleep") != line.npos && digits != line.npos &&
-                        line.find_first_of(";&|", digits) == line.npos;
-  if (is_sleep) std::from_chars(line.data() + digits, line.data() + line.size(), seconds);
-  if (seconds > 0 && seconds <= 3600) {
-    settings.stop_delay = std::max<Duration>(settings.stop_delay, std::chrono::seconds(seconds));
-  } else if (!command.empty()) {
-    of.refuse("preStop", "was not converted; a task can react to the signal that ends it");
-  }
+  settings.stop_delay = std::max<Duration>({settings.stop_delay, pause, command.pause});
+  if (command.does_more)
+    of.refuse("preStop",
+              "has a command that is not run; a task can react to the signal that ends it");
 }
 
 }  // namespace cluster::importing::kubernetes

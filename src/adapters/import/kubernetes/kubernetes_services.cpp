@@ -179,6 +179,10 @@ void ServiceConverter::read(const Object& object) {
   spec.take("ports");
   accept_default(spec, "sessionAffinity", "None");
   accept_default(spec, "internalTrafficPolicy", "Cluster");
+  accept_default(spec, "externalTrafficPolicy", "Cluster");
+  accept_default(spec, "ipFamilies", Json::array({"IPv4"}));
+  accept_default(spec, "ipFamilyPolicy", "SingleStack");
+  accept_default(spec, "ipFamilyPolicy", "PreferDualStack");
   if (const std::string name = spec.text("externalName"); !name.empty()) {
     return spec.fatal("externalName", "is " + name + "; give its clients this name");
   }

@@ -24,6 +24,7 @@ std::uint64_t read_claimed_size(FieldReader<claim_resources_fields>& in) {
 
 ExternalVolume read_storage_class(const Object& object) {
   FieldReader<storage_class_fields> in(*object.value, object.place, *object.findings);
+  accept_default(in, "reclaimPolicy", "Retain");
   for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
   ExternalVolume volume{.driver = in.text("provisioner"),
                         .mount_options = in.texts("mountOptions")};
