@@ -453,9 +453,7 @@ int run_in_task(int count, char** arguments) {
     request.arguments = std::move(of_check.arguments);
   }
   // The task's supervisor is out of reach from inside the user namespace.
-  for (std::string& variable : secret_variables(*order, task->pid)) {
-    order->environment.push_back(std::move(variable));
-  }
+  add_kept_secrets(*order, task->pid);
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   TaskNamespaces namespaces;
   // Processes of the task must not get at this one while it enters their namespaces.

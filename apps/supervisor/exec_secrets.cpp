@@ -4,8 +4,11 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
+
+#include "base/task/secret_placeholder.hpp"
 
 using namespace cluster::agentlib;
 
@@ -42,23 +45,49 @@ SecretTexts secrets_in_environment(const LaunchOrder& order, pid_t command) {
   return values;
 }
 
+// A value is not searched for further placeholders.
+void fill_in_secrets(std::string& text, const std::vector<SecretPlace>& secrets) {
+  for (std::size_t at = 0; (at = text.find(cluster::secret_placeholder_begin, at)) != text.npos;) {
+    const std::string found = text.substr(at, text.find(')', at) + 1 - at);
+    const auto secret = std::ranges::find(secrets, found, &SecretPlace::variable);
+    if (found.empty() || secret == secrets.end()) {
+      ++at;
+    } else {
+      text.replace(at, found.size(), secret->value);
+      at += secret->value.size();
+    }
+  }
+}
+
 }  // namespace
+
+bool add_secrets(LaunchOrder& order, const SecretTexts& secrets) {
+  const auto missing = std::erase_if(
+      order.secrets, [&](const SecretPlace& one) { return !secrets.contains(one.name); });
+  for (SecretPlace& secret : order.secrets) secret.value = secrets.at(secret.name);
+  // The name of the program is left out, because errors quote it.
+  for (std::size_t i = 1; i < order.arguments.size(); ++i)
+    fill_in_secrets(order.arguments[i], order.secrets);
+  for (std::string& variable : order.environment) fill_in_secrets(variable, order.secrets);
+  for (const SecretPlace& secret : order.secrets) {
+    if (secret.variable.empty() || cluster::is_secret_placeholder(secret.variable)) continue;
+    const std::string begin = secret.variable + "=";
+    std::erase_if(order.environment,
+                  [&](const std::string& variable) { return variable.starts_with(begin); });
+    order.environment.push_back(begin + secret.value);
+  }
+  return missing == 0;
+}
 
 void keep_secrets_for_exec(const SecretTexts& secrets) {
   if (!secrets.empty()) write_all(::memfd_create(kept_secrets_name, MFD_CLOEXEC), encode(secrets));
 }
 
-std::vector<std::string> secret_variables(const LaunchOrder& order, pid_t task) {
+void add_kept_secrets(LaunchOrder& order, pid_t task) {
   const auto stat = order.secrets.empty() ? std::nullopt : stat_of(task);
-  if (!stat) return {};
+  if (!stat) return;
   const auto kept = read_kept_secrets(stat->parent);
   const SecretTexts values =
       kept ? decode_secrets(*kept) : secrets_in_environment(order, command_process(order, task));
-  std::vector<std::string> variables;
-  for (const SecretPlace& secret : order.secrets) {
-    const auto value = values.find(secret.name);
-    if (secret.variable.empty() || value == values.end()) continue;
-    variables.push_back(secret.variable + "=" + value->second);
-  }
-  return variables;
+  add_secrets(order, values);
 }

@@ -79,21 +79,6 @@ ExitRecord as_fenced(ExitRecord how) {
   return how;
 }
 
-// Adds the values of secrets, which are not in the order's file. Returns false if one is missing.
-bool add_secrets(LaunchOrder& order, const SecretTexts& secrets) {
-  for (SecretPlace& secret : order.secrets) {
-    const auto value = secrets.find(secret.name);
-    if (value == secrets.end()) return false;
-    secret.value = value->second;
-    if (secret.variable.empty()) continue;
-    const std::string begin = secret.variable + "=";
-    std::erase_if(order.environment,
-                  [&](const std::string& variable) { return variable.starts_with(begin); });
-    order.environment.push_back(begin + secret.value);
-  }
-  return true;
-}
-
 }  // namespace
 
 Supervisor::Supervisor(std::string run, LaunchOrder order, const SecretTexts& secrets, int answer)

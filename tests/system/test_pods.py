@@ -74,6 +74,17 @@ class PodTest(ClusterTest):
                     job("pod", main, initContainers=[first], volumes=volumes))
         self.assertEqual(f"0 no no 1 999 a b cat B tls.crt CapBnd: {0:016}".split(), self.output("own~pod"))
 
+    def test_arguments_and_variables_refer_to_a_secret_that_no_spec_has(self):
+        value = "hunter2'$(secret:s/PW)"
+        main = self.script("main", 'echo "$1" "$2" "$URL"; exec sleep 999', args=["sh", "--key=$(PW)", "$$(PW)"],
+                           envFrom=[{"secretRef": {"name": "s"}}], env=[{"name": "URL", "value": "db://$(PW)@a"}])
+        self.deploy("refer", {"kind": "Secret", "metadata": {"name": "s"}, "stringData": {"PW": value}},
+                    workload("Deployment", "pod", main))
+        self.assertEqual([f"--key={value}", "$(PW)", f"db://{value}@a"],
+                         until(lambda: self.output("refer~pod"), 20, "it has printed them"))
+        self.assertEqual([f"db://{value}@a", value], self.inside("refer~pod", "echo $URL $PW"))
+        self.assertNotIn("hunter2", self.cluster("job", "refer~pod.1", "--file", check=True).stdout)
+
     def test_the_users_of_a_pod_share_volumes_through_their_group(self):
         first = self.script("first", "mkdir /all/a; echo row >/all/a/f; chmod 640 /all/a/f; touch /e/f",
                             mount("claim", "/all"), mount("e", "/e"), securityContext={"runAsUser": 7})

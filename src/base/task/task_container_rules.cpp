@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/task/secret_name.hpp"
+#include "base/task/secret_placeholder.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
@@ -100,7 +101,7 @@ std::string problem_of_secret(const std::string& place, const SecretUse& secret)
   const bool is_variable =
       consists_of(secret.variable, std::string(variable_letters) + ".-") &&
       (secret.variable.empty() || secret.variable.front() < '0' || secret.variable.front() > '9');
-  if (!is_variable) {
+  if (!is_variable && !is_secret_placeholder(secret.variable)) {
     return place + ".variable is " + quoted_setting(secret.variable) +
            "; write the name of an environment variable: letters, digits, '_', '.' and '-'";
   }

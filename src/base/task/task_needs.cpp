@@ -9,6 +9,7 @@
 #include "base/task/external_volumes.hpp"
 #include "base/task/framework_names.hpp"
 #include "base/task/process_model.hpp"
+#include "base/task/secret_placeholder.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 
@@ -106,6 +107,10 @@ constexpr InnerNeed inner_needs[] = {
     {"network.dns_options",
      [](const TaskSettings& settings) { return !settings.network.dns_options.empty(); }},
     {"secrets.containers", is_set_in_any<&TaskSettings::secrets, &SecretUse::containers>},
+    {"containers.secret_placeholders",
+     [](const TaskSettings& settings) {
+       return std::ranges::any_of(settings.secrets, is_secret_placeholder, &SecretUse::variable);
+     }},
     {"templates.containers", is_set_in_any<&TaskSettings::templates, &ConfigTemplate::containers>},
     {"volumes.containers", is_set_in_any<&TaskSettings::volumes, &VolumeMount::containers>},
     {"volumes.docker_socket", mounts_docker_socket},

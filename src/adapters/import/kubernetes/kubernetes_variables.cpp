@@ -7,6 +7,7 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
 #include "base/task/container_selection.hpp"
+#include "base/task/secret_placeholder.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -41,17 +42,18 @@ std::string replaced_references(
 
 // `is_script`: a shell reads the text, so that it can use the variable itself.
 std::string expanded(std::string_view text, const Variables& variables, bool is_script,
-                     const std::string& place, Findings& findings) {
+                     PodContext& pod) {
   return replaced_references(text, [&](const std::string& name) -> std::optional<std::string> {
     const auto known = variables.values.find(name);
     if (known != variables.values.end()) return known->second;
     if (variables.links.contains(name)) return variables.links.at(name);
     if (!variables.secrets.contains(name)) return std::nullopt;
     if (is_script) return "${" + name + "}";
-    findings.push_back(fatal_finding(place, "has $(" + name +
-                                                "), the value of a secret, which only a shell can "
-                                                "insert: command = [\"/bin/sh\", \"-c\", ...]"));
-    return std::nullopt;
+    const std::string& secret = variables.secrets.at(name);
+    std::string placeholder = std::string(secret_placeholder_begin) + secret + ")";
+    add_for_container(pod.stage.settings.secrets, {.name = secret, .variable = placeholder},
+                      pod.container);
+    return placeholder;
   });
 }
 
@@ -123,7 +125,7 @@ class VariableReader {
     const std::string value = in.text("value");
     FieldReader<variable_source_fields> from(in, "valueFrom");
     if (from.is_missing()) {
-      set(name, expanded(value, variables_, false, in.place_of("value"), pod_.findings));
+      set(name, expanded(value, variables_, false, pod_));
       return;
     }
     if (FieldReader<key_reference_fields> secret(from, "secretKeyRef"); !secret.is_missing()) {
@@ -220,13 +222,13 @@ std::vector<std::string> read_command(FieldReader<container_fields>& in, const V
   const std::vector<std::string> own = in.texts("command");
   replaces_entrypoint = !own.empty();
   std::vector<std::string> command;
-  const auto add = [&](const std::vector<std::string>& texts, const std::string& place) {
+  const auto add = [&](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
-      command.push_back(expanded(text, variables, is_shell_line(command), place, pod.findings));
+      command.push_back(expanded(text, variables, is_shell_line(command), pod));
     }
   };
-  add(own, in.place_of("command"));
-  add(in.texts("args"), in.place_of("args"));
+  add(own);
+  add(in.texts("args"));
   return command;
 }
 
