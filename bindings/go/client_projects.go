@@ -73,6 +73,28 @@ func (c *Client) ChangeProject(
 	return invoke[ProjectInfo](ctx, c, "change_project", given)
 }
 
+// StopProject pauses the project's schedules, stops its services with dependents first, and waits
+// for their end. Batches continue. An interrupted call can be repeated.
+func (c *Client) StopProject(
+	ctx context.Context,
+	name string,
+	options ...ProjectTransitionOptions,
+) (ProjectTransition, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectTransition](ctx, c, "stop_project", given)
+}
+
+// StartProject undoes `stop_project` in the order of the dependencies, and runs exited services
+// again. If a service fails, its dependents stay stopped, and the call fails with `failed`.
+func (c *Client) StartProject(
+	ctx context.Context,
+	name string,
+	options ...ProjectTransitionOptions,
+) (ProjectTransition, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectTransition](ctx, c, "start_project", given)
+}
+
 // RemoveProject removes the project's schedules and services, stops its jobs, and waits for their
 // end. Its volumes and secrets stay by default. An interrupted call can be repeated.
 func (c *Client) RemoveProject(

@@ -11,6 +11,8 @@ var methods = map[string]methodTraits{
 	"projects":                      {kind: readMethod},
 	"project":                       {kind: readMethod},
 	"change_project":                {kind: keyedMethod},
+	"stop_project":                  {kind: onceMethod},
+	"start_project":                 {kind: onceMethod},
 	"remove_project":                {kind: keyedMethod},
 	"resolve_name":                  {kind: readMethod},
 	"export_project":                {kind: readMethod},

@@ -59,6 +59,26 @@ func (g ProjectAPI) Remove(ctx context.Context, name string, options ...RemovePr
 	return g.client.RemoveProject(ctx, name, options...)
 }
 
+// Stop pauses the project's schedules, stops its services with dependents first, and waits for
+// their end. Batches continue. An interrupted call can be repeated.
+func (g ProjectAPI) Stop(
+	ctx context.Context,
+	name string,
+	options ...ProjectTransitionOptions,
+) (ProjectTransition, error) {
+	return g.client.StopProject(ctx, name, options...)
+}
+
+// Start undoes `Stop` in the order of the dependencies, and runs exited services again. If a
+// service fails, its dependents stay stopped, and the call fails with `failed`.
+func (g ProjectAPI) Start(
+	ctx context.Context,
+	name string,
+	options ...ProjectTransitionOptions,
+) (ProjectTransition, error) {
+	return g.client.StartProject(ctx, name, options...)
+}
+
 // ListTeams lists the teams by name, including removed ones that have kept data.
 func (g ProjectAPI) ListTeams(ctx context.Context) ([]TeamStatus, error) {
 	return g.client.Teams(ctx)

@@ -2,6 +2,20 @@
 
 package cluster
 
+type ProjectTransition struct {
+	// The services and schedules, in the order of their changes.
+	Changed  []string `json:"changed"`
+	Warnings []string `json:"warnings"`
+}
+
+type ProjectTransitionOptions struct {
+	// Default: all services and schedules. A start includes their dependencies.
+	Services []string `json:"services"`
+	// For a restart of all agents: only services that depend on others stop. Only these start, even if
+	// a dependency has failed or takes over 30 seconds.
+	Shutdown bool `json:"shutdown"`
+}
+
 type ApplicationEventKind string
 
 const (
@@ -25,6 +39,8 @@ type ApplicationEvent struct {
 	Text string `json:"text"`
 	// The last output of a job that has failed.
 	Log []byte `json:"log"`
+	// For `ApplicationOptions::one_time`. The caller submits it.
+	Batch *JobSpec `json:"batch"`
 }
 
 type DependencyCondition string
@@ -63,6 +79,14 @@ type ApplicationJob struct {
 	InstallOnly bool `json:"install_only"`
 	// It is left out until the application has been deployed once.
 	UpgradeOnly bool `json:"upgrade_only"`
+	// For a service: it keeps the digest that is deployed for its image, even if the tag has moved.
+	KeepsImage bool `json:"keeps_image"`
+	// For a service: if it has exited, each deployment starts it again.
+	RunsAgain bool `json:"runs_again"`
+	// For a service: an instance that cannot be launched ends the deployment before `failures_max`.
+	FailsEarly bool `json:"fails_early"`
+	// The first words of its command, which `ApplicationOptions::command` does not replace.
+	Entrypoint []string `json:"entrypoint"`
 }
 
 // Jobs and secrets that are deployed together into one project.
@@ -87,6 +111,9 @@ type ApplicationSpec struct {
 	// Tells it from the other applications of a team's project, where `origin` may differ. Default:
 	// the name of `directory`.
 	Name string `json:"name"`
+	// Further images by name, such as those of inactive jobs. One is built only if a job or another
+	// build names it.
+	Images map[string]ImageBuild `json:"images"`
 }
 
 type ApplicationOptions struct {
@@ -101,4 +128,16 @@ type ApplicationOptions struct {
 	Name string `json:"name"`
 	// Removes the application's jobs instead. Its volumes and secrets stay.
 	Remove bool `json:"remove"`
+	// Looks up all tags again, in spite of `ApplicationJob::keeps_image`.
+	Pull bool `json:"pull"`
+	// Deploys only these jobs and their dependencies. The others stay as they are.
+	Only []string `json:"only"`
+	// Leaves out the dependencies of `only` and `one_time`.
+	NoDependencies bool `json:"no_dependencies"`
+	// Deletes the anonymous volumes of the services, or of those in `only`, with their data.
+	RenewAnonymousVolumes bool `json:"renew_anonymous_volumes"`
+	// Deploys only the dependencies of this job. An event then has a `batch` with its settings.
+	OneTime string `json:"one_time"`
+	// Replaces the command in that batch.
+	Command []string `json:"command"`
 }

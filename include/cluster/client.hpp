@@ -116,6 +116,16 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Changes which projects may connect to this one, or its notes.
   Op<ProjectInfo> change_project(std::string name, ProjectChange change,
                                  ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Pauses the project's schedules, stops its services with dependents first, and waits for their
+  // end. Batches continue. An interrupted call can be repeated.
+  Op<ProjectTransition> stop_project(
+      std::string name,
+      ProjectTransitionOptions options = defaults_of<ProjectTransitionOptions>()) const;
+  // Undoes `stop_project` in the order of the dependencies, and runs exited services again. If a
+  // service fails, its dependents stay stopped, and the call fails with `failed`.
+  Op<ProjectTransition> start_project(
+      std::string name,
+      ProjectTransitionOptions options = defaults_of<ProjectTransitionOptions>()) const;
   // Removes the project's schedules and services, stops its jobs, and waits for their end. Its
   // volumes and secrets stay by default. An interrupted call can be repeated.
   Op<void> remove_project(std::string name,

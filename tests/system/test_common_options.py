@@ -56,7 +56,7 @@ REJECTING = commands("""
     members replace, members transfer, migrate, pools pause, pools remove, pools remove-machine, pools resume,
     pools set, projects create, projects remove, projects set, projects show, quota remove, quota set,
     reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
-    teams remove, teams show, replace-machine, tokens make, tokens remove""")
+    projects start, projects stop, teams remove, teams show, replace-machine, tokens make, tokens remove""")
 # Released scripts pass the option to these, whose result is the same for all projects.
 WARNING = commands("""
     agents, apis, apis enable, audit, backup-schedule, ca, ca show, demand, dns, doctor, elect, frameworks,

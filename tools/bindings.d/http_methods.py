@@ -15,7 +15,7 @@ READS = """
 CHANGES = """
     create_team submit release_image stop_job retry_job set_schedule pause_schedule resume_schedule
     run_schedule remove_schedule deploy scale rollback restart promote pause_deployment resume_deployment
-    take_over_migration rerun_job retry_followers
+    take_over_migration rerun_job retry_followers stop_project start_project
     cancel_deployment remove_service kill_task signal_task pause_task resume_task exec copy_volume
     drain_agent deactivate_agent activate_agent remove_agent set_weight set_quota remove_role drain_agents
     activate_agents grant set_grant revoke remove_grant create_token remove_token create_login_link""".split()

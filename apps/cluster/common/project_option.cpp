@@ -35,7 +35,8 @@ ProjectUse project_use_of(std::string_view command) {
                  "join-tokens create"}))
     return ProjectUse::scope;
   if (is_one_of({"projects create", "projects show", "projects set", "projects remove",
-                 "teams create", "teams show", "teams remove", "migrate", "export"}))
+                 "projects stop", "projects start", "teams create", "teams show", "teams remove",
+                 "migrate", "export"}))
     return ProjectUse::argument;
   if (is_one_of({"agents", "apis", "audit", "backup-schedule", "ca", "ca show", "demand", "doctor",
                  "frameworks", "identities", "masters", "members", "metrics", "pools", "pools show",

@@ -1,6 +1,7 @@
 // `cluster deploy compose.yaml`
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdio>
 #include <sstream>
@@ -64,6 +65,10 @@ int follow_application(const Client& client, const ApplicationSpec& spec,
       complain("no further job starts until you repeat the command");
     if (!event) return limited.fail(event.error());
     if (!*event) break;
+    if (const auto& batch = (*event)->batch) options.take_batch(*batch);
+    // The standard output belongs to the one-time command.
+    if (options.take_batch && ((*event)->batch || (*event)->kind == ApplicationEventKind::url))
+      continue;
     if (options.json) {
       std::printf("%s\n", with_context(record_to_json(**event), options.label).c_str());
     } else {
@@ -71,7 +76,7 @@ int follow_application(const Client& client, const ApplicationSpec& spec,
     }
     std::fflush(stdout);
   }
-  if (options.json || how.remove) return 0;
+  if (options.json || how.remove || options.take_batch) return 0;
   if (!how.name.empty() || is_project_of_team(client, spec.project)) {
     complain("the application is deployed in project " + spec.project +
              "; the same command with --remove stops it and keeps its volumes");
@@ -103,6 +108,14 @@ int deploy_application(const DeployOptions& options) {
   Result<std::unique_ptr<CliClient>> client = std::unique_ptr<CliClient>();
   if (!options.check) client = CliClient::open(options.client);
   ImportedApplication imported = import_application(*request);
+  // As in Compose, naming a service activates it. Only the named ones are deployed.
+  if (std::ranges::any_of(imported.spec.inactive, [&](const std::string& name) {
+        return name == options.application.one_time ||
+               std::ranges::count(options.application.only, name) > 0;
+      })) {
+    request->profiles = {"*"};
+    imported = import_application(*request);
+  }
   // A name such as COMPOSE_PROJECT_NAME=staging must not replace the services of the user's
   // project. The name in a Compose file becomes that of an application of the team.
   if (request->project.empty() && client && *client && !(*client)->found().project.empty() &&

@@ -16,6 +16,7 @@
 #include "jobs/run_settings.hpp"
 #include "jobs/schedules.hpp"
 #include "run_session.hpp"
+#include "services/application.hpp"
 #include "signals.hpp"
 #include "tasks/terminal.hpp"
 #include "text.hpp"
@@ -41,6 +42,8 @@ struct RunOptions {
   bool has_terminal = false;
   bool fails_on_gap = false;
   bool detaches = false;
+  DeployOptions deployment;  // For --service.
+  std::vector<std::string> given;
 
   bool is_connected() const { return has_input || has_terminal; }
 };
@@ -137,6 +140,29 @@ Result<JobSpec> job_of(const RunOptions& options) {
   return complete;
 }
 
+// Applies the options to the batch that has the settings of a service.
+Result<JobSpec> adjusted_batch(const RunOptions& options, JobSpec job) {
+  StageSpec& stage = job.stages.front();
+  if (!options.name.empty()) job.name = options.name;
+  for (const auto& [name, value] : options.environment) stage.command.environment[name] = value;
+  if (options.cpus >= 0) stage.resources.set("cpus", Scalar::from_double(options.cpus));
+  if (options.mem >= 0) stage.resources.set("mem", Scalar::from_double(options.mem));
+  if (std::ranges::count(options.given, "--kill-grace") > 0) stage.kill_grace = options.kill_grace;
+  std::vector<SettingOption> all = options_of_settings(stage.settings);
+  all.insert(all.end(), options.settings.begin(), options.settings.end());
+  if (options.identity) all.push_back({"--identity", "identity", "true"});
+  if (options.identity || !options.settings.empty()) {
+    auto settings = settings_of(all);
+    if (!settings) return settings.error();
+    stage.settings = *std::move(settings);
+    job.settings = *job_settings_of(all);
+  }
+  if (options.is_connected()) {
+    if (auto connected = connect_stage(options, stage); !connected) return connected.error();
+  }
+  return job.normalized();
+}
+
 // Prints on standard error why the job failed. If the job has one task that ended by itself, its
 // output and exit code say enough.
 void explain(const Client& client, const JobInfo& job) {
@@ -198,8 +224,7 @@ int detach_command(const RunOptions& options, const JobSpec& job) {
                    : fail(submitted.error());
 }
 
-int cmd_run(const RunOptions& options) {
-  auto job = job_of(options);
+int run_command_job(const RunOptions& options, Result<JobSpec> job) {
   if (!job) return fail(job.error());
   if (!options.schedule.times.empty()) return schedule_command(options, *job);
   if (options.detaches) return detach_command(options, *job);
@@ -226,6 +251,44 @@ int cmd_run(const RunOptions& options) {
   if (code != 0) explain(**client, **end);
   if (code == 127) suggest_upload(job->stages.front());
   return code == 0 && options.fails_on_gap && session.has_lost_output() ? 1 : code;
+}
+
+int cmd_run(RunOptions options) {
+  DeployOptions& deployment = options.deployment;
+  const bool has_service = !deployment.application.one_time.empty();
+  const auto unfit =
+      has_service
+          ? std::vector<std::string>{"--instances", "--attempts", "--resources", "--schedule"}
+          : std::vector<std::string>{"--file", "--no-deps",  "--env-file",    "--profile",
+                                     "--var",  "--var-file", "--no-override", "--accept-losses"};
+  if (const auto found = std::ranges::find_first_of(unfit, options.given); found != unfit.end())
+    return fail(
+        {Errc::invalid_argument, *found + (has_service ? " excludes" : " needs") + " --service"});
+  if (!has_service) return run_command_job(options, job_of(options));
+  if (deployment.input.files.empty()) deployment.input.files = {"."};
+  deployment.client = options.client;
+  deployment.application.command = options.command;
+  Result<JobSpec> batch = Error{Errc::failed, deployment.application.one_time + " cannot run now"};
+  deployment.take_batch = [&](JobSpec job) {
+    options.client.project = job.project;
+    batch = adjusted_batch(options, std::move(job));
+  };
+  const int code = deploy_application(deployment);
+  return code != 0 ? code : run_command_job(options, std::move(batch));
+}
+
+void add_service_source(CliCommand command, DeployOptions& deployment) {
+  command
+      .option("--service", deployment.application.one_time,
+              "Use the settings of this service of an application, and deploy its dependencies")
+      .not_empty();
+  command
+      .option("--file", deployment.input.files, "A file or folder of that application; default: .")
+      .one_at_a_time();
+  command.flag("--no-deps", deployment.application.no_dependencies, "Leave out those dependencies");
+  command.flag("--accept-losses", deployment.accept_losses,
+               "Run despite fields that cannot be converted");
+  add_import_input(command, deployment.input);
 }
 
 }  // namespace
@@ -282,6 +345,8 @@ void add_run(CliCommand program) {
       .flag("--identity", options->identity,
             "Give the task a token with your permissions in its project")
       .under("Settings of the task");
+  command.note_given(options->given);
+  add_service_source(command, options->deployment);
   add_settings(command, options->settings);
   add_client(command, options->client);
   command.footer(
@@ -294,6 +359,7 @@ void add_run(CliCommand program) {
       "  cluster run --schedule @daily --name backup -- /srv/backup.sh\n"
       "  cluster run --upload train.py --upload data --output model.bin -- python3 train.py\n"
       "  cluster run --detach --name train -- /srv/train.sh\n"
+      "  cluster run --service web -- ./manage.py migrate   # beside a compose.yaml\n"
       "  cluster run --tty --image alpine:3 --mem 512 -- sh\n"
       "  cluster run -i -- wc -l < words.txt\n\n"
       "The command's standard output and error appear here; with several instances, each line\n"

@@ -108,6 +108,14 @@ void add_settings(CliCommand command, std::vector<SettingOption>& given) {
   }
 }
 
+std::vector<SettingOption> options_of_settings(const TaskSettings& settings) {
+  std::vector<SettingOption> options;
+  const Json all = parse_json(to_json(settings));
+  for (const auto& one : all.items())
+    options.push_back({"--service", one.key(), dump_json(one.value())});
+  return options;
+}
+
 Result<TaskSettings> settings_of(const std::vector<SettingOption>& options) {
   auto parsed = parse_setting_options(options);
   if (!parsed) return std::move(parsed).error();

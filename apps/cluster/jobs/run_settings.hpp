@@ -23,6 +23,9 @@ struct SettingOption {
 // Adds the options of `cluster run` for settings of its task.
 void add_settings(CliCommand, std::vector<SettingOption>& given);
 
+// Returns options that result in these settings.
+std::vector<SettingOption> options_of_settings(const TaskSettings&);
+
 // An error begins with the option that caused it. Each function leaves out what belongs to the
 // other.
 Result<TaskSettings> settings_of(const std::vector<SettingOption>& options);

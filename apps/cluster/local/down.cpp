@@ -9,6 +9,7 @@
 
 #include "cli.hpp"
 #include "local_cluster.hpp"
+#include "ordered_shutdown.hpp"
 #include "stop_cluster.hpp"
 #include "text.hpp"
 
@@ -67,6 +68,7 @@ int cmd_down(const DownOptions& options) {
 
   std::printf("stopping the cluster in %s\n", directory.c_str());
   std::fflush(stdout);
+  stop_dependent_services(cluster, options.timeout);
   Stopped stopped = stop_cluster(cluster, options.timeout);
   std::printf("stopped %s and %s", count_of(stopped.agents, "agent").c_str(),
               count_of(stopped.masters, "master").c_str());
@@ -114,6 +116,7 @@ void add_down(CliCommand program) {
       "  cluster down\n"
       "  cluster down --dir /tmp/c --keep\n\n"
       "Tasks stop first (SIGTERM, grace period, SIGKILL), then agents, then masters.\n"
+      "Services stop before those on which they depend.\n"
       "Without --keep, here or at `up`, the directory is deleted with all volumes.\n"
       "If there are any and the input is a terminal, it asks first.");
 }

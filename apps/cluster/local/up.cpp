@@ -17,6 +17,7 @@
 #include "daemons/daemon.hpp"
 #include "local_addresses.hpp"
 #include "local_cluster.hpp"
+#include "ordered_shutdown.hpp"
 #include "rescue/copied_cluster.hpp"
 #include "secure_cluster.hpp"
 #include "stop_cluster.hpp"
@@ -299,7 +300,10 @@ int cmd_up(const UpOptions& options) {
     add_host_paths(cluster, options.host_paths);
   }
   const std::size_t alive = say_what_starts(cluster, is_new);
-  if (alive == cluster.masters.size() + cluster.agents.size()) return 0;
+  if (alive == cluster.masters.size() + cluster.agents.size()) {
+    start_dependent_services(cluster);
+    return 0;
+  }
 
   cluster.keep = cluster.keep || options.keep;
   if (!is_new) {
@@ -323,6 +327,7 @@ int cmd_up(const UpOptions& options) {
     masters += (masters.empty() ? "" : ",") + to_string(endpoint);
   }
   say(fmt::format("the cluster is up ({}): masters {}", starter.elapsed(), masters));
+  start_dependent_services(cluster);
   say_how_to_use(cluster);
   return 0;
 }

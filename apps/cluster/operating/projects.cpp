@@ -6,6 +6,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
 #include "cluster/project_names.hpp"
 #include "listing.hpp"
@@ -23,6 +24,7 @@ struct ProjectCommandOptions {
   std::string role;
   ProjectChange rules;
   RemoveProjectOptions removal;
+  ProjectTransitionOptions transition;
   WaitOption wait;
   bool json = false;
 };
@@ -64,6 +66,30 @@ int cmd_set_project(const Client& client, const ProjectCommandOptions& options) 
               "nothing to change; use --allow, --disallow, --default-resources or --backup-every"});
   return print_project(client.change_project(options.name, options.rules, options.change).get(),
                        options.json);
+}
+
+int print_transition(const Result<ProjectTransition>& done, const char* verb, bool as_json) {
+  if (!done) return fail(done.error());
+  for (const std::string& warning : done->warnings) complain("warning: " + warning);
+  if (as_json) {
+    std::printf("%s\n", record_to_json(*done, 2).c_str());
+    return 0;
+  }
+  for (const std::string& name : done->changed) std::printf("%s %s\n", verb, name.c_str());
+  if (done->changed.empty()) complain(std::string("nothing had to be ") + verb);
+  return 0;
+}
+
+int cmd_stop_project(const Client& client, const ProjectCommandOptions& options) {
+  const Client limited = client.with({.timeout = options.wait.limit});
+  return print_transition(limited.stop_project(options.name, options.transition).get(), "stopped",
+                          options.json);
+}
+
+int cmd_start_project(const Client& client, const ProjectCommandOptions& options) {
+  const Client limited = client.with({.timeout = options.wait.limit});
+  return print_transition(limited.start_project(options.name, options.transition).get(), "started",
+                          options.json);
 }
 
 void report_kept_by_role(const ProjectInfo& project) {
@@ -155,6 +181,12 @@ void add_projects(CliCommand program) {
                                          run(cmd_create_project));
   const CliCommand set = projects.add(
       "set", "Change its network rules, default resources or backups", run(cmd_set_project));
+  const CliCommand stop =
+      projects.add("stop", "Stop its services, dependents first, and pause its schedules",
+                   run(cmd_stop_project));
+  const CliCommand start =
+      projects.add("start", "Start its stopped and exited services, and resume its schedules",
+                   run(cmd_start_project));
   const CliCommand remove = projects.add(
       "remove", "Stop everything in a project, and keep its data", run(cmd_remove_project));
   create
@@ -178,9 +210,13 @@ void add_projects(CliCommand program) {
   remove.wait(options->wait, "It always waits for its tasks to end; a duration limits that");
   for (const CliCommand& command : {create, set, remove})
     add_change_options(command, options->change);
-  for (const CliCommand& command : {show, create, set, remove}) {
+  for (const CliCommand& command : {show, create, set, stop, start, remove}) {
     command.option("name", options->name, "The project's name").not_empty().required();
     describe(command);
+  }
+  for (const CliCommand& command : {stop, start}) {
+    command.option("services", options->transition.services, "Only these services");
+    command.wait(options->wait, "It always waits for the services; a duration limits that");
   }
   projects.footer(
       "Examples:\n"

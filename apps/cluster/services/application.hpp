@@ -1,6 +1,7 @@
 // The part of `cluster deploy` for whole applications. It needs the importers.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,6 +33,8 @@ struct DeployOptions {
   bool accept_losses = false;
   bool json = false;
   std::string label;  // Names the context in JSON, if the command has several.
+  // Gets the batch of `ApplicationOptions::one_time`.
+  std::function<void(JobSpec)> take_batch;
 };
 
 void add_import_input(CliCommand, ImportInput&);  // Adds all options but `files`.

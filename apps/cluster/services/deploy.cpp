@@ -88,7 +88,9 @@ int deploy_to_cluster(DeployOptions options) {
       !input.variables.empty() || !input.variable_files.empty() || !input.env_files.empty() ||
       !input.profiles.empty() || input.no_override || !options.role.empty() ||
       options.application.remove_orphans || options.application.adopt ||
-      options.application.remove || !options.application.name.empty() || options.accept_losses;
+      options.application.remove || !options.application.name.empty() || options.accept_losses ||
+      options.application.pull || !options.application.only.empty() ||
+      options.application.no_dependencies || options.application.renew_anonymous_volumes;
   if (!has_unused) return deploy_job_file(options);
   return fail(Error{Errc::invalid_argument,
                     "the options for applications need a folder, or files that end in .yaml, .yml, "
@@ -159,6 +161,17 @@ void add_deploy(CliCommand program) {
       .not_empty();
   command.flag("--remove", options->application.remove,
                "Remove the application's jobs instead, and keep its volumes");
+  const CliOption service =
+      command
+          .option("--service", options->application.only,
+                  "Deploy only this service and its dependencies; may be repeated")
+          .one_at_a_time();
+  command.flag("--no-deps", options->application.no_dependencies, "Leave out those dependencies")
+      .needs(service);
+  command.flag("--pull", options->application.pull,
+               "Look up the tags of all images again, whatever their pull_policy");
+  command.flag("--renew-anon-volumes", options->application.renew_anonymous_volumes,
+               "Delete the services' anonymous volumes with their data first");
   command.flag("--accept-losses", options->accept_losses,
                "Deploy despite fields that cannot be converted");
   command.footer(

@@ -41,6 +41,8 @@ METHOD_KINDS = {
     "projects": "read",
     "project": "read",
     "change_project": "keyed",
+    "stop_project": "once",
+    "start_project": "once",
     "remove_project": "keyed",
     "resolve_name": "read",
     "export_project": "read",

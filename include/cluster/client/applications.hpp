@@ -43,7 +43,15 @@ struct ApplicationJob {
   bool may_exit = false;
   bool install_only = false;  // For a batch: once it has succeeded, no change makes it run again.
   bool upgrade_only = false;  // It is left out until the application has been deployed once.
-  CLUSTER_FIELDS(spec, after, build, may_exit, install_only, upgrade_only)
+  // For a service: it keeps the digest that is deployed for its image, even if the tag has moved.
+  bool keeps_image = false;
+  bool runs_again = false;  // For a service: if it has exited, each deployment starts it again.
+  // For a service: an instance that cannot be launched ends the deployment before `failures_max`.
+  bool fails_early = false;
+  // The first words of its command, which `ApplicationOptions::command` does not replace.
+  std::vector<std::string> entrypoint{};
+  CLUSTER_FIELDS(spec, after, build, may_exit, install_only, upgrade_only, keeps_image, runs_again,
+                 fails_early, entrypoint)
 };
 
 // Jobs and secrets that are deployed together into one project.
@@ -65,10 +73,14 @@ struct ApplicationSpec {
   // Tells it from the other applications of a team's project, where `origin` may differ. Default:
   // the name of `directory`.
   std::string name{};
+  // Further images by name, such as those of inactive jobs. One is built only if a job or another
+  // build names it.
+  std::map<std::string, ImageBuild> images{};
 
   // Checks the jobs, their uploads and their dependencies. It needs no cluster.
   Result<void> check() const;
-  CLUSTER_FIELDS(project, role, jobs, secrets, inactive, origin, directory, local_paths, name)
+  CLUSTER_FIELDS(project, role, jobs, secrets, inactive, origin, directory, local_paths, name,
+                 images)
 };
 
 struct ApplicationOptions {
@@ -80,7 +92,17 @@ struct ApplicationOptions {
   bool force = false;   // As for `Client::deploy`. Jobs that suit no agent then wait for one.
   std::string name{};   // Replaces the application's name, and lets any project hold several.
   bool remove = false;  // Removes the application's jobs instead. Its volumes and secrets stay.
-  CLUSTER_FIELDS(remove_orphans, adopt, force, name, remove)
+  bool pull = false;    // Looks up all tags again, in spite of `ApplicationJob::keeps_image`.
+  // Deploys only these jobs and their dependencies. The others stay as they are.
+  std::vector<std::string> only{};
+  bool no_dependencies = false;  // Leaves out the dependencies of `only` and `one_time`.
+  // Deletes the anonymous volumes of the services, or of those in `only`, with their data.
+  bool renew_anonymous_volumes = false;
+  // Deploys only the dependencies of this job. An event then has a `batch` with its settings.
+  std::string one_time{};
+  std::vector<std::string> command{};  // Replaces the command in that batch.
+  CLUSTER_FIELDS(remove_orphans, adopt, force, name, remove, pull, only, no_dependencies,
+                 renew_anonymous_volumes, one_time, command)
 };
 
 enum class ApplicationEventKind : std::uint8_t {
@@ -98,8 +120,24 @@ struct ApplicationEvent {
   ApplicationEventKind kind = ApplicationEventKind::progress;
   std::string name{};  // The job that it concerns. Empty: the whole application.
   std::string text{};
-  Bytes log{};  // The last output of a job that has failed.
-  CLUSTER_FIELDS(kind, name, text, log)
+  Bytes log{};                     // The last output of a job that has failed.
+  std::optional<JobSpec> batch{};  // For `ApplicationOptions::one_time`. The caller submits it.
+  CLUSTER_FIELDS(kind, name, text, log, batch)
+};
+
+struct ProjectTransitionOptions {
+  // Default: all services and schedules. A start includes their dependencies.
+  std::vector<std::string> services{};
+  // For a restart of all agents: only services that depend on others stop. Only these start, even
+  // if a dependency has failed or takes over 30 seconds.
+  bool shutdown = false;
+  CLUSTER_FIELDS(services, shutdown)
+};
+
+struct ProjectTransition {
+  std::vector<std::string> changed{};  // The services and schedules, in the order of their changes.
+  std::vector<std::string> warnings{};
+  CLUSTER_FIELDS(changed, warnings)
 };
 
 template <>

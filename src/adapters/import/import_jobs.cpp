@@ -20,6 +20,7 @@ JobSpec public_spec_of(const importing::ImportedJob& job) {
 
 void add_application_job(const importing::ImportedJob& job, ApplicationSpec& application) {
   ApplicationJob added{.spec = public_spec_of(job), .after = job.conditions, .build = job.build};
+  added.entrypoint = job.entrypoint;
   added.install_only = job.install_only;
   added.upgrade_only = job.upgrade_only;
   added.spec.project = application.project;

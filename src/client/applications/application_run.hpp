@@ -6,6 +6,8 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "client/call.hpp"
 #include "client/steps/step_runner.hpp"
@@ -27,6 +29,7 @@ struct ApplicationRun {
   std::function<void(ApplicationEvent)> report;
   std::map<std::string, std::string> notes{};  // The project has these.
   std::map<std::string, WallTime> secret_times{};
+  std::vector<ApplicationJob> unselected{};  // The options leave these jobs out of `spec`.
   std::map<std::string, std::set<std::string>> warnings{};  // `warn` has reported these, by job.
   bool shares_project = false;           // The project may hold other applications.
   std::string application{};             // Its name, if it shares the project.
@@ -62,6 +65,29 @@ Result<void> release_application_parts(ApplicationRun&);
 // Returns the project's notes without those about the mounts of other applications.
 std::map<std::string, std::string> notes_of_own_mounts(const ApplicationRun&);
 
+// application_selection.cpp
+
+Result<void> check_selection(const ApplicationSpec&, const ApplicationOptions&);
+// Records the order of the services, for calls that do not have the files.
+Result<void> note_dependencies(ApplicationRun&);
+// Returns the keys and texts of the jobs' notes, dependents first.
+std::vector<std::pair<std::string, std::string>> job_notes_in_stop_order(const ApplicationRun&);
+// Applies `only` and `one_time`.
+Result<void> select_requested_jobs(ApplicationRun&);
+ApplicationEvent one_time_event(const ApplicationRun&, const ApplicationJob&);
+
+// anonymous_volumes.cpp
+
+// Adds a volume for each VOLUME of an image that lies below a mounted directory of this machine.
+Result<void> mount_covered_volumes(ApplicationRun&);
+// Removes the services that have such volumes, and deletes these. The jobs must have their notes.
+Result<void> renew_anonymous_volumes(ApplicationRun&);
+
+// project_stop.cpp
+
+// Stopped services need no such step, because their deployment sets their number of instances.
+Result<void> resume_stopped_schedules(ApplicationRun&);
+
 // application_batches.cpp
 
 struct BatchStart {
@@ -75,6 +101,8 @@ Result<BatchStart> start_batch(ApplicationRun&, JobSpec);
 
 // earlier_conversions.cpp
 
+// Returns the paths at which a deployment would add volumes of the image.
+Result<std::set<std::string>> added_image_volumes(const Client&, const JobSpec&);
 // True if an earlier version has made the batch of the same files, so it does the job's work.
 Result<bool> is_served_by_batch(const ApplicationRun&, const JobSpec& packed, const JobInfo& batch);
 // Fails if a service of an earlier version has data in a VOLUME of its image, but in no volume.

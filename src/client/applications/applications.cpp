@@ -87,10 +87,11 @@ Stream<ApplicationEvent> Client::deploy_application(ApplicationSpec application,
         host, [&](const std::string& text) { context.report(ApplicationEvent{.text = text}); });
     calls::ApplicationRun run{context.client, context.call, steps, spec, options, context.report};
     Result<void> done = spec.check();
+    if (done) done = calls::check_selection(spec, options);
     if (done && options.remove) return calls::remove_application(run);
     if (done) done = calls::prepare_application(run);
     if (done) done = calls::roll_out_application(run);
-    return done ? calls::complete_installation(run) : done;
+    return done && run.unselected.empty() ? calls::complete_installation(run) : done;
   });
 }
 

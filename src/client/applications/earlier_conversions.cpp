@@ -65,21 +65,6 @@ bool may_stay_a_batch(const ApplicationSpec& application, const JobSpec& service
          std::ranges::count(tasks.volumes, VolumeKind::persistent, &VolumeMount::kind) == 0;
 }
 
-// Returns the paths at which a deployment would add volumes of the image.
-Result<std::set<std::string>> added_image_volumes(const Client& client, const JobSpec& job) {
-  const auto plan = client.plan(job).get();
-  if (!plan) return plan.error();
-  std::vector<std::string> paths;
-  for (const SpecChange& change : plan->changes) {
-    const std::string_view first = "volumes[/";
-    if (!change.before.empty() || !change.field.starts_with(first) ||
-        !change.field.ends_with("].target"))
-      continue;
-    paths.push_back(change.field.substr(first.size(), change.field.rfind(']') - first.size()));
-  }
-  return unmounted_volumes(paths, job.stages.front().settings);
-}
-
 // Returns "TASK:PATH" for such a path below which a running task has written; empty if none has.
 Result<std::string> find_unsaved_files(const Client& client, const JobSpec& job) {
   const auto paths = added_image_volumes(client, job);
@@ -102,6 +87,20 @@ Result<std::string> find_unsaved_files(const Client& client, const JobSpec& job)
 }
 
 }  // namespace
+
+Result<std::set<std::string>> added_image_volumes(const Client& client, const JobSpec& job) {
+  const auto plan = client.plan(job).get();
+  if (!plan) return plan.error();
+  std::vector<std::string> paths;
+  for (const SpecChange& change : plan->changes) {
+    const std::string_view first = "volumes[/";
+    if (!change.before.empty() || !change.field.starts_with(first) ||
+        !change.field.ends_with("].target"))
+      continue;
+    paths.push_back(change.field.substr(first.size(), change.field.rfind(']') - first.size()));
+  }
+  return unmounted_volumes(paths, job.stages.front().settings);
+}
 
 Result<bool> is_served_by_batch(const ApplicationRun& run, const JobSpec& packed,
                                 const JobInfo& batch) {

@@ -26,6 +26,7 @@
 #include "client/teams/mounts/local_mounts.hpp"
 #include "client/teams/project_backups.hpp"
 #include "client/teams/projects.hpp"
+#include "client/teams/service_order.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {
@@ -59,11 +60,14 @@ Result<void> remove_if_closed(const Call& call, const ProjectClosure& closure,
   return send_removals(call, std::move(requests));
 }
 
-Result<void> stop_project_work(const Call& call, const ProjectClosure& closure) {
+Result<void> stop_project_work(const Call& call, const ProjectClosure& closure,
+                               const ProjectInfo& project, StopSequence& sequence) {
   const auto schedules = call.ask<wire::ScheduleRows>(wire::GetSchedules()).get();
   if (!schedules) return schedules.error();
-  const auto services = call.ask<wire::ServiceRows>(wire::GetServices()).get();
+  const auto services = services_of_project(call);
   if (!services) return services.error();
+  const auto needed = sequence.needed(call, ServiceOrder(project.notes, *services), *services);
+  if (!needed) return needed.error();
   const auto jobs = open_jobs(call).get();
   if (!jobs) return jobs.error();
   std::vector<wire::AdminBody> requests;
@@ -72,8 +76,8 @@ Result<void> stop_project_work(const Call& call, const ProjectClosure& closure) 
     requests.emplace_back(wire::ChangeScheduleRequest{.name = row.record.name,
                                                       .action = wire::ScheduleAction::remove});
   }
-  for (const wire::ServiceRow& row : services->rows) {
-    if (!call.shows(row.record.name) || row.record.is_stopping) continue;
+  for (const wire::ServiceRow& row : *services) {
+    if (row.record.is_stopping || needed->contains(plain_service_name(row))) continue;
     requests.emplace_back(
         wire::ChangeServiceRequest{.name = row.record.name, .action = wire::ServiceAction::remove});
   }
@@ -116,11 +120,13 @@ Result<void> remember_kept_volumes(const Call& call) {
 }
 
 // Returns true if the project has no work left. Otherwise it stops that work, and pauses.
-Result<bool> drain_project(StepRunner& steps, const Call& call, const ProjectClosure& closure) {
+Result<bool> drain_project(StepRunner& steps, const Call& call, const ProjectClosure& closure,
+                           StopSequence& sequence) {
   const auto project = closed_project(call, closure);
   if (!project) return project.error();
   if (project->state == ProjectState::removed) return true;
-  if (const auto stopped = stop_project_work(call, closure); !stopped) return stopped.error();
+  if (const auto stopped = stop_project_work(call, closure, *project, sequence); !stopped)
+    return stopped.error();
   return steps.wait({}, {.interval = project_poll_interval});
 }
 
@@ -189,7 +195,8 @@ Result<void> delete_project_data(StepRunner& steps, const Call& call, const Proj
     for (const wire::VolumeRow& row : volumes.rows) {
       // Measuring or deleting volumes may have taken long enough for the project to return.
       Result<bool> is_drained = false;
-      while (is_drained && !*is_drained) is_drained = drain_project(steps, call, closure);
+      StopSequence sequence;
+      while (is_drained && !*is_drained) is_drained = drain_project(steps, call, closure, sequence);
       if (!is_drained) return is_drained.error();
       auto removed = remove_at(call, agent, row.name);
       if (!removed && removed.error().code != Errc::not_found) return removed;
@@ -313,7 +320,9 @@ Result<void> finish_removal(const Call& call, const ProjectClosure& closure, boo
   StepRunner steps(host);
   steps.set_begun();
   steps.advise("repeat the removal to finish it", Outcome::maybe);
-  Result<void> done = steps.run({{.round = [&] { return drain_project(steps, call, closure); }}});
+  StopSequence sequence;
+  Result<void> done =
+      steps.run({{.round = [&] { return drain_project(steps, call, closure, sequence); }}});
   if (done && deletes && closure.is_repeated && !closure.position) {
     return Error{Errc::unsupported, "this idempotency key has removed a project " + call.project() +
                                         ", but the masters are too old to tell whether it was this "

@@ -52,7 +52,7 @@ constexpr std::string_view command_options =
     "service service-addresses set severity shared show-values since snapshot snapshot-entries "
     "socket sort stage state stderr stdout step stop stopped supervisor tail take-over target tcp "
     "time-max time-zone timeout timestamps to token trusted-proxy ttl tty unlimited until upload "
-    "user uses "
+    "user uses no-deps renew-anon-volumes "
     "value var var-file verbose version volume volumes voters vxlan-port wait weight who "
     "index team wireguard-port witness workload wrap-docker yes zk ";
 

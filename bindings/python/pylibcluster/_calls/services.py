@@ -2,6 +2,7 @@
 """Services and deployments."""
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pylibcluster import api
 from pylibcluster._caller import Caller, Stream
 from pylibcluster._records import Seconds
@@ -69,6 +70,12 @@ class ServicesCalls(Caller):
         force: bool = False,
         name: str = "",
         remove: bool = False,
+        pull: bool = False,
+        only: Sequence[str] | None = None,
+        no_dependencies: bool = False,
+        renew_anonymous_volumes: bool = False,
+        one_time: str = "",
+        command: Sequence[str] | None = None,
         timeout: Seconds | None = None,
     ) -> Stream[api.ApplicationEvent]:
         """Creates the project, stores the secrets, and deploys the jobs in the order of their
@@ -83,6 +90,14 @@ class ServicesCalls(Caller):
         `force`: As for `Client::deploy`. Jobs that suit no agent then wait for one.
         `name`: Replaces the application's name, and lets any project hold several.
         `remove`: Removes the application's jobs instead. Its volumes and secrets stay.
+        `pull`: Looks up all tags again, in spite of `ApplicationJob::keeps_image`.
+        `only`: Deploys only these jobs and their dependencies. The others stay as they are.
+        `no_dependencies`: Leaves out the dependencies of `only` and `one_time`.
+        `renew_anonymous_volumes`: Deletes the anonymous volumes of the services, or of those in
+        `only`, with their data.
+        `one_time`: Deploys only the dependencies of this job. An event then has a `batch` with its
+        settings.
+        `command`: Replaces the command in that batch.
         """
         return self._stream(api.ApplicationEvent, "deploy_application", timeout, {
             "application": application,
@@ -91,6 +106,12 @@ class ServicesCalls(Caller):
             "force": force,
             "name": name,
             "remove": remove,
+            "pull": pull,
+            "only": only,
+            "no_dependencies": no_dependencies,
+            "renew_anonymous_volumes": renew_anonymous_volumes,
+            "one_time": one_time,
+            "command": command,
         })
 
     async def services(self, *, timeout: Seconds | None = None) -> list[api.ServiceInfo]:

@@ -28,6 +28,12 @@ class SyncProjectApi(Group):
     #: Removes the project's schedules and services, stops its jobs, and waits for their end. Its
     #: volumes and secrets stay by default. An interrupted call can be repeated.
     remove = Alias(ProjectsCalls.remove_project)
+    #: Pauses the project's schedules, stops its services with dependents first, and waits for their
+    #: end. Batches continue. An interrupted call can be repeated.
+    stop = Alias(ProjectsCalls.stop_project)
+    #: Undoes `stop` in the order of the dependencies, and runs exited services again. If a service
+    #: fails, its dependents stay stopped, and the call fails with `failed`.
+    start = Alias(ProjectsCalls.start_project)
     #: Lists the teams by name, including removed ones that have kept data.
     list_teams = Alias(ProjectsCalls.teams)
     #: Describes a team, or fails with `not_found`.

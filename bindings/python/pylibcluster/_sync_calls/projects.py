@@ -166,6 +166,48 @@ class ProjectsCalls(SyncCaller):
             "force": force,
         })
 
+    def stop_project(
+        self,
+        name: str,
+        *,
+        services: Sequence[str] | None = None,
+        shutdown: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.ProjectTransition:
+        """Pauses the project's schedules, stops its services with dependents first, and waits for
+        their end. Batches continue. An interrupted call can be repeated.
+
+        `services`: Default: all services and schedules. A start includes their dependencies.
+        `shutdown`: For a restart of all agents: only services that depend on others stop. Only
+        these start, even if a dependency has failed or takes over 30 seconds.
+        """
+        return self._call(api.ProjectTransition, "stop_project", timeout, {
+            "name": name,
+            "services": services,
+            "shutdown": shutdown,
+        })
+
+    def start_project(
+        self,
+        name: str,
+        *,
+        services: Sequence[str] | None = None,
+        shutdown: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.ProjectTransition:
+        """Undoes `stop_project` in the order of the dependencies, and runs exited services again.
+        If a service fails, its dependents stay stopped, and the call fails with `failed`.
+
+        `services`: Default: all services and schedules. A start includes their dependencies.
+        `shutdown`: For a restart of all agents: only services that depend on others stop. Only
+        these start, even if a dependency has failed or takes over 30 seconds.
+        """
+        return self._call(api.ProjectTransition, "start_project", timeout, {
+            "name": name,
+            "services": services,
+            "shutdown": shutdown,
+        })
+
     def remove_project(
         self,
         name: str,

@@ -103,6 +103,7 @@ from pylibcluster.api._applications import (
     ApplicationJob,
     ApplicationSpec,
     DependencyCondition,
+    ProjectTransition,
 )
 from pylibcluster.api._backup_schedule import BackupSchedule, BackupScheduleOptions
 from pylibcluster.api._event_history import EventHistory, EventSeverity, RecordedEvent
@@ -291,12 +292,12 @@ __all__ = [
     "OptionalApiInfo", "PermissionCheck", "PlacementOperator", "PlacementRule", "PlannedStep",
     "PoolInfo", "PoolMachineInfo", "PoolMachineState", "PoolMachineType", "PoolSpec", "PoolState",
     "PortMapping", "PrivilegedWorkload", "ProcessInfo", "ProcessLimit", "ProcessMetrics",
-    "ProjectChange", "ProjectExport", "ProjectInfo", "ProjectState", "PublishedPort",
-    "QuorumRecovery", "QuotaChange", "RecordedEvent", "RecoverVolumeOptions", "Remedy",
-    "RemedyKind", "ReplaceMachineOptions", "ReplicaRestore", "Reservation", "ReservedResources",
-    "ResourceUtilization", "Resources", "RestartCondition", "RestartPolicy", "RestoreStep",
-    "RestoredVolumeInfo", "ReturnedVolumeCopy", "RoleInfo", "RotationStage", "RowChange",
-    "RunOverlap", "ScalingDecision", "ScalingInfo", "ScalingMetric", "ScalingRule",
+    "ProjectChange", "ProjectExport", "ProjectInfo", "ProjectState", "ProjectTransition",
+    "PublishedPort", "QuorumRecovery", "QuotaChange", "RecordedEvent", "RecoverVolumeOptions",
+    "Remedy", "RemedyKind", "ReplaceMachineOptions", "ReplicaRestore", "Reservation",
+    "ReservedResources", "ResourceUtilization", "Resources", "RestartCondition", "RestartPolicy",
+    "RestoreStep", "RestoredVolumeInfo", "ReturnedVolumeCopy", "RoleInfo", "RotationStage",
+    "RowChange", "RunOverlap", "ScalingDecision", "ScalingInfo", "ScalingMetric", "ScalingRule",
     "ScalingRuleInfo", "ScalingSettings", "ScalingStep", "ScheduleInfo", "ScheduleSettings",
     "Seconds", "SecretInfo", "SecretUse", "ServiceAlias", "ServiceAliasPort", "ServiceDeployment",
     "ServiceInfo", "ServiceSettings", "ServiceVersion", "ShareChange", "ShareUsage", "SkippedAgent",

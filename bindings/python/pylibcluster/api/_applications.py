@@ -8,6 +8,13 @@ from pylibcluster.api._images import ImageBuild
 from pylibcluster.api._job_spec import JobSpec
 
 
+@dataclass(slots=True, kw_only=True)
+class ProjectTransition:
+    #: The services and schedules, in the order of their changes.
+    changed: list[str] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+
+
 class ApplicationEventKind(OpenEnum):
     PROGRESS = "progress"
     WARNING = "warning"
@@ -30,6 +37,8 @@ class ApplicationEvent:
     text: str = ""
     #: The last output of a job that has failed.
     log: bytes = b""
+    #: For `ApplicationOptions::one_time`. The caller submits it.
+    batch: JobSpec | None = None
 
 
 class DependencyCondition(OpenEnum):
@@ -67,6 +76,14 @@ class ApplicationJob:
     install_only: bool = False
     #: It is left out until the application has been deployed once.
     upgrade_only: bool = False
+    #: For a service: it keeps the digest that is deployed for its image, even if the tag has moved.
+    keeps_image: bool = False
+    #: For a service: if it has exited, each deployment starts it again.
+    runs_again: bool = False
+    #: For a service: an instance that cannot be launched ends the deployment before `failures_max`.
+    fails_early: bool = False
+    #: The first words of its command, which `ApplicationOptions::command` does not replace.
+    entrypoint: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -92,3 +109,6 @@ class ApplicationSpec:
     #: Tells it from the other applications of a team's project, where `origin` may differ. Default:
     #: the name of `directory`.
     name: str = ""
+    #: Further images by name, such as those of inactive jobs. One is built only if a job or another
+    #: build names it.
+    images: dict[str, ImageBuild] = field(default_factory=dict)

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/client/applications.hpp"
 #include "cluster/client/defaults.hpp"
 #include "cluster/client/limits.hpp"
 #include "cluster/client/options.hpp"
@@ -65,6 +66,20 @@ class ProjectApi {
       RemoveProjectOptions removal = defaults_of<RemoveProjectOptions>(),
       ChangeOptions options = defaults_of<ChangeOptions>()) const {
     return client_.remove_project(std::move(name), removal, std::move(options));
+  }
+  // Pauses the project's schedules, stops its services with dependents first, and waits for their
+  // end. Batches continue. An interrupted call can be repeated.
+  Op<ProjectTransition> stop(
+      std::string name,
+      ProjectTransitionOptions options = defaults_of<ProjectTransitionOptions>()) const {
+    return client_.stop_project(std::move(name), std::move(options));
+  }
+  // Undoes `stop` in the order of the dependencies, and runs exited services again. If a service
+  // fails, its dependents stay stopped, and the call fails with `failed`.
+  Op<ProjectTransition> start(
+      std::string name,
+      ProjectTransitionOptions options = defaults_of<ProjectTransitionOptions>()) const {
+    return client_.start_project(std::move(name), std::move(options));
   }
   // Lists the teams by name, including removed ones that have kept data.
   Op<std::vector<TeamStatus>> list_teams() const {

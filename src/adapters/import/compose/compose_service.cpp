@@ -78,6 +78,7 @@ class ServiceReader {
     const std::vector<std::string> command = words_of(in, "command");
     settings().image_entrypoint = !in.has("entrypoint");
     if (entrypoint.size() == 1 && entrypoint.front().empty()) entrypoint.clear();
+    job_.entrypoint = entrypoint;
     stage().command.argv = std::move(entrypoint);
     for (const std::string& one : command) stage().command.argv.push_back(one);
     settings().user = in.text("user");

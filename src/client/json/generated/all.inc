@@ -146,6 +146,8 @@ template const Shape& public_shape<JobSettings>();
 template const Shape& public_shape<ScheduleSettings>();
 template const Shape& public_shape<JobSpec>();
 template const Shape& public_shape<JobFileOptions>();
+template const Shape& public_shape<ProjectTransition>();
+template const Shape& public_shape<ProjectTransitionOptions>();
 template const Shape& public_shape<ApplicationEvent>();
 template const Shape& public_shape<ApplicationDependency>();
 template const Shape& public_shape<ApplicationJob>();

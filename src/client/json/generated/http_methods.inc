@@ -8,6 +8,8 @@
 {.name = "projects"},
 {.name = "project"},
 {.name = "change_project"},
+{.name = "stop_project"},
+{.name = "start_project"},
 {.name = "remove_project"},
 {.name = "resolve_name"},
 {.name = "export_project", .local_options = "directory"},

@@ -75,6 +75,27 @@ static void add_projects_calls(std::vector<Method>& table) {
     encode_result(client.change_project(take<std::string>(given, 0), take<ProjectChange>(given, 1), take<ChangeOptions>(given, 2)), done);
   };
 
+  method = &add_method(table, "stop_project", subject,
+      "Pauses the project's schedules, stops its services with dependents first, and waits "
+      "for their end. Batches continue. An interrupted call can be repeated.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<ProjectTransitionOptions>(*method);
+  method->result = &type_of<ProjectTransition>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.stop_project(take<std::string>(given, 0), take<ProjectTransitionOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "start_project", subject,
+      "Undoes `stop_project` in the order of the dependencies, and runs exited services "
+      "again. If a service fails, its dependents stay stopped, and the call fails with "
+      "`failed`.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<ProjectTransitionOptions>(*method);
+  method->result = &type_of<ProjectTransition>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.start_project(take<std::string>(given, 0), take<ProjectTransitionOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "remove_project", subject,
       "Removes the project's schedules and services, stops its jobs, and waits for their end."
       " Its volumes and secrets stay by default. An interrupted call can be repeated.");

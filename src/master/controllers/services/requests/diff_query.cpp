@@ -98,7 +98,12 @@ std::vector<SpecChange> planned_changes(const ClusterView& view, const wire::Dep
   if (!request.schedule.times.empty()) return planned_schedule_changes(view, next, rights);
   if (request.job.kind != JobKind::service || request.job.stages.empty()) return {};
   const auto service = visible_service(view, request.job.name, rights);
-  if (!service) return {};
+  if (!service) {
+    // A new service differs from its request only by what its image adds.
+    const ComparedSpec requested = next;
+    if (auto job = services::with_image_mounts(request, {}, nullptr)) next.job = *std::move(job);
+    return jobfile::diff_specs(&requested, next);
+  }
   const auto stored = spec_of_version(view, *service, intended_version(*service), rights);
   if (!stored) return {};
   if (auto job = services::with_image_mounts(request, {}, &stored->job.stages.front().settings))

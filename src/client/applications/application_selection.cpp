@@ -1,0 +1,192 @@
+// Follows the dependencies of an application: to record them, and to deploy or run only a part.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/service_volumes.hpp"
+#include "client/applications/application_run.hpp"
+#include "client/teams/service_order.hpp"
+
+namespace cluster::calls {
+namespace {
+
+const ApplicationJob* application_job_named(const ApplicationSpec& spec, const std::string& name) {
+  const auto found =
+      std::ranges::find_if(spec.jobs, [&](const auto& job) { return job.spec.name == name; });
+  return found == spec.jobs.end() ? nullptr : &*found;
+}
+
+// A batch stands for the services on which it depends.
+ServiceOrder::Conditions services_needed_by(const ApplicationSpec& spec,
+                                            const ApplicationJob& job) {
+  ServiceOrder::Conditions needed;
+  std::set<std::string> seen;
+  std::vector<const ApplicationJob*> open{&job};
+  for (std::size_t i = 0; i < open.size(); ++i) {
+    for (const ApplicationDependency& one : open[i]->after) {
+      const ApplicationJob* other = application_job_named(spec, one.name);
+      if (other == nullptr || !seen.insert(one.name).second) continue;
+      if (other->spec.kind == JobKind::service) {
+        needed[one.name] = one.is_required ? one.condition : DependencyCondition::started;
+      } else {
+        open.push_back(other);
+      }
+    }
+  }
+  return needed;
+}
+
+std::vector<std::string> requested_jobs(const ApplicationOptions& options) {
+  return options.one_time.empty() ? options.only : std::vector{options.one_time};
+}
+
+std::set<std::string> secrets_used_by(const std::vector<ApplicationJob>& jobs) {
+  std::set<std::string> names;
+  for (const ApplicationJob& job : jobs) {
+    for (const StageSpec& stage : job.spec.stages) {
+      for (const SecretUse& use : stage.settings.secrets) names.insert(use.name);
+    }
+  }
+  return names;
+}
+
+// The command must neither get the service's clients nor need its ports.
+void drop_service_addresses(StageSpec& stage) {
+  NetworkSettings& network = stage.settings.network;
+  network.ports.clear();
+  network.publish.clear();
+  network.aliases.clear();
+  network.mac_address.clear();
+  network.route_unready = network.near = false;
+  stage.settings.checks.clear();
+  stage.settings.image_check = {};
+  stage.settings.allow_from.clear();
+  stage.resources.set("ports", Scalar());
+  stage.instances = 1;
+}
+
+}  // namespace
+
+Result<void> check_selection(const ApplicationSpec& spec, const ApplicationOptions& options) {
+  const auto wrong = [](std::string text) {
+    return Error{Errc::invalid_argument, std::move(text)};
+  };
+  const std::vector<std::string> names = requested_jobs(options);
+  if (options.remove && (!names.empty() || options.renew_anonymous_volumes))
+    return wrong("--remove excludes --service and --renew-anon-volumes");
+  if (options.no_dependencies && names.empty()) return wrong("--no-deps needs --service");
+  if (options.one_time.empty() ? !options.command.empty()
+                               : !options.only.empty() || options.renew_anonymous_volumes)
+    return wrong("`command` needs `one_time`, which excludes `only` and `renew_anonymous_volumes`");
+  for (const std::string& name : names) {
+    const ApplicationJob* job = application_job_named(spec, name);
+    if (job == nullptr) {
+      std::set<std::string> known;
+      for (const ApplicationJob& one : spec.jobs) known.insert(one.spec.name);
+      return wrong(fmt::format("the application has no active service {}; it has {}", name,
+                               fmt::join(known, ", ")));
+    }
+    if (name == options.one_time && job->spec.stages.size() != 1)
+      return wrong(name + " has several stages, so one command cannot take its settings");
+  }
+  return {};
+}
+
+Result<void> note_dependencies(ApplicationRun& run) {
+  std::map<std::string, std::string> changed;
+  for (const ApplicationJob& job : run.spec.jobs) {
+    const std::string key = dependency_note_prefix + job.spec.name;
+    const std::string note = job.spec.kind == JobKind::service
+                                 ? ServiceOrder::note_of(services_needed_by(run.spec, job))
+                                 : "";
+    if (!note.empty() || run.notes.contains(key)) changed[key] = note;
+  }
+  return run.set_notes(std::move(changed));
+}
+
+// A service has more dependencies than each of those on which it depends.
+std::vector<std::pair<std::string, std::string>> job_notes_in_stop_order(
+    const ApplicationRun& run) {
+  const ServiceOrder order(run.notes, {});
+  std::vector<std::pair<std::string, std::string>> jobs;
+  for (const auto& note : run.notes) {
+    if (note.first.starts_with(job_note_prefix)) jobs.emplace_back(note);
+  }
+  std::ranges::stable_sort(jobs, std::greater{}, [&](const auto& note) {
+    return std::pair(note.second != "service",
+                     order.all_dependencies(note.first.substr(job_note_prefix.size())).size());
+  });
+  return jobs;
+}
+
+Result<void> select_requested_jobs(ApplicationRun& run) {
+  std::vector<std::string> names = requested_jobs(run.options);
+  if (names.empty()) return {};
+  const auto is_selected = [&](const std::string& name) {
+    return std::ranges::count(names, name) > 0;
+  };
+  for (std::size_t i = 0; i < names.size() && !run.options.no_dependencies; ++i) {
+    const ApplicationJob* job = application_job_named(run.spec, names[i]);
+    if (job == nullptr) continue;
+    for (const ApplicationDependency& one : job->after) {
+      if (!is_selected(one.name)) names.push_back(one.name);
+    }
+  }
+  std::vector<ApplicationJob> selected;
+  run.unselected.clear();
+  for (ApplicationJob job : run.spec.jobs) {
+    const std::string name = job.spec.name;
+    if (!is_selected(name)) {
+      run.spec.inactive.push_back(name);
+      run.unselected.push_back(std::move(job));
+      continue;
+    }
+    // The agent of a new group needs room for the members that are deployed later.
+    if (job.spec.kind == JobKind::service && !run.has_noted_jobs())
+      job.spec = with_group_sizes(run.spec, job.spec);
+    std::erase_if(job.after, [&](const auto& one) { return !is_selected(one.name); });
+    if (name == run.options.one_time) {
+      drop_service_addresses(job.spec.stages.front());
+      job.spec.service_settings.scaling = {};
+    }
+    selected.push_back(std::move(job));
+  }
+  run.spec.jobs = std::move(selected);
+  // Another job must not find a new value when it happens to restart.
+  const std::set<std::string> needed = secrets_used_by(run.spec.jobs);
+  for (const std::string& name : secrets_used_by(run.unselected)) {
+    if (!needed.contains(name)) run.spec.secrets.erase(name);
+  }
+  return {};
+}
+
+ApplicationEvent one_time_event(const ApplicationRun& run, const ApplicationJob& job) {
+  JobSpec batch{.name = job.spec.name + "-run",
+                .stages = job.spec.stages,
+                .upload_directory = job.spec.upload_directory,
+                .project = run.spec.project,
+                .host_network_stages = job.spec.host_network_stages};
+  StageSpec& stage = batch.stages.front();
+  if (const auto& words = run.options.command; !words.empty()) {
+    stage.commands.clear();
+    stage.command.shell.clear();
+    stage.command.argv = job.entrypoint;
+    stage.command.argv.insert(stage.command.argv.end(), words.begin(), words.end());
+  }
+  TaskSettings& task = stage.settings;
+  // The volumes of an ordered service belong to its instances.
+  if (task.ordered) std::erase_if(task.volumes, is_lone);
+  for (VolumeMount& mount : task.volumes) mount.per_instance = false;
+  task.ordered = task.gang = task.image_volumes = task.keep_files = false;
+  task.restart = {};
+  task.restart_when = RestartCondition::always;
+  task.restart_limit = 0;
+  task.stop_delay = {};
+  task.standard_input = StandardInput::none;
+  task.at_most_once = task.outputs.empty();
+  stage.attempts_max = 1;
+  return {.name = job.spec.name, .text = "prepared", .batch = std::move(batch)};
+}
+
+}  // namespace cluster::calls
