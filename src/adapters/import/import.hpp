@@ -41,6 +41,7 @@ struct ImportedJob {
   std::vector<ApplicationDependency> conditions{};    // They refine entries of `starts_after`.
   std::optional<ImageBuild> build{};
   std::vector<std::string> entrypoint{};   // As in `ApplicationJob`.
+  std::vector<std::string> build_tags{};   // Further names of the built image.
   std::vector<std::string> local_paths{};  // Sources of host volumes that were written as relative.
   bool is_active = true;
   bool install_only = false;  // These two are as in `ApplicationJob`.

@@ -6,6 +6,7 @@
 #include "adapters/import/import.hpp"
 #include "adapters/import/valid_job.hpp"
 #include "api/calendar/times.hpp"
+#include "base/text/lower_case.hpp"
 #include "cluster/import.hpp"
 
 namespace cluster {
@@ -48,6 +49,23 @@ void add_application_job(const importing::ImportedJob& job, ApplicationSpec& app
   application.jobs.push_back(std::move(added));
 }
 
+// Other services may use the image of one that is not deployed itself.
+void add_image_names(const importing::ImportedJob& job, ApplicationSpec& application) {
+  if (!job.build) return;
+  const std::string service = lower_case(job.job.name);
+  std::vector<std::string> names = job.build_tags;
+  names.push_back(job.job.stages.front().settings.image);
+  // Without `image`, Compose names it after the project, in version 1 with an underscore.
+  if (names.back() == "localhost/" + service) {
+    const std::string folder = application.directory.substr(application.directory.rfind('/') + 1);
+    for (const std::string& project : {application.project, application.name, lower_case(folder)}) {
+      if (!project.empty())
+        names.insert(names.end(), {project + "-" + service, project + "_" + service});
+    }
+  }
+  for (const std::string& name : names) application.images[name] = *job.build;
+}
+
 }  // namespace
 
 ImportResult import_jobs(const ImportRequest& request) {
@@ -80,6 +98,7 @@ ImportedApplication import_application(const ImportRequest& request) {
   spec.name = importing::project_name(imported.application);
   if (request.project.empty()) spec.origin = spec.directory;
   for (const importing::ImportedJob& job : imported.jobs) {
+    add_image_names(job, spec);
     const auto tell = [&](const std::string& what) {
       result.remarks.push_back({.file = job.file, .line = job.line, .what = job.job.name + what});
     };

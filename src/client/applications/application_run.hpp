@@ -108,6 +108,14 @@ Result<bool> is_served_by_batch(const ApplicationRun&, const JobSpec& packed, co
 // Fails if a service of an earlier version has data in a VOLUME of its image, but in no volume.
 Result<void> check_unsaved_files(ApplicationRun&);
 
+// application_builds.cpp
+
+bool is_built_by_application(const ApplicationRun&, const std::string& image);
+// Fails if a context or a Dockerfile is missing.
+Result<void> check_build_files(ApplicationRun&);
+// Builds what the jobs need, and replaces the names of these images.
+Result<void> build_application_images(ApplicationRun&);
+
 // application_fit.cpp
 
 // Fails if a job suits no agent, and there is no node pool that could add one.

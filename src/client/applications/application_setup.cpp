@@ -10,7 +10,6 @@
 #include "base/reasons/statement.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "client/applications/application_run.hpp"
-#include "client/images/build.hpp"
 #include "client/teams/kept_volumes.hpp"
 #include "client/teams/mounts/local_mounts.hpp"
 
@@ -116,31 +115,6 @@ Result<void> check_external_secrets(ApplicationRun& run) {
             fmt::format("{} needs a secret that is not set: `cluster secrets set --project {} {}`",
                         job.spec.name, run.spec.project, use.name)};
       }
-    }
-  }
-  return {};
-}
-
-Result<void> build_application_images(ApplicationRun& run) {
-  std::map<std::string, std::string> by_tag;
-  for (ApplicationJob& job : run.spec.jobs) {
-    if (!job.build) continue;
-    const auto show = [&](const std::string& line) {
-      run.report({.name = job.spec.name, .text = line});
-    };
-    show("building its image");
-    if (job.build->name.empty()) job.build->name = job.spec.name;
-    const auto built = build_image(run.call, *job.build, {.on_output = show});
-    if (!built)
-      return reasons::reworded(built.error(), job.spec.name + ": " + built.error().context);
-    for (StageSpec& stage : job.spec.stages)
-      by_tag[std::exchange(stage.settings.image, built->image)] = built->image;
-  }
-  by_tag.erase("");
-  for (ApplicationJob& job : run.spec.jobs) {
-    for (StageSpec& stage : job.spec.stages) {
-      if (const auto built = by_tag.find(stage.settings.image); built != by_tag.end())
-        stage.settings.image = built->second;
     }
   }
   return {};

@@ -150,6 +150,13 @@ Result<void> copy_built_image(const Call& from, const Call& to, const BuiltImage
 
 Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
                                const ImageBuildOptions& options) {
+  auto base = build_base_image(call, build, options);
+  if (!base) return std::move(base).error();
+  return std::move(base->built);
+}
+
+Result<BaseImage> build_base_image(const Call& call, const ImageBuild& build,
+                                   const ImageBuildOptions& options) {
   const auto failure = [&](const std::string& action, const Error& error) {
     return call.ended().value_or(reasons::reworded(
         error, "cannot " + action + " the image " + build.name + ": " + error.context));
@@ -171,11 +178,11 @@ Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
   if (!layout) return failure("build", layout.error());
   image.digest = (*layout)->digest;
   BuiltImage built{.image = to_string(image), .bytes = (*layout)->bytes};
-  if (!options.store) return built;
+  if (!options.store) return BaseImage{built, (*layout)->local_id};
   auto stored = check_image_quota(call, call.project(), (*layout)->directory, image);
   if (stored) stored = store_image(call, (*layout)->directory, image, built);
   if (!stored) return failure("store", stored.error());
-  return built;
+  return BaseImage{built, (*layout)->local_id};
 }
 
 }  // namespace cluster::calls

@@ -10,6 +10,13 @@ namespace cluster::calls {
 // Call it inside `Call::blocking`.
 Result<BuiltImage> build_image(const Call&, const ImageBuild&, const ImageBuildOptions&);
 
+struct BaseImage {
+  BuiltImage built{};
+  std::string local_id{};  // A later Dockerfile on this machine can name it so.
+};
+// Does the same as `build_image`, for an image that other builds may use.
+Result<BaseImage> build_base_image(const Call&, const ImageBuild&, const ImageBuildOptions&);
+
 // Copies an image from the agents of one cluster to one agent of another, which replicates it.
 Result<void> copy_built_image(const Call& from, const Call& to, const BuiltImageName&);
 

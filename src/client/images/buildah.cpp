@@ -31,6 +31,12 @@ bool is_remote_context(const std::string& context) {
          context.starts_with("git://");
 }
 
+Result<void> check_build_context(const std::string& context) {
+  std::error_code ignored;
+  if (is_remote_context(context) || std::filesystem::is_directory(context, ignored)) return {};
+  return Error{Errc::not_found, "the build context \"" + context + "\" is no directory"};
+}
+
 // Dockerfiles expect `FROM node` to mean Docker Hub, but Debian configures no default registry.
 // Returns the user's configuration with that default; empty if it needs none.
 std::string registries_with_default() {
@@ -57,12 +63,13 @@ class Buildah {
     if (auto built = call(*arguments); !built) return built;
     const std::string& directory = layout_.directory;
     const std::string id = agentlib::read_file(directory + "/id").value_or("");
+    layout_.local_id = id.substr(id.find(':') + 1);
     auto pushed = call({"push", "--quiet", "--format=oci", "--digestfile=" + directory + "/digest",
-                        id.substr(id.find(':') + 1), "oci:" + directory + ":built"});
+                        layout_.local_id, "oci:" + directory + ":built"});
     if (!pushed) return pushed;
     layout_.digest = agentlib::read_file(directory + "/digest").value_or("");
     if (!is_digest(layout_.digest)) return Error{Errc::failed, "buildah has reported no digest"};
-    if (auto kept = keep_health_check(id.substr(id.find(':') + 1)); !kept) return kept;
+    if (auto kept = keep_health_check(layout_.local_id); !kept) return kept;
     const auto size = size_of_image(directory, layout_.digest);
     if (!size) return size.error();
     layout_.bytes = *size;
@@ -73,9 +80,7 @@ class Buildah {
   Result<std::vector<std::string>> build_arguments() {
     std::error_code ignored;
     const bool is_remote = is_remote_context(build_.context);
-    if (!is_remote && !std::filesystem::is_directory(build_.context, ignored)) {
-      return Error{Errc::not_found, "the build context \"" + build_.context + "\" is no directory"};
-    }
+    if (auto found = check_build_context(build_.context); !found) return found.error();
     const std::filesystem::path context =
         is_remote ? "" : std::filesystem::absolute(build_.context, ignored);
     // The cache of --layers makes an unchanged context yield the same digest. Only Docker's format
@@ -95,6 +100,13 @@ class Buildah {
     }
     if (build_.dockerfile_text.empty() && !build_.dockerfile.empty())
       add("file", (context / build_.dockerfile).string());
+    // A text that replaces a Dockerfile keeps the ignore file beside it.
+    for (const char* ending : {".containerignore", ".dockerignore"}) {
+      const auto file = context / (build_.dockerfile + ending);
+      if (!is_remote && !build_.dockerfile_text.empty() && !build_.dockerfile.empty() &&
+          std::filesystem::exists(file, ignored))
+        add("ignorefile", file.string());
+    }
     add("target", build_.target);
     add("platform", build_.platform);
     for (const auto& [name, value] : build_.arguments) add("build-arg", name + "=" + value);
@@ -233,6 +245,24 @@ Result<std::uint64_t> size_of_image(const std::string& layout, const std::string
     bytes += *size;
   }
   return bytes;
+}
+
+Result<ImageBuild> with_dockerfile_text(ImageBuild build) {
+  if (auto found = check_build_context(build.context); !found) return found.error();
+  if (!build.dockerfile_text.empty() || is_remote_context(build.context) ||
+      is_remote_context(build.dockerfile))
+    return build;
+  const std::filesystem::path context = build.context;
+  std::error_code ignored;
+  if (build.dockerfile.empty()) {
+    build.dockerfile = std::filesystem::exists(context / "Containerfile", ignored) ? "Containerfile"
+                                                                                   : "Dockerfile";
+  }
+  const auto file = context / build.dockerfile;
+  auto text = agentlib::read_file(std::filesystem::canonical(file, ignored).string());
+  if (!text) return Error{Errc::not_found, "cannot read " + file.string()};
+  build.dockerfile_text = *std::move(text);
+  return build;
 }
 
 Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild& build,

@@ -22,11 +22,15 @@ struct ImageLayout {
   std::string directory;
   std::string digest;
   std::uint64_t bytes = 0;
+  std::string local_id;  // It names a built image in buildah's storage.
 };
 
 Result<std::unique_ptr<ImageLayout>> new_image_layout();  // Its directory is empty.
 Result<std::uint64_t> size_of_blob(const std::string& layout, const std::string& digest);
 Result<std::uint64_t> size_of_image(const std::string& layout, const std::string& digest);
+
+// Returns the build with its `dockerfile_text`, unless its context or its Dockerfile is remote.
+Result<ImageBuild> with_dockerfile_text(ImageBuild);
 
 // If the build fails, the error has its last lines, unless `on_output` has got them.
 Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild&, const ImageBuildOptions&,

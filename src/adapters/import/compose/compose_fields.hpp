@@ -45,8 +45,8 @@ inline constexpr FieldTable build_fields{
     "build",
     {{{converted,
        "context dockerfile dockerfile_inline target args labels additional_contexts secrets "
-       "no_cache pull"},
-      {without_effect, "cache_from cache_to tags platforms provenance sbom isolation"},
+       "no_cache pull tags"},
+      {without_effect, "cache_from cache_to platforms provenance sbom isolation"},
       {unsupported, "network extra_hosts shm_size ulimits ssh privileged entitlements"}}}};
 inline constexpr FieldTable env_file_fields{"env_file", {{{converted, "path required format"}}}};
 inline constexpr FieldTable port_fields{

@@ -120,6 +120,7 @@ class ServiceReader {
       build.secrets[target.empty() ? source : target] = project_.files.absolute(path);
     });
     job_.build = std::move(build);
+    job_.build_tags = in.texts("tags");
   }
 
   // A name without a value takes that of the project's variable, or else is unset.
