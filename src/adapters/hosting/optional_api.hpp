@@ -51,6 +51,8 @@ class Exchange {
   // and with `permission` unless the caller is an admin. Then the caller's code may run on the
   // master.
   virtual Result<void> require_local_admin() const = 0;
+  // True if the client is a process of the master's own user, and does not act for a task.
+  virtual bool is_from_owner() const = 0;
   // Opens the records of any project that the caller may view, until the handler returns.
   virtual Result<std::shared_ptr<Records>> records_of(const std::string& project) = 0;
   // Finds the gateway of the agent with this id, or that of the leader for an empty one.

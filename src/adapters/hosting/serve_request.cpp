@@ -14,6 +14,8 @@
 #include "adapters/hosting/transfer.hpp"
 #include "api/model/aws_access_key.hpp"
 #include "api/model/caller.hpp"
+#include "api/model/task_token.hpp"
+#include "base/files/client_socket.hpp"
 #include "cluster/text.hpp"
 #include "master/driver.hpp"
 #include "master/operator/service.hpp"
@@ -76,6 +78,11 @@ class ServedRequest final : public Exchange {
       }
       return {};
     });
+  }
+
+  bool is_from_owner() const override {
+    return !is_task_token(sender_.token) &&
+           agentlib::is_own_client(request_.client_end, request_.server_end);
   }
 
   Result<std::shared_ptr<Records>> records_of(const std::string& name) override {

@@ -35,6 +35,7 @@ Result<std::string> find_host_mount(const VolumeMount& mount,
                                     const std::string& directory, const HostPathUser& user) {
   std::vector<std::string> allowed;
   if (is_project_name(user.project)) allowed = granted_host_paths(directory, user);
+  for (const std::string& path : paths_granted_to_job(directory, user)) allowed.push_back(path);
   for (const std::string& path : unmarked_host_paths(host_paths))
     allowed.push_back(real_host_path(path));
   const std::string wanted = real_host_path(mount.source);

@@ -188,7 +188,11 @@ class VolumePreparation {
   std::string agent_directory() const {
     return std::filesystem::path(options_.directory).parent_path().string();
   }
-  HostPathUser user() const { return {.project = task_.settings.project, .role = task_.job_role}; }
+  HostPathUser user() const {
+    return {.project = task_.settings.project,
+            .role = task_.job_role,
+            .job = task_.job ? task_.job->job.value() : std::string()};
+  }
 
   // Makes it available at its target.
   Result<void> show(MountPlan mount) {

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <string>
@@ -21,15 +22,7 @@ std::string kernel_text_of(const sockaddr_in& end, bool is_mapped) {
   return std::string(" ") + prefix + text;
 }
 
-}  // namespace
-
-std::optional<ClientSocket> find_client_socket(int connection) {
-  sockaddr_in own{};
-  sockaddr_in peer{};
-  socklen_t size = sizeof own;
-  if (::getsockname(connection, reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
-      ::getpeername(connection, reinterpret_cast<sockaddr*>(&peer), &size) != 0)
-    return std::nullopt;
+std::optional<ClientSocket> find_socket_between(const sockaddr_in& peer, const sockaddr_in& own) {
   // The kernel may skip a line while other sockets come and go.
   for (const bool is_mapped : {false, true, false, true, false, true}) {
     const std::string table =
@@ -44,6 +37,30 @@ std::optional<ClientSocket> find_client_socket(int connection) {
       return found;
   }
   return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<ClientSocket> find_client_socket(int connection) {
+  sockaddr_in own{};
+  sockaddr_in peer{};
+  socklen_t size = sizeof own;
+  if (::getsockname(connection, reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
+      ::getpeername(connection, reinterpret_cast<sockaddr*>(&peer), &size) != 0)
+    return std::nullopt;
+  return find_socket_between(peer, own);
+}
+
+bool is_own_client(const Endpoint& client, const Endpoint& server) {
+  const auto convert = [](const Endpoint& from, sockaddr_in& to) {
+    to.sin_port = htons(from.port);
+    return ::inet_pton(AF_INET, from.host.c_str(), &to.sin_addr) == 1;
+  };
+  sockaddr_in own{};
+  sockaddr_in peer{};
+  if (!convert(client, peer) || !convert(server, own)) return false;
+  const auto found = find_socket_between(peer, own);
+  return found && found->user == ::geteuid();
 }
 
 }  // namespace cluster::agentlib

@@ -3,6 +3,8 @@
 
 #include <optional>
 
+#include "cluster/types.hpp"
+
 namespace cluster::agentlib {
 
 struct ClientSocket {
@@ -12,5 +14,8 @@ struct ClientSocket {
 
 // `connection` is an accepted IPv4 connection. None: its client is elsewhere, or has closed it.
 std::optional<ClientSocket> find_client_socket(int connection);
+
+// True if a process of this user holds the client's end of that IPv4 connection.
+bool is_own_client(const Endpoint& client, const Endpoint& server);
 
 }  // namespace cluster::agentlib

@@ -35,6 +35,12 @@ bool may_grant_host_paths(const std::string& directory, const AgentId& agent) {
          agent.value();
 }
 
+bool is_own_rootless_agent(const std::string& directory) {
+  struct stat status {};
+  return ::stat((grants_directory(directory) + grants_marker).c_str(), &status) == 0 &&
+         status.st_uid == ::geteuid() && status.st_uid != 0;
+}
+
 bool is_on_other_machine(const std::string& directory, const AgentId& agent) {
   constexpr std::size_t marker_size_max = 4096;
   if (const auto id = read_file(grants_directory(directory) + grants_marker, marker_size_max))
@@ -87,6 +93,63 @@ Result<void> grant_host_paths(const std::string& directory, const HostPathUser& 
 
 void revoke_host_paths(const std::string& directory, const std::string& project) {
   ::unlink((grants_directory(directory) + project).c_str());
+  for (const std::string& name : job_grant_names(directory, project))
+    ::unlink((grants_directory(directory) + job_grantee(project, name).project).c_str());
+}
+
+HostPathUser job_grantee(const std::string& project, const std::string& name) {
+  return {.project = (project.empty() ? std::string(default_project) : project) + "." + name,
+          .role = "*"};
+}
+
+std::vector<std::string> job_grant_names(const std::string& directory, const std::string& project) {
+  const std::string prefix = job_grantee(project, "").project;
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(grants_directory(directory), error), last;
+       !error && at != last; at.increment(error)) {
+    const std::string file = at->path().filename().string();
+    // A second dot marks a file that is being written.
+    if (file.starts_with(prefix) && std::ranges::count(file, '.') == 1)
+      names.push_back(file.substr(prefix.size()));
+  }
+  return names;
+}
+
+std::vector<std::string> paths_granted_to_job(const std::string& directory,
+                                              const HostPathUser& user) {
+  for (const std::string& name : job_grant_names(directory, user.project)) {
+    if (unqualified_name(user.job).starts_with(name + "-"))
+      return granted_host_paths(directory, job_grantee(user.project, name));
+  }
+  return {};
+}
+
+bool has_only_system_links(const std::string& path) {
+  constexpr std::size_t links_max = 40;
+  std::vector<std::filesystem::path> paths{path};
+  for (std::size_t i = 0; i < paths.size(); ++i) {
+    for (auto part = paths[i]; part.has_relative_path(); part = part.parent_path()) {
+      struct stat status {};
+      if (::lstat(part.c_str(), &status) != 0 || !S_ISLNK(status.st_mode)) continue;
+      if (status.st_uid != 0 || paths.size() > links_max) return false;
+      std::error_code ignored;
+      paths.push_back(part.parent_path() / std::filesystem::read_symlink(part, ignored));
+    }
+  }
+  return true;
+}
+
+std::string why_source_is_missing(const VolumeMount& mount) {
+  const auto is_missing = [](const std::filesystem::path& path) {
+    return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+  };
+  std::filesystem::path parent = real_host_path(mount.source);
+  if (!is_missing(parent)) return {};
+  if (!mount.create) return "does not exist";
+  while (parent.has_relative_path() && is_missing(parent)) parent = parent.parent_path();
+  if (::access(parent.c_str(), W_OK) == 0) return {};
+  return "does not exist, and you may not create it in " + parent.string();
 }
 
 std::string real_host_path(const std::string& path) {

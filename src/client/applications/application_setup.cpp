@@ -125,10 +125,12 @@ Result<void> provide_application_mounts(ApplicationRun& run) {
   specs.reserve(run.spec.jobs.size());
   for (ApplicationJob& job : run.spec.jobs) specs.push_back(&job.spec);
   std::map<std::string, std::string> notes = notes_of_own_mounts(run);
-  const auto notices = resolve_local_mounts(
-      run.call, specs,
-      {.project = run.spec.project, .directory = run.spec.directory, .paths = run.spec.local_paths},
-      notes);
+  const auto notices = resolve_local_mounts(run.call, specs,
+                                            {.project = run.spec.project,
+                                             .directory = run.spec.directory,
+                                             .paths = run.spec.local_paths,
+                                             .may_be_missing = run.options.force},
+                                            notes);
   if (!notices) return notices.error();
   for (const std::string& notice : *notices) run.report({.text = notice});
   return run.set_notes(std::move(notes));

@@ -52,6 +52,8 @@ Connection::Connection(ServerContext& context, net::WatchedSocket socket)
     : context_(context),
       socket_(std::move(socket)),
       peer_(address_of_client(socket_.get())),
+      client_end_(net::peer_endpoint(socket_.get())),
+      server_end_(net::local_endpoint(socket_.get())),
       reader_(context.limits, context.is_streamed, context.has_raw_input),
       active_(net::steady_now()) {}
 
@@ -177,6 +179,8 @@ void Connection::begin(ReceivedRequest received) {
   const bool is_known = tls_ && !tls_->peer().names.empty();
   received.request.peer = is_known ? tls_->peer().names.front() : peer_;
   received.request.address = peer_;
+  received.request.client_end = client_end_;
+  received.request.server_end = server_end_;
   if (tls_) received.request.names = tls_->peer().names;
   context_.handler(
       std::move(received.request),

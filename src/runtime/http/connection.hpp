@@ -124,6 +124,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   net::WatchedSocket socket_;
   std::unique_ptr<net::TlsStream> tls_;  // None for plain text.
   std::string peer_;
+  Endpoint client_end_;
+  Endpoint server_end_;
   RequestReader reader_;
   net::SendQueue queue_;
   std::deque<std::shared_ptr<Exchange>> exchanges_;

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/types.hpp"
+
 namespace cluster::http {
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
@@ -51,6 +53,8 @@ struct HttpRequest {
   std::string peer{};                    // The name in the client's certificate, or its address.
   std::string address{};                 // The client's address: "10.0.0.7".
   std::vector<std::string> names{};      // The client's certificate has them; none without one.
+  Endpoint client_end{};                 // These two are the ends of the connection.
+  Endpoint server_end{};
 
   // Returns the value of the last header line with this name, which is written in small letters;
   // empty if there is none.

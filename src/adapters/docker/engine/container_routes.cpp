@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/docker/common/fields.hpp"
+#include "adapters/docker/engine/bind_grants.hpp"
 #include "adapters/docker/engine/connections.hpp"
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
@@ -117,6 +118,8 @@ Result<Reply> post_container(Request& request) {
   if (done && !container.mounts.empty()) done = check_name_is_free(request, container.name);
   if (done) done = create_mounted_volumes(request, stage.settings, config->volumes);
   if (!done) return done.error();
+  const auto grant = plan_bind_grant(request, stage.settings);
+  if (!grant) return grant.error();
   const auto dropped = drop_forbidden_host_users(request.client, trial);
   if (!dropped) return dropped.error();
   if (!dropped->empty()) config->warnings.push_back("the container " + *dropped);
@@ -129,6 +132,8 @@ Result<Reply> post_container(Request& request) {
                            {"image_user", text_at(json_at(*image, "config"), "User")}})},
        container_event(container, "create")});
   if (!written) return explain_name_conflict(request, container.name, written.error());
+  if (const auto stored = store_bind_grant(request, container, *grant); !stored)
+    config->warnings.push_back("its bind mounts are not allowed: " + stored.error().context);
   return json_reply({{"Id", container.id}, {"Warnings", config->warnings}}, 201);
 }
 

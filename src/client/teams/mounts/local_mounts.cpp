@@ -6,77 +6,17 @@
 #include <string_view>
 #include <utility>
 
-#include "api/images/image_name.hpp"
 #include "api/model/colocation.hpp"
-#include "api/wire/file_messages.hpp"
 #include "api/wire/project_messages.hpp"
-#include "api/wire/resource_messages.hpp"
 #include "base/files/host_paths.hpp"
-#include "base/task/task_needs.hpp"
 #include "client/access/host_privileges.hpp"
+#include "client/steps/problems.hpp"
+#include "client/teams/mounts/local_agents.hpp"
 #include "client/teams/mounts/local_paths.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {
 namespace {
-
-struct LocalAgents {
-  std::vector<std::string> directories{};  // The caller may grant paths in these.
-  std::vector<std::string> host_paths{};
-  std::string why_remote{};     // Empty: the cluster is local.
-  bool has_agent_here = false;  // At least one seems to run on this machine.
-};
-
-// Fails instead of guessing, because the answer decides where the application's data is.
-Result<LocalAgents> find_local_agents(const Call& call) {
-  auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
-  if (!agents) return std::move(agents).error();
-  std::erase_if(agents->rows, [](const wire::AgentRow& row) {
-    return row.record.state == AgentRecord::State::gone;
-  });
-  LocalAgents local;
-  std::vector<AgentId> absent;
-  Error error{
-      Errc::unreachable,
-      "no connected agent supports the application's bind mounts; start or upgrade the agents"};
-  for (const wire::AgentRow& row : agents->rows) {
-    const AgentId& id = row.record.id;
-    const std::string elsewhere = "agent " + row.record.hostname + " is not local";
-    if (!agentlib::is_loopback(row.record.endpoint.host)) {
-      if (local.why_remote.empty()) local.why_remote = elsewhere;
-      continue;
-    }
-    Result<wire::HostPaths> its = error;
-    if (unmet_need({need_of_bind_options}, row.features).empty()) {
-      its = call.ask_agent<wire::HostPaths>({id, row.record.endpoint}, wire::GetHostPaths()).get();
-    }
-    if (!its) {
-      error = its.error();
-      absent.push_back(id);
-      continue;
-    }
-    if (agentlib::is_on_other_machine(its->directory, id)) {
-      if (local.why_remote.empty()) local.why_remote = elsewhere;
-      continue;
-    }
-    local.has_agent_here = true;
-    if (!agentlib::may_grant_host_paths(its->directory, id)) {
-      local.why_remote = "you cannot read " + its->directory + "/host-paths/_agent";
-      continue;
-    }
-    local.directories.push_back(its->directory);
-    local.host_paths.insert(local.host_paths.end(), its->paths.begin(), its->paths.end());
-  }
-  if (local.directories.empty() && local.why_remote.empty()) return error;
-  if (local.directories.empty()) return local;
-  // An agent of `cluster up` that is down needs the grants when it returns.
-  for (const AgentId& id : absent) {
-    for (const std::string& directory : transfers::sibling_directories(local.directories.front())) {
-      if (agentlib::may_grant_host_paths(directory, id)) local.directories.push_back(directory);
-    }
-  }
-  return local;
-}
 
 // Returns the name of a job for each source.
 std::map<std::string, std::string> host_sources_of(const std::vector<JobSpec*>& jobs) {
@@ -125,31 +65,61 @@ Result<void> note_data_places(const LocalAgents& agents, const JobSpec& job,
 }
 
 // Returns the paths that the project needs a grant for, without symlinks.
-Result<std::vector<std::string>> paths_to_grant(const LocalAgents& agents,
-                                                const std::vector<JobSpec*>& jobs,
-                                                const LocalMounts& mounts,
-                                                const std::vector<std::string>& own) {
-  const auto sources = host_sources_of(jobs);
-  const bool has_project = is_project_name(mounts.project) && mounts.project != default_project;
+std::vector<std::string> paths_to_grant(const LocalAgents& agents,
+                                        const std::vector<JobSpec*>& jobs,
+                                        const LocalMounts& mounts,
+                                        const std::vector<std::string>& own) {
   std::vector<std::string> granted;
-  for (const auto& [source, job] : sources) {
-    if (!has_project || !agentlib::is_within_paths(source, own)) continue;
-    const auto path = agentlib::grantable_path(source, mounts.directory);
-    if (path && !agentlib::is_within_paths(*path, granted)) granted.push_back(*path);
-  }
-  std::vector<std::string> allowed = granted;
-  for (const std::string& path : agentlib::unmarked_host_paths(agents.host_paths))
-    allowed.push_back(agentlib::real_host_path(path));
-  for (const auto& [source, job] : sources) {
+  if (!is_project_name(mounts.project) || mounts.project == default_project) return granted;
+  for (const auto& [source, job] : host_sources_of(jobs)) {
     const std::string real = agentlib::real_host_path(source);
-    if (agentlib::is_within_paths(real, allowed)) continue;
-    return Error{Errc::permission, job + " mounts " + source +
-                                       (real == source ? " of this machine; "
-                                                       : ", which a symlink leads to " + real +
-                                                             "; if you intend it, ") +
-                                       "allow that with `cluster up --host-path " + real + "`"};
+    const bool needs_grant = agentlib::is_within_paths(source, own)
+                                 ? agentlib::grantable_path(source, mounts.directory).has_value()
+                                 : agents.is_own_rootless &&
+                                       agentlib::has_only_system_links(source) &&
+                                       !agentlib::is_within_paths(real, agents.host_paths);
+    if (needs_grant && !agentlib::is_within_paths(real, granted)) granted.push_back(real);
   }
   return granted;
+}
+
+void add_forbidden_paths(const LocalAgents& agents, const std::vector<JobSpec*>& jobs,
+                         std::vector<std::string> allowed, std::vector<Error>& problems) {
+  allowed.insert(allowed.end(), agents.host_paths.begin(), agents.host_paths.end());
+  std::string options;
+  bool has_links = false;
+  for (const auto& [source, job] : host_sources_of(jobs)) {
+    const std::string real = agentlib::real_host_path(source);
+    if (agentlib::is_within_paths(real, allowed)) continue;
+    problems.push_back(
+        {Errc::permission,
+         job + " mounts " + source +
+             (real == source ? " of this machine" : ", which a symlink leads to " + real)});
+    options += " --host-path " + real;
+    has_links |= real != source;
+  }
+  if (options.empty()) return;
+  problems.back().context += has_links ? "; if you intend it, " : "; ";
+  problems.back().context += "allow that with `cluster up" + options + "`";
+}
+
+void add_missing_paths(const std::vector<JobSpec*>& jobs, std::vector<Error>& problems) {
+  std::map<std::string, std::string> missing;
+  std::vector<std::string> writable;  // Another job may create a source within these.
+  for (const JobSpec* job : jobs) {
+    for (const StageSpec& stage : job->stages) {
+      for (const VolumeMount& mount : stage.settings.volumes) {
+        if (mount.kind != VolumeKind::host || is_time_zone_mount(mount)) continue;
+        const std::string why = agentlib::why_source_is_missing(mount);
+        if (why.empty() && !mount.read_only) writable.push_back(mount.source);
+        if (why.empty() || stage.instances == 0 || !job->schedule.times.empty()) continue;
+        missing.emplace(mount.source, job->name + " mounts " + mount.source + ", which " + why);
+      }
+    }
+  }
+  for (const auto& [source, text] : missing) {
+    if (!agentlib::is_within_paths(source, writable)) problems.push_back({Errc::failed, text});
+  }
 }
 
 Result<std::vector<std::string>> grant_local_mounts(const Call& call, const LocalAgents& agents,
@@ -188,14 +158,18 @@ Result<std::vector<std::string>> resolve_local_mounts(
           ? find_local_agents(call)
           : Result<LocalAgents>(LocalAgents{.why_remote = "you lack the right \"host\""});
   if (!agents) return agents.error();
+  std::vector<Error> problems;
   for (const JobSpec* job : jobs) {
     if (auto noted = note_data_places(*agents, *job, mounts.directory, own, project_notes); !noted)
-      return noted.error();
+      problems.push_back(noted.error());
   }
   if (agents->why_remote.empty()) {
     const auto paths = paths_to_grant(*agents, jobs, mounts, own);
-    return paths ? grant_local_mounts(call, *agents, mounts, *paths) : paths;
+    add_forbidden_paths(*agents, jobs, paths, problems);
+    if (!mounts.may_be_missing) add_missing_paths(jobs, problems);
+    if (problems.empty()) return grant_local_mounts(call, *agents, mounts, paths);
   }
+  if (auto checked = join_problems(problems); !checked) return checked.error();
   std::set<std::string> volumes;
   for (const auto& [key, place] : project_notes) {
     if (key.starts_with(mount_note_prefix) && place == "volume")

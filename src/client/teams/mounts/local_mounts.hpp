@@ -1,8 +1,7 @@
 // Makes the bind mounts of an application work on the cluster that it is deployed to.
 //
-// A cluster is local if all its agents listen on loopback, and the caller may write to their
-// directories. Such a caller could start them with any `--host-path`, so a grant gives it nothing
-// new. Call these functions inside `Call::blocking`, and never on behalf of somebody else.
+// The caller could start the agents of a local cluster with any `--host-path`, so a grant gives it
+// nothing new. Call these functions inside `Call::blocking`, and never on behalf of somebody else.
 #pragma once
 
 #include <map>
@@ -21,10 +20,11 @@ struct LocalMounts {
   std::string project{};
   std::string directory{};           // The application's. Everything in it is its own.
   std::vector<std::string> paths{};  // Further absolute paths that its files name as relative ones.
+  bool may_be_missing = false;       // True: a local source that does not exist is no error.
 };
 
-// A local cluster lets the project mount the application's own paths. For another one, the mounts
-// become uploads and volumes. Returns sentences for the user.
+// A local cluster lets the project mount the application's own paths, and without root all others
+// too. For another cluster, the mounts become uploads and volumes. Returns sentences for the user.
 //
 // The project's notes record where each path has its data, and the caller must store them. Fails if
 // that place would change.

@@ -8,6 +8,7 @@
 
 #include "api/model/colocation.hpp"
 #include "base/files/host_paths.hpp"
+#include "client/steps/problems.hpp"
 
 namespace cluster::transfers {
 namespace {
@@ -107,10 +108,14 @@ Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*
   }
   std::vector<std::string> notes;
   std::vector<std::string> volumes;
+  std::vector<Error> problems;
   for (const auto& [path, its] : uses) {
     const std::string shown = relative_mount_path(path, directory);
     auto note = replace_mounts_of(path, shown, its, volume_paths.contains(shown));
-    if (!note) return std::move(note).error();
+    if (!note) {
+      problems.push_back(note.error());
+      continue;
+    }
     if (agentlib::is_within_paths(path, volumes))
       *note += "; it is separate from the volume of its parent directory";
     if (its.front().mount->kind == VolumeKind::persistent) {
@@ -119,6 +124,7 @@ Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*
     }
     notes.push_back(*std::move(note));
   }
+  if (auto checked = calls::join_problems(problems); !checked) return checked.error();
   return notes;
 }
 
