@@ -103,8 +103,9 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
     auto master = make("master", number);
     if (!master) return std::move(master).error();
     const bool is_chosen = number == 1 && options.http_port != 0;
-    auto http = is_chosen ? Result<std::uint16_t>(options.http_port)
-                          : take_free_port(taken, usual_http_of_master);
+    auto http = is_chosen
+                    ? Result<std::uint16_t>(options.http_port)
+                    : take_free_port(taken, number == 1 ? usual_http_of_master : std::uint16_t{0});
     if (!http) return std::move(http).error();
     master->settings.insert(
         master->settings.end(),

@@ -12,6 +12,7 @@
 #include "base/task/task_needs.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/lookups/missing_feature.hpp"
+#include "client/steps/problems.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -126,6 +127,7 @@ Result<void> check_agents_suit(ApplicationRun& run) {
   warn_about_features(run, agents->rows);
   warn_about_memory(run, agents->rows);
   if (run.options.force) return {};
+  std::vector<Error> problems;
   for (const ApplicationJob& job : run.spec.jobs) {
     // A group of an earlier deployment may run on several agents.
     const bool is_known = run.notes.contains(std::string(job_note_prefix) + job.spec.name);
@@ -138,13 +140,14 @@ Result<void> check_agents_suit(ApplicationRun& run) {
       if (why.empty()) continue;
       const auto pools = run.client.pools().get();
       if (pools ? !pools->empty() : !is_feature_missing(pools.error())) return {};
-      return Error{
-          Errc::failed,
-          fmt::format("no agent can run {} ({}); with --force, the deployment waits for one",
-                      job.spec.name, why)};
+      problems.push_back(
+          {Errc::failed,
+           fmt::format("no agent can run {} ({}); with --force, the deployment waits for one",
+                       job.spec.name, why)});
+      break;
     }
   }
-  return {};
+  return join_problems(problems);
 }
 
 }  // namespace cluster::calls

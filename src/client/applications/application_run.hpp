@@ -35,6 +35,7 @@ struct ApplicationRun {
   std::string application{};             // Its name, if it shares the project.
   std::string checksum{};                // It is the same for all checkouts of the same files.
   std::set<std::string> foreign_jobs{};  // These have a note, but belong to other applications.
+  std::vector<Error> problems{};         // The checks before the first build collect these.
 
   std::string key(const std::string& name) const { return qualified_name(spec.project, name); }
   Result<void> set_notes(std::map<std::string, std::string> changed);
@@ -122,6 +123,13 @@ Result<void> build_application_images(ApplicationRun&);
 Result<void> check_agents_suit(ApplicationRun&);
 // Sets `colocate_resources` in one of the application's jobs.
 JobSpec with_group_sizes(const ApplicationSpec&, JobSpec);
+
+// application_preflight.cpp
+
+// Replaces low ports that the machine of a local cluster forbids, and fails if a port is taken.
+Result<void> provide_application_ports(ApplicationRun&);
+// Fails if a registry lacks or denies an image that a job does not have yet.
+Result<void> check_pulled_images(ApplicationRun&);
 
 // application_urls.cpp
 

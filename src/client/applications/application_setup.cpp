@@ -10,6 +10,7 @@
 #include "base/reasons/statement.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/steps/problems.hpp"
 #include "client/teams/kept_volumes.hpp"
 #include "client/teams/mounts/local_mounts.hpp"
 
@@ -105,19 +106,20 @@ Result<void> check_external_secrets(ApplicationRun& run) {
   // A caller may use secrets without being allowed to list them.
   if (auto read = read_secret_times(run); !read)
     return read.error().code == Errc::permission ? Result<void>() : read;
+  std::vector<Error> problems;
   for (const ApplicationJob& job : run.spec.jobs) {
     for (const StageSpec& stage : job.spec.stages) {
       for (const SecretUse& use : stage.settings.secrets) {
         if (run.spec.secrets.contains(use.name) || run.secret_times.contains(run.key(use.name)))
           continue;
-        return Error{
-            Errc::not_found,
-            fmt::format("{} needs a secret that is not set: `cluster secrets set --project {} {}`",
-                        job.spec.name, run.spec.project, use.name)};
+        problems.push_back(
+            {Errc::not_found,
+             fmt::format("{} needs a secret that is not set: `cluster secrets set --project {} {}`",
+                         job.spec.name, run.spec.project, use.name)});
       }
     }
   }
-  return {};
+  return join_problems(problems);
 }
 
 Result<void> provide_application_mounts(ApplicationRun& run) {
@@ -232,6 +234,17 @@ Result<void> orphan_all_jobs(ApplicationRun& run) {
   return {};
 }
 
+// Lets the following checks run too, so that the user learns of all problems at once.
+template <Result<void> (*Check)(ApplicationRun&)>
+Result<void> collect(ApplicationRun& run) {
+  Result<void> done = Check(run);
+  if (done || is_failover(done.error()) || run.call.ended()) return done;
+  run.problems.push_back(done.error());
+  return {};
+}
+
+Result<void> report_problems(ApplicationRun& run) { return join_problems(run.problems); }
+
 // Steps rewrite the spec, so a failed one must leave it as it was for the next attempt.
 Result<void> attempt_preparation(ApplicationRun& run, Result<void> (*step)(ApplicationRun&)) {
   ApplicationSpec before = run.spec;
@@ -274,13 +287,29 @@ std::string deployed_kind(const JobSpec& spec) {
 
 Result<void> prepare_application(ApplicationRun& run) {
   std::vector<OperationStep> steps;
-  for (const auto step :
-       {open_application_project, identify_application, select_due_jobs, warn_of_dropped_routes,
-        keep_replaced_volumes, keep_separate_volumes, keep_host_names, keep_file_owners,
-        check_external_secrets, check_host_users, provide_application_mounts, check_agents_suit,
-        claim_application_parts, build_application_images, check_unsaved_files,
-        store_application_secrets, store_kept_volumes, reconcile_job_notes,
-        release_application_parts}) {
+  for (const auto step : {open_application_project,
+                          identify_application,
+                          select_due_jobs,
+                          warn_of_dropped_routes,
+                          keep_replaced_volumes,
+                          keep_separate_volumes,
+                          keep_host_names,
+                          keep_file_owners,
+                          collect<check_external_secrets>,
+                          check_host_users,
+                          collect<provide_application_mounts>,
+                          collect<provide_application_ports>,
+                          collect<check_build_files>,
+                          collect<check_pulled_images>,
+                          collect<check_agents_suit>,
+                          report_problems,
+                          claim_application_parts,
+                          build_application_images,
+                          check_unsaved_files,
+                          store_application_secrets,
+                          store_kept_volumes,
+                          reconcile_job_notes,
+                          release_application_parts}) {
     steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }
   return run.steps.run(steps);

@@ -64,7 +64,11 @@ std::string reserved_port_user(const PublishedPort& port, const ClusterState& st
 }
 
 Error reserved_port_error(const std::string& subject, std::uint16_t port, const std::string& user) {
-  return reasons::port_reserved.of(subject + " is reserved for " + user + "; choose another port")
+  const char* remedy = user == "a master" ? ", or move the web UI of a local cluster: `cluster "
+                                            "down --keep`, then `cluster up --http-port PORT`"
+                                          : "";
+  return reasons::port_reserved
+      .of(subject + " is reserved for " + user + "; choose another port" + remedy)
       .with("port", std::to_string(port))
       .with("user", user)
       .as(Errc::invalid_argument);

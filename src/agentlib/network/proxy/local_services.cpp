@@ -12,12 +12,12 @@
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/network/proxy/conntrack.hpp"
 #include "agentlib/network/proxy/dns_records.hpp"
-#include "agentlib/network/proxy/free_port.hpp"
 #include "agentlib/network/proxy/packet_filter.hpp"
 #include "agentlib/network/proxy/redirects.hpp"
 #include "agentlib/network/proxy/service_block.hpp"
 #include "agentlib/network/proxy/task_interfaces.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "base/files/free_port.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/random.hpp"
 

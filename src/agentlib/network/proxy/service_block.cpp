@@ -10,10 +10,10 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/network/proxy/address_book.hpp"
-#include "agentlib/network/proxy/free_port.hpp"
 #include "agentlib/network/proxy/kernel_plan.hpp"
 #include "agentlib/network/proxy/packet_filter.hpp"
 #include "agentlib/network/proxy/redirects.hpp"
+#include "base/files/free_port.hpp"
 #include "base/files/subprocess.hpp"
 
 namespace cluster::proxy {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "api/model/image_lookup.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "cluster/project_names.hpp"
@@ -69,6 +70,17 @@ std::string image_with_volumes(const wire::DeployRequest& deploy) {
   TaskSettings pinned{.image = tasks.image};
   apply_pins(pinned, deploy.images, {});
   return pinned.image;
+}
+
+// Agents that were not asked may have other files and credentials.
+bool is_image_missing(const std::string& image, const std::vector<Result<std::string>>& answers,
+                      bool asks_all) {
+  return !answers.empty() && std::ranges::all_of(answers, [&](const Result<std::string>& answer) {
+    if (answer) return false;
+    const Errc code = answer.error().code;
+    return asks_all ? code == Errc::not_found || code == Errc::permission
+                    : code == Errc::not_found && !is_local_image(image);
+  });
 }
 
 }  // namespace
@@ -173,13 +185,14 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::strin
   };
   const auto lookup = std::make_shared<Lookup>();
   lookup->done = std::move(done);
-  const auto count_down = [lookup] {
+  const auto count_down = [lookup, asks_all = sources.size() == state_.agents().size()] {
     if (--lookup->open > 0) return;
     VersionImages found{.volumes = lookup->volumes};
     for (const auto& [image, answers] : lookup->answers) {
       const auto digest = agreed_digest(answers);
       if (!digest) {
-        found.problem = "cannot look up the image " + image + ": " + digest.error().context;
+        found.problem = image_lookup_failure + image + ": " + digest.error().context;
+        if (is_image_missing(image, answers, asks_all)) found.problem += missing_image_advice;
         continue;
       }
       found.pins[image] = *digest;

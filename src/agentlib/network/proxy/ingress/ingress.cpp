@@ -10,9 +10,9 @@
 #include <filesystem>
 #include <utility>
 
-#include "agentlib/network/proxy/free_port.hpp"
 #include "agentlib/network/proxy/ingress/backend_rules.hpp"
 #include "agentlib/network/proxy/ingress/lego.hpp"
+#include "base/files/free_port.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/files/worker.hpp"

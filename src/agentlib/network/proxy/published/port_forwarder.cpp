@@ -14,11 +14,11 @@
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/task_dns.hpp"
-#include "agentlib/network/proxy/free_port.hpp"
 #include "agentlib/network/proxy/ipv4.hpp"
 #include "agentlib/network/proxy/packet_filter.hpp"
 #include "agentlib/network/proxy/published/port_rules.hpp"
 #include "agentlib/network/proxy/service_block.hpp"
+#include "base/files/free_port.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/random.hpp"
 #include "base/task/task_ports.hpp"

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/image_lookup.hpp"
 #include "api/model/importance.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/controllers/services/plans/simulation.hpp"
@@ -369,6 +370,12 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   if (answer.steps.size() > steps_max) {
     answer.summary += "; the first " + std::to_string(steps_max) + " steps are listed";
     answer.steps.resize(steps_max);
+  }
+  if (request.deploy && request.deploy->image_problem.ends_with(missing_image_advice)) {
+    answer.summary += "; warning: ";
+    // The text comes from a registry.
+    for (const char c : request.deploy->image_problem)
+      answer.summary += c < ' ' || c > '~' ? ' ' : c;
   }
   return answer;
 }

@@ -1,4 +1,4 @@
-#include "agentlib/network/proxy/free_port.hpp"
+#include "base/files/free_port.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -10,8 +10,9 @@
 #include "base/files/owned_file.hpp"
 
 namespace cluster::proxy {
+namespace {
 
-int why_not_free(const std::string& address, std::uint16_t port) {
+int try_port(const std::string& address, std::uint16_t port, int type) {
   sockaddr_in old_place{};
   old_place.sin_family = AF_INET;
   old_place.sin_port = htons(port);
@@ -20,16 +21,25 @@ int why_not_free(const std::string& address, std::uint16_t port) {
   new_place.sin6_port = htons(port);
   const bool is_old = ::inet_pton(AF_INET, address.c_str(), &old_place.sin_addr) == 1;
   if (!is_old && ::inet_pton(AF_INET6, address.c_str(), &new_place.sin6_addr) != 1) return EINVAL;
-  const agentlib::OwnedFile socket(
-      ::socket(is_old ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const agentlib::OwnedFile socket(::socket(is_old ? AF_INET : AF_INET6, type | SOCK_CLOEXEC, 0));
   const int yes = 1;
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  if (type == SOCK_STREAM) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   const auto* place = is_old ? reinterpret_cast<const sockaddr*>(&old_place)
                              : reinterpret_cast<const sockaddr*>(&new_place);
   const bool is_bound =
       ::bind(socket.get(), place, is_old ? sizeof old_place : sizeof new_place) == 0 &&
-      ::listen(socket.get(), 1) == 0;
+      (type != SOCK_STREAM || ::listen(socket.get(), 1) == 0);
   return is_bound ? 0 : errno;
+}
+
+}  // namespace
+
+int why_not_free(const std::string& address, std::uint16_t port) {
+  return try_port(address, port, SOCK_STREAM);
+}
+
+int why_udp_not_free(const std::string& address, std::uint16_t port) {
+  return try_port(address, port, SOCK_DGRAM);
 }
 
 std::string listen_problem(int error, std::uint16_t port) {
