@@ -70,8 +70,12 @@ bool names_application(const DeployOptions& options) {
   std::error_code ignored;
   if (options.input.files.size() > 1 || std::filesystem::is_directory(first, ignored)) return true;
   const std::string ending = first.extension().string();
-  const bool is_foreign =
-      ending == ".yaml" || ending == ".yml" || ending == ".nomad" || ending == ".hcl";
+  bool is_foreign = ending == ".yaml" || ending == ".yml" || ending == ".nomad" || ending == ".hcl";
+  // A pipe can be read only once.
+  if (!is_foreign && ending != ".toml" && std::filesystem::is_regular_file(first, ignored)) {
+    const auto text = read_text(first.string());
+    is_foreign = text && has_foreign_syntax(*text);
+  }
   return is_foreign &&
          !JobSpec::read(first.string(), options.parameters);  // A job file may have any name.
 }
