@@ -194,8 +194,7 @@ Result<void> reconcile_job_notes(ApplicationRun& run) {
   std::map<std::string, std::string> changed;
   for (const ApplicationJob& job : run.spec.jobs)
     changed[std::string(job_note_prefix) + job.spec.name] = deployed_kind(job.spec);
-  for (const auto& [key, note] : run.notes) {
-    if (!key.starts_with(job_note_prefix)) continue;
+  for (const auto& [key, note] : job_notes_in_stop_order(run)) {
     const std::string name = key.substr(job_note_prefix.size());
     if (run.foreign_jobs.contains(name)) continue;
     const bool is_orphan = !changed.contains(key);
@@ -287,29 +286,35 @@ std::string deployed_kind(const JobSpec& spec) {
 
 Result<void> prepare_application(ApplicationRun& run) {
   std::vector<OperationStep> steps;
-  for (const auto step : {open_application_project,
-                          identify_application,
-                          select_due_jobs,
-                          warn_of_dropped_routes,
-                          keep_replaced_volumes,
-                          keep_separate_volumes,
-                          keep_host_names,
-                          keep_file_owners,
-                          collect<check_external_secrets>,
-                          check_host_users,
-                          collect<provide_application_mounts>,
-                          collect<provide_application_ports>,
-                          collect<check_build_files>,
-                          collect<check_pulled_images>,
-                          collect<check_agents_suit>,
-                          report_problems,
-                          claim_application_parts,
-                          build_application_images,
-                          check_unsaved_files,
-                          store_application_secrets,
-                          store_kept_volumes,
-                          reconcile_job_notes,
-                          release_application_parts}) {
+  for (const auto step :
+       std::initializer_list<Result<void> (*)(ApplicationRun&)>{open_application_project,
+                                                                identify_application,
+                                                                select_due_jobs,
+                                                                warn_of_dropped_routes,
+                                                                keep_replaced_volumes,
+                                                                keep_separate_volumes,
+                                                                keep_host_names,
+                                                                keep_file_owners,
+                                                                collect<check_external_secrets>,
+                                                                check_host_users,
+                                                                collect<provide_application_mounts>,
+                                                                note_dependencies,
+                                                                select_requested_jobs,
+                                                                collect<provide_application_ports>,
+                                                                collect<check_build_files>,
+                                                                collect<check_pulled_images>,
+                                                                collect<check_agents_suit>,
+                                                                report_problems,
+                                                                claim_application_parts,
+                                                                build_application_images,
+                                                                mount_covered_volumes,
+                                                                check_unsaved_files,
+                                                                store_application_secrets,
+                                                                store_kept_volumes,
+                                                                reconcile_job_notes,
+                                                                release_application_parts,
+                                                                renew_anonymous_volumes,
+                                                                resume_stopped_schedules}) {
     steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }
   return run.steps.run(steps);
