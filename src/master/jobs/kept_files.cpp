@@ -6,6 +6,7 @@
 #include "api/model/job_network.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/restart_policy.hpp"
+#include "base/task/task_memory.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::jobs {
@@ -57,6 +58,22 @@ AgentId agent_that_ran(const ClusterState& state, const JobTask& task) {
   return has_run ? last->agent : AgentId();
 }
 
+// Leaves out how an instance is scheduled, restarted and named. Releases convert one Compose file
+// differently in these respects, which must not cost its services their files.
+StageSpec container_of(StageSpec stage) {
+  TaskSettings& settings = stage.settings;
+  settings.mem_max = memory_limit_of(settings, stage.resources).to_double();
+  stage.resources.set("mem", Scalar());
+  stage.instances = 1;
+  settings.colocate_resources.clear();
+  settings.restart_when = RestartCondition::always;
+  settings.restart_limit = 0;
+  settings.network.aliases.clear();
+  settings.network.links.clear();
+  settings.network.segments.clear();
+  return stage;
+}
+
 }  // namespace
 
 bool passes_files_on(const ClusterState& state, const ServiceRecord& service) {
@@ -69,10 +86,7 @@ bool passes_files_on(const ClusterState& state, const ServiceRecord& service) {
   if (old == nullptr || fresh == nullptr) return false;
   const StageSpec& next = fresh->spec.stages.front();
   if (!next.settings.keep_files || next.settings.gang) return false;
-  StageSpec before = old->spec.stages.front();
-  before.instances = next.instances;
-  before.settings.colocate_resources = next.settings.colocate_resources;
-  return before == next;
+  return container_of(old->spec.stages.front()) == container_of(next);
 }
 
 AgentId agent_with_files(const ClusterState& state, const JobRecord& job, std::uint32_t index,

@@ -2,6 +2,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/unhealthy_instances.hpp"
+#include "base/reasons/reasons.hpp"
+#include "base/reasons/sentences.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/service_rules/rollout.hpp"
@@ -25,6 +28,19 @@ bool ends_a_server(const Instances& fresh, const Instances* old) {
 }
 
 }  // namespace
+
+bool ServiceCore::Round::tolerates(const ClusterState& state, const Instances& version,
+                                   const Instance& one) const {
+  if (!one.is_wanted || !one.is_up || one.health != Instance::Health::down ||
+      !accepts_unhealthy(settings()))
+    return false;
+  const TaskRecord* task =
+      state.find(TaskKey{jobs_framework(), version.job->tasks.front()[one.index].task});
+  if (task == nullptr) return false;
+  const std::optional<TaskStatus> status = status_of(*task);
+  return status && status->ready == false &&
+         reasons::of_status(status->reason, status->message) == reasons::check_failed;
+}
 
 // Looks for reasons to end or to interrupt the deployment.
 bool ServiceCore::check_deployment(Round& round) {
@@ -120,11 +136,14 @@ bool ServiceCore::check_progress(Round& round, const Instances& fresh) {
                           std::to_string(goal) + " instances of " +
                           version_text(round.goals.front().version) +
                           " are ready, and no further one has become ready in " + to_text(deadline);
+  const std::uint32_t accepted =
+      accepts_unhealthy(round.settings()) ? fresh.up + fresh.completed : fresh.ready;
   if (deployment.state == DeploymentState::rolling_back) {
     // The service keeps trying, but the deployment is over.
     end(round, DeploymentState::rolled_back, deployment.message + "; " + why);
-  } else if (fresh.ready >= goal && is_last_batch(round.service)) {
-    end(round, DeploymentState::succeeded, "");  // Only old instances do not stop.
+  } else if (accepted >= goal && is_last_batch(round.service)) {
+    // Only old instances do not stop, or slow checks have no result yet.
+    end(round, DeploymentState::succeeded, "");
   } else {
     fail(round, why);
   }
@@ -145,7 +164,10 @@ bool ServiceCore::advance(Round& round) {
       const Duration delay = now.job->spec.stages.front().settings.stop_delay;
       if (version != goal.version && delay == Duration::zero()) stopping += now.stopping;
     }
-    if (fresh.ready < goal.count || !round.is_even || stopping > 0) return false;
+    if (!round.is_even || stopping > 0) return false;
+    const auto tolerated = std::ranges::count_if(
+        fresh.all, [&](const Instance& one) { return round.tolerates(state_, fresh, one); });
+    if (fresh.ready + static_cast<std::uint32_t>(tolerated) < goal.count) return false;
     end(round, is_back ? DeploymentState::rolled_back : DeploymentState::succeeded,
         is_back ? deployment.message : "");
     return true;

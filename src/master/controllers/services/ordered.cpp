@@ -114,8 +114,9 @@ bool ServiceCore::adjust_in_order(Round& round) {
       if (is_replaced) return set(number.version, number, false);
       return kill(round, *round.find(number.version), number.index);
     }
-    const bool waits =
-        !number.is_ready() && !waits_for_agent(*round.find(number.version), instance);
+    const Instances& version = *round.find(number.version);
+    const bool waits = !number.is_ready() && !waits_for_agent(version, instance) &&
+                       !round.tolerates(state_, version, instance);
     if (waits) return false;
   }
   return false;

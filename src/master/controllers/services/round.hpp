@@ -47,6 +47,8 @@ struct ServiceCore::Round {
     }
     return nullptr;
   }
+  // True if the instance is unhealthy, and the service's deployments accept that.
+  bool tolerates(const ClusterState&, const Instances& version, const Instance&) const;
   // The settings of the version that replaces others, or is kept running.
   const ServiceSettings& settings() const {
     static const ServiceSettings plain;
