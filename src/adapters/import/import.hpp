@@ -44,8 +44,11 @@ struct ImportedJob {
   std::vector<std::string> build_tags{};   // Further names of the built image.
   std::vector<std::string> local_paths{};  // Sources of host volumes that were written as relative.
   bool is_active = true;
-  bool install_only = false;  // These two are as in `ApplicationJob`.
+  bool install_only = false;  // This and the following are as in `ApplicationJob`.
   bool upgrade_only = false;
+  bool keeps_image = false;
+  bool runs_again = false;
+  bool fails_early = false;
 };
 
 struct Imported {

@@ -24,6 +24,9 @@ void add_application_job(const importing::ImportedJob& job, ApplicationSpec& app
   added.entrypoint = job.entrypoint;
   added.install_only = job.install_only;
   added.upgrade_only = job.upgrade_only;
+  added.keeps_image = job.keeps_image;
+  added.runs_again = job.runs_again;
+  added.fails_early = job.fails_early;
   added.spec.project = application.project;
   for (const std::string& name : job.starts_after) {
     if (std::ranges::count(added.after, name, &ApplicationDependency::name) == 0)

@@ -92,7 +92,7 @@ void warn_about_memory(const ApplicationRun& run, const std::vector<wire::AgentR
   run.report(
       {.kind = ApplicationEventKind::warning,
        .text = fmt::format("the services reserve {:.0f} MiB of memory, but the agents have {:.0f} "
-                           "MiB, so some will wait; lower or remove their memory limits",
+                           "MiB, so some will wait; lower or remove their reservations",
                            needed, total)});
 }
 

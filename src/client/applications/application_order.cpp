@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/check.hpp"
 
 namespace cluster::calls {
@@ -20,6 +22,15 @@ StartVerdict start_verdict(const ApplicationJob& job, const JobPhases& phases) {
     if (!is_met && !has_failed) verdict.may_start = false;
   }
   return verdict;
+}
+
+bool is_awaited(const ApplicationSpec& spec, const std::string& name,
+                std::optional<DependencyCondition> condition) {
+  return std::ranges::any_of(spec.jobs, [&](const ApplicationJob& job) {
+    const auto found = std::ranges::find(job.after, name, &ApplicationDependency::name);
+    return found != job.after.end() && found->condition != DependencyCondition::started &&
+           found->condition == condition.value_or(found->condition);
+  });
 }
 
 Result<void> check_order(const std::vector<ApplicationJob>& jobs) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,11 @@ struct StartVerdict {
 
 // `phases` must have all dependencies of the job.
 StartVerdict start_verdict(const ApplicationJob&, const JobPhases& phases);
+
+// True if a job waits for this one.
+// Without a `condition`, any that needs more than the start counts.
+bool is_awaited(const ApplicationSpec&, const std::string& name,
+                std::optional<DependencyCondition> condition = {});
 
 // Rejects duplicate names, unknown dependencies and cycles.
 Result<void> check_order(const std::vector<ApplicationJob>&);

@@ -8,32 +8,25 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/image_volumes.hpp"
+#include "api/model/unhealthy_instances.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/bytes/sha256.hpp"
-#include "base/reasons/reasons.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/applications/rollout_services.hpp"
+#include "client/applications/rollout_tasks.hpp"
 #include "client/services/deployment_progress.hpp"
-#include "client/tasks/output_text.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
 namespace {
-
-// Agents give this reason only after the check's `failures_max`.
-bool is_unhealthy_task(const TaskInfo& task) {
-  return task.state == TaskState::running && task.ready == false &&
-         task.detail.values.contains("check");
-}
 
 constexpr Duration rollout_poll_interval = std::chrono::milliseconds(150);
 constexpr Duration rollout_explain_interval = std::chrono::seconds(10);
 constexpr Duration rollout_hint_time = std::chrono::seconds(30);
 constexpr Duration batch_start_time_max = std::chrono::minutes(10);
 constexpr Duration unawaited_batch_time = std::chrono::seconds(30);
-constexpr std::uint32_t failure_log_lines = 20;
-constexpr std::size_t failure_log_size_max = 64 << 10;
+constexpr const char* unhealthy_outcome = "runs, but is not healthy";
 
 class ApplicationRollout {
  public:
@@ -44,7 +37,8 @@ class ApplicationRollout {
   Result<void> run() {
     // Jobs keep starting without a leader, so the rollout outlasts any failover.
     auto done = run_.steps.run(
-        {{.round = [this] { return advance_all(); }, .retry_time_max = Duration::max()}});
+        {{.run = [this] { return read_versions(); }},
+         {.round = [this] { return advance_all(); }, .retry_time_max = Duration::max()}});
     if (!done) return done;
     std::vector<std::string> failed;
     for (const ApplicationJob& job : run_.spec.jobs) {
@@ -67,10 +61,19 @@ class ApplicationRollout {
     Time running_since{};
     Time explain_at{};
     std::set<std::string> reasons{};
+    bool has_started = false;
+    bool was_active = false;  // This rollout has seen a task that had not ended.
     bool has_crashed = false;
     bool was_unhealthy = false;
     bool is_batch = false;
   };
+
+  Result<void> read_versions() {
+    auto versions = read_deployed_versions(run_);
+    if (!versions) return versions.error();
+    before_ = *std::move(versions);
+    return {};
+  }
 
   // A job that fails, or meets a failover, does not hold up the others.
   Result<bool> advance_all() {
@@ -103,11 +106,22 @@ class ApplicationRollout {
 
   Result<void> start_when_possible(const ApplicationJob& job) {
     const std::string& name = job.spec.name;
-    const StartVerdict verdict = start_verdict(job, phases_);
+    JobPhases phases = phases_;
+    for (const ApplicationDependency& one : job.after) {
+      if (one.condition == DependencyCondition::started && phases[one.name] == JobPhase::failed &&
+          progress_[one.name].has_started)
+        phases[one.name] = JobPhase::running;  // It has met the condition before its failure.
+    }
+    const StartVerdict verdict = start_verdict(job, phases);
     if (!verdict.failed_dependency.empty())
       finish(name, Kind::skipped,
              "not deployed, because it depends on " + verdict.failed_dependency);
     if (!verdict.may_start) return {};
+    if (name == run_.options.one_time) {
+      phases_[name] = JobPhase::skipped;
+      run_.report(one_time_event(run_, job));
+      return {};
+    }
     Progress& progress = progress_[name];
     progress.started_at = now();
     progress.explain_at = now() + rollout_explain_interval;
@@ -120,8 +134,7 @@ class ApplicationRollout {
     if (batch->state == BatchStart::State::unchanged) finish(name, Kind::unchanged, "unchanged");
     if (batch->state == BatchStart::State::submitted) phases_[name] = JobPhase::launching;
     if (progress.is_batch) return {};
-    const auto deployment =
-        client_.deploy(with_group_sizes(run_.spec, spec), {.force = run_.options.force}).get();
+    const auto deployment = deploy_application_service(run_, job, spec, before_);
     if (!deployment) return deployment.error();
     progress.deployment = *deployment;
     progress.job = fmt::format("{}.{}", deployment->service, deployment->version);
@@ -170,18 +183,19 @@ class ApplicationRollout {
     const bool is_deploying = deployment.goal == DeploymentGoal::version;
     const std::uint32_t version = followed_version(found->rows.front().record, deployment.version);
     progress.job = fmt::format("{}.{}", deployment.service, version);
-    if (step.outcome == DeploymentOutcome::reached)
-      return finish_service(job.spec, found->rows.front());
     const std::vector<TaskInfo> tasks = observe(name);
-    if (const auto sick = std::ranges::find_if(tasks, is_unhealthy_task); sick != tasks.end()) {
-      const std::string text = "is unhealthy: " + sick->message;
-      if (is_awaited(name, DependencyCondition::healthy)) return Error{Errc::failed, text};
-      if (job.spec.stages.front().settings.image_check.enabled &&
-          !std::exchange(progress.was_unhealthy, true))
-        run_.report(
-            {.kind = Kind::warning,
-             .name = name,
-             .text = text + "; if the image's HEALTHCHECK does not suit this command, disable it"});
+    if (auto checked = check_health(job.spec, tasks); !checked) return checked;
+    if (step.outcome == DeploymentOutcome::reached)
+      return finish_service(job, found->rows.front(), tasks);
+    if (!is_deploying && progress.was_unhealthy && accepts_unhealthy(job.spec.service_settings)) {
+      finish(name, deployment.is_unchanged ? Kind::unchanged : Kind::deployed, unhealthy_outcome);
+      return {};
+    }
+    // An unchanged deployment may have failures whose cause was removed since.
+    if (job.fails_early && is_deploying && !deployment.is_unchanged && is_unlaunchable(tasks)) {
+      if (step.outcome == DeploymentOutcome::failed) return Error{Errc::failed, "cannot start"};
+      return abandon_deployment(client_, found->rows.front().record,
+                                job.spec.service_settings.deployment);
     }
     const TaskInfo* ended = last_ended(tasks);
     if (job.may_exit && is_deploying && ended != nullptr && ended->state == TaskState::finished) {
@@ -198,8 +212,8 @@ class ApplicationRollout {
     if (is_deploying && restarts && !std::exchange(progress.has_crashed, true)) {
       run_.report({.kind = Kind::warning,
                    .name = name,
-                   .text = "an instance has ended and starts again" + cause_of(*ended),
-                   .log = log_of(*ended)});
+                   .text = "an instance has ended and starts again" + cause_suffix(*ended),
+                   .log = last_output(client_, *ended)});
     }
     // The masters limit only the time of a deployment.
     if (!is_deploying &&
@@ -208,8 +222,24 @@ class ApplicationRollout {
     return {};
   }
 
-  // Ends the wait for a deployed service, unless another job waits for its completion.
-  Result<void> finish_service(const JobSpec& spec, const wire::ServiceRow& row) {
+  Result<void> check_health(const JobSpec& spec, const std::vector<TaskInfo>& tasks) {
+    const auto sick = std::ranges::find_if(tasks, is_unhealthy_task);
+    if (sick == tasks.end()) return {};
+    std::string text = "is unhealthy: " + sick->message;
+    if (is_awaited(run_.spec, spec.name, DependencyCondition::healthy))
+      return Error{Errc::failed, text};
+    if (spec.stages.front().settings.image_check.enabled)
+      text += "; if the image's HEALTHCHECK does not suit this command, disable it";
+    if (!std::exchange(progress_[spec.name].was_unhealthy, true)) run_.warn(spec.name, text);
+    return {};
+  }
+
+  // Ends the wait for a deployed service, unless another job waits for more.
+  Result<void> finish_service(const ApplicationJob& job, const wire::ServiceRow& row,
+                              const std::vector<TaskInfo>& tasks) {
+    const JobSpec& spec = job.spec;
+    const bool is_ready = std::ranges::none_of(tasks, is_unready_task);
+    if (!is_ready && is_awaited(run_.spec, spec.name, DependencyCondition::healthy)) return {};
     std::uint32_t completed = 0;
     for (const VersionCount& count : row.counts) {
       if (count.failed > 0)
@@ -217,8 +247,10 @@ class ApplicationRollout {
       completed += count.completed;
     }
     const bool is_complete = completed >= row.record.instances;
-    if (!is_complete && is_awaited(spec.name, DependencyCondition::completed)) {
-      const std::vector<TaskInfo> tasks = observe(spec.name);
+    if (job.runs_again && is_complete && completed > 0 && !progress_[spec.name].was_active &&
+        before_.contains(spec.name) && before_[spec.name].number == row.record.current)
+      return run_again(spec.name);
+    if (!is_complete && is_awaited(run_.spec, spec.name, DependencyCondition::completed)) {
       const auto count = [&](TaskState state) {
         return std::ranges::count(tasks, state, &TaskInfo::state);
       };
@@ -232,8 +264,19 @@ class ApplicationRollout {
       finish(spec.name, Kind::unchanged, "unchanged");
     } else {
       finish(spec.name, Kind::deployed,
-             is_complete && completed > 0 ? "exited with code 0, and is not restarted" : "ready");
+             is_complete && completed > 0 ? "exited with code 0, and is not restarted"
+             : is_ready                   ? "ready"
+                                          : unhealthy_outcome);
     }
+    return {};
+  }
+
+  Result<void> run_again(const std::string& name) {
+    const auto deployment = client_.restart(name, {.force = run_.options.force}).get();
+    if (!deployment) return deployment.error();
+    progress_[name].deployment = *deployment;
+    progress_[name].has_started = false;
+    run_.report({.name = name, .text = "has exited, and runs again"});
     return {};
   }
 
@@ -275,7 +318,7 @@ class ApplicationRollout {
       return Error{Errc::failed,
                    "job " + job->id + " has not started within " + to_text(batch_start_time_max)};
     }
-    if (phases_[name] == JobPhase::running && !is_awaited(name) &&
+    if (phases_[name] == JobPhase::running && !is_awaited(run_.spec, name) &&
         now() > progress_[name].running_since + unawaited_batch_time) {
       finish(name, Kind::warning,
              "still runs as a batch, which has no DNS name: `cluster logs -f " + job->id + "`");
@@ -283,20 +326,12 @@ class ApplicationRollout {
     return {};
   }
 
-  // Without a `condition`, any that needs more than the start counts.
-  bool is_awaited(const std::string& name,
-                  std::optional<DependencyCondition> condition = {}) const {
-    return std::ranges::any_of(run_.spec.jobs, [&](const ApplicationJob& job) {
-      const auto found = std::ranges::find(job.after, name, &ApplicationDependency::name);
-      return found != job.after.end() && found->condition != DependencyCondition::started &&
-             found->condition == condition.value_or(found->condition);
-    });
-  }
-
   // Returns the job's tasks, notices when one runs, and explains delays.
   std::vector<TaskInfo> observe(const std::string& name) {
     Progress& progress = progress_[name];
     std::vector<TaskInfo> tasks = tasks_of(name);
+    progress.has_started |= has_started_task(tasks);
+    for (const TaskInfo& task : tasks) progress.was_active |= !is_terminal(task.state);
     if (phases_[name] == JobPhase::launching &&
         std::ranges::count(tasks, TaskState::running, &TaskInfo::state) > 0) {
       phases_[name] = JobPhase::running;
@@ -327,35 +362,6 @@ class ApplicationRollout {
     return tasks ? *std::move(tasks) : std::vector<TaskInfo>();
   }
 
-  // Returns the latest task that has ended by itself, preferring failures.
-  static const TaskInfo* last_ended(const std::vector<TaskInfo>& tasks) {
-    const auto rank = [](const TaskInfo& task) {
-      return std::pair(task.state != TaskState::finished, task.updated_at);
-    };
-    const TaskInfo* last = nullptr;
-    for (const TaskInfo& task : tasks) {
-      if (task.state != TaskState::finished && task.state != TaskState::failed) continue;
-      if (parse_image_volumes(task.message)) continue;  // The masters add them.
-      if (last == nullptr || rank(task) > rank(*last)) last = &task;
-    }
-    return last;
-  }
-
-  static std::string cause_of(const TaskInfo& task) {
-    return task.message.empty() ? "" : "; " + task.message;
-  }
-
-  Bytes log_of(const TaskInfo& task) const {
-    std::string log;
-    auto events =
-        client_.logs(task.id, {.tail = failure_log_lines, .container = failed_container(task)});
-    for (auto event = events.next().get(); event && *event && log.size() < failure_log_size_max;
-         event = events.next().get()) {
-      log += (*event)->data.view();
-    }
-    return Bytes(std::move(log));
-  }
-
   void finish(const std::string& name, Kind kind, std::string text) {
     phases_[name] = kind == Kind::failed    ? JobPhase::failed
                     : kind == Kind::skipped ? JobPhase::skipped
@@ -366,8 +372,8 @@ class ApplicationRollout {
     if (!tasks.empty()) {
       const TaskInfo* ended = last_ended(tasks);
       const TaskInfo& shown = ended != nullptr ? *ended : tasks.back();
-      if (event.text.find(shown.message) == std::string::npos) event.text += cause_of(shown);
-      event.log = log_of(shown);
+      if (event.text.find(shown.message) == std::string::npos) event.text += cause_suffix(shown);
+      event.log = last_output(client_, shown);
     }
     run_.report(std::move(event));
   }
@@ -377,6 +383,7 @@ class ApplicationRollout {
   ApplicationRun& run_;
   const Client& client_;
   bool has_hinted_ = false;
+  DeployedVersions before_;
   JobPhases phases_;
   std::map<std::string, Progress> progress_;
 };

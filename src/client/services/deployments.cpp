@@ -44,7 +44,9 @@ Op<Deployment> repeated_deployment(Call call, Deployment first) {
   co_return first;
 }
 
-Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
+}  // namespace
+
+Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options, ImagePins pins) {
   if (!given.schedule.times.empty()) {
     co_return Error{Errc::invalid_argument, given.name + " has a schedule; use `set_schedule`"};
   }
@@ -54,6 +56,7 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
   spec = co_await upload_files_once(call, *std::move(spec), name, options);
   if (!spec) co_return spec.error();
   wire::DeployRequest request = deploy_request_of(*spec);
+  request.images = std::move(pins);
   request.wants_version = true;
   request.is_forced = options.force;
   // With older masters, only a comparison shows what the request has begun.
@@ -79,8 +82,6 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
   if (is_repeated) co_return co_await repeated_deployment(call, deployment_of(name, deployed));
   co_return deployment_of(name, deployed);
 }
-
-}  // namespace
 
 Op<Deployment> change_service(Call call, wire::ChangeServiceRequest request,
                               ChangeOptions options) {
@@ -118,7 +119,7 @@ Op<Deployment> deployment_in(Call call, std::string service, wire::Receipt recei
 namespace cluster {
 
 Op<Deployment> Client::deploy(JobSpec spec, ChangeOptions options) const {
-  return calls::start(*this, calls::deploy_service, std::move(spec), std::move(options));
+  return calls::start(*this, calls::deploy_service, std::move(spec), std::move(options), {});
 }
 
 Op<Deployment> Client::scale(std::string name, std::uint32_t instances,

@@ -1,6 +1,7 @@
 // The calls that deploy and change services.
 #pragma once
 
+#include "api/model/image_pins.hpp"
 #include "api/wire/receipt_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/call.hpp"
@@ -8,6 +9,8 @@
 
 namespace cluster::calls {
 
+// The masters look up the images that have no digest in `pins`.
+Op<Deployment> deploy_service(Call, JobSpec, ChangeOptions, ImagePins pins);
 // Sends a change of the service's record, and yields what it has begun.
 Op<Deployment> change_service(Call, wire::ChangeServiceRequest, ChangeOptions);
 Op<Deployment> commit_service_change(Call, wire::ChangeServiceRequest, ChangeOptions,

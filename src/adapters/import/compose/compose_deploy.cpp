@@ -3,6 +3,8 @@
 #include <optional>
 
 #include "adapters/import/compose/compose_parts.hpp"
+#include "api/model/image_pins.hpp"
+#include "api/model/unhealthy_instances.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_memory.hpp"
 #include "cluster/text.hpp"
@@ -14,7 +16,7 @@ constexpr double bytes_per_mebibyte = 1 << 20;
 constexpr int default_millicpus = 10;  // Docker reserves nothing, and most services are idle.
 // Programs without `depends_on` often crash until their database is up.
 constexpr std::uint32_t failures_with_restart = 15;    // About 90 seconds.
-constexpr std::uint32_t failures_without_restart = 7;  // About 15 seconds.
+constexpr std::uint32_t failures_without_restart = 7;  // About 15 seconds of failed pulls.
 
 struct Restarts {
   std::optional<RestartCondition> condition{};  // Unset: the file has no policy.
@@ -68,8 +70,10 @@ class DeploymentReader {
   void read(ServiceFields& in) {
     FieldReader<deploy_fields> deploy(in, "deploy");
     read_instances(in, deploy);
+    read_update(deploy);
     read_resources(in, deploy);
     read_kind(in, deploy);
+    read_pull_policy(in);
     read_placement(deploy);
   }
 
@@ -89,9 +93,16 @@ class DeploymentReader {
       job_.settings.every_agent = true;
       for (VolumeMount& mount : settings().volumes) mount.per_instance = false;
     }
+  }
+
+  void read_update(FieldReader<deploy_fields>& deploy) {
     FieldReader<update_fields> update(deploy, "update_config");
-    if (update.is_missing()) return;
     DeploymentSettings& deployment = job_.settings.deployment;
+    if (update.is_missing()) {
+      deployment.healthy_min = deployment.extra_max = 0;
+      if (project_.is_application) job_.settings.notes[accept_unhealthy_note] = "true";
+      return;
+    }
     const std::uint32_t parallel = update.whole("parallelism", 1, rules::instances_max);
     const std::uint32_t changed =
         parallel == 0 ? stage().instances : std::min(parallel, stage().instances);
@@ -121,7 +132,13 @@ class DeploymentReader {
     const double limit =
         std::max(bytes_of(limits, "memory"), bytes_of(in, "mem_limit")) / bytes_per_mebibyte;
     const double request = std::max(bytes_of(reserved, "memory"), bytes_of(in, "mem_reservation"));
-    set_memory(stage(), request / bytes_per_mebibyte, limit);
+    if (request > 0) {
+      set_memory(stage(), request / bytes_per_mebibyte, limit);
+    } else if (limit > 0) {
+      // Under a quota, the masters reserve the limit.
+      settings().mem_max =
+          Scalar::from_double(std::clamp(limit, 0.001, mem_max_highest)).to_double();
+    }
     const std::uint32_t pids =
         in.number("pids_limit", 0) < 0 ? 0 : in.whole("pids_limit", 0, 1'000'000'000);
     settings().processes_max = limits.whole("pids", pids, 1'000'000'000);
@@ -159,22 +176,28 @@ class DeploymentReader {
       return make_batch(in, deploy, restarts);
     job_.job.kind = JobKind::service;
     settings().image_volumes = settings().keep_files = !settings().image.empty();
-    // Without a policy, a script runs once, and a server returns after a crash.
     RestartCondition& condition = settings().restart_when;
-    condition = restarts.condition.value_or(must_complete ? RestartCondition::never
-                                                          : RestartCondition::on_failure);
+    condition = restarts.condition.value_or(RestartCondition::never);
     if (must_complete && condition == RestartCondition::always)
       condition = RestartCondition::on_failure;
     if (condition != RestartCondition::never) settings().restart_limit = restarts.limit;
     job_.settings.deployment.failures_max =
         restarts.condition ? failures_with_restart : failures_without_restart;
-    // Two versions could not listen on the same ports of a machine, or share a MAC address.
-    const NetworkSettings& network = settings().network;
-    if ((network.mode == NetworkMode::host || !network.mac_address.empty()) &&
-        !deploy.has("update_config")) {
-      job_.settings.deployment.healthy_min = 0;
-      job_.settings.deployment.extra_max = 0;
+    job_.runs_again = job_.fails_early = true;
+  }
+
+  void read_pull_policy(ServiceFields& in) {
+    const std::string policy = in.text("pull_policy");
+    if (policy == "always" || policy == "build") return;
+    if (policy.empty()) {
+      // Docker too replaces a container whose image has changed on the machine.
+      job_.keeps_image = !is_local_image(settings().image);
+      return;
     }
+    job_.keeps_image = project_.is_application && job_.job.kind == JobKind::service &&
+                       (policy == "missing" || policy == "if_not_present" || policy == "never");
+    if (!job_.keeps_image)
+      in.refuse("pull_policy", "is " + policy + ", but each deployment looks up the tag");
   }
 
   void make_batch(ServiceFields& in, FieldReader<deploy_fields>& deploy, const Restarts& restarts) {

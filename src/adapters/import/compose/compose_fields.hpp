@@ -24,8 +24,7 @@ inline constexpr FieldTable service_fields{
        "stop_grace_period stop_signal network_mode networks links container_name pids_limit "
        "cpuset mem_limit mem_reservation cpus scale profiles extends secrets configs init shm_size "
        "tty stdin_open cpu_period cpu_quota domainname ipc uts pid cgroup userns_mode runtime "
-       "sysctls dns_opt group_add logging mac_address x-cluster"},
-      {without_effect, "pull_policy", "each deployment looks up the tag"},
+       "sysctls dns_opt group_add logging mac_address pull_policy x-cluster"},
       {without_effect, "platform", "images are for the agent's platform"},
       {without_effect, "labels annotations label_file develop isolation"},
       {without_effect, "attach", "`cluster logs` shows all output"},

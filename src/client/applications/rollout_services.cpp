@@ -1,0 +1,63 @@
+#include "client/applications/rollout_services.hpp"
+
+#include <utility>
+
+#include "client/lookups/feature_objects.hpp"
+#include "client/services/deployments.hpp"
+#include "client/start.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// A new service gets the digest of the others, so that a worker matches its server.
+ImagePins deployed_pins(const JobSpec& spec, const DeployedVersions& versions) {
+  ImagePins pins;
+  for (const std::string& image : unpinned_images(spec.stages.front().settings, {})) {
+    for (const auto& [name, version] : versions) {
+      const auto pin = version.images.find(image);
+      if (pin != version.images.end() && (name == spec.name || !pins.contains(image)))
+        pins[image] = pin->second;
+    }
+  }
+  return pins;
+}
+
+}  // namespace
+
+Result<DeployedVersions> read_deployed_versions(const ApplicationRun& run) {
+  DeployedVersions versions;
+  for (const auto* jobs : {&run.spec.jobs, &run.unselected}) {
+    for (const ApplicationJob& job : *jobs) {
+      if (job.spec.kind != JobKind::service || (!job.keeps_image && !job.runs_again)) continue;
+      const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
+      if (!row && row.error().code != Errc::not_found) return row.error();
+      if (!row) continue;
+      if (const ServiceVersion* version = find_version(row->record, intended_version(row->record)))
+        versions[job.spec.name] = *version;
+    }
+  }
+  return versions;
+}
+
+Result<Deployment> deploy_application_service(const ApplicationRun& run, const ApplicationJob& job,
+                                              JobSpec spec, const DeployedVersions& versions) {
+  ImagePins pins =
+      job.keeps_image && !run.options.pull ? deployed_pins(spec, versions) : ImagePins();
+  return start(run.client, deploy_service, with_group_sizes(run.spec, std::move(spec)),
+               {.force = run.options.force}, std::move(pins))
+      .get();
+}
+
+Result<void> abandon_deployment(const Client& client, const ServiceRecord& service,
+                                const DeploymentSettings& settings) {
+  if (!service.deployment) return {};
+  const bool goes_back = settings.rollback && service.deployment->from != 0;
+  const auto ended =
+      start(client, change_service,
+            {service.name, wire::ServiceAction::cancel, goes_back ? 0 : service.deployment->to}, {})
+          .get();
+  // The masters refuse if the deployment has ended meanwhile.
+  return ended || ended.error().code == Errc::invalid_argument ? Result<void>() : ended.error();
+}
+
+}  // namespace cluster::calls
