@@ -45,19 +45,20 @@ class ApplicationTest(ComposeCase):
         rest = {"volumes": {"data": {}}, "secrets": {"pw": {"file": "pw.txt"}}}
         shop = self.write("shop", services, **rest)
         (shop / "pw.txt").write_text("one")
-        same = dict.fromkeys(services, "unchanged") | {"url": "http://127.0.0.1:8088"}
+        same = dict.fromkeys(services, "unchanged") | {"migrate": "deployed", "url": "http://127.0.0.1:8088"}
 
         with subprocess.Popen([PROGRAM, "deploy", "--dir", self.cluster.directory, shop], text=True,
                               stderr=subprocess.PIPE) as interrupted:
             self.assertTrue(any(line.startswith("migrate: deploying") for line in interrupted.stderr))
             interrupted.kill()
+        until(lambda: "1 completed" in self.cluster("services", "--project", "shop").stdout, 20, "the migration ends")
         self.deploy(shop)
-        until(lambda: get(8088, "/page") == "db\nmigrate\none", 10, "the migration has run once, after db")
+        until(lambda: get(8088, "/page") == "db\n" + 2 * "migrate\n" + "one", 10, "each deployment has migrated")
         self.assertEqual(same, self.deploy(shop))
 
         (shop / "pw.txt").write_text("two")
         self.assertEqual(same | {"web": "deployed"}, self.deploy(shop))
-        until(lambda: get(8088, "/page") == "db\nmigrate\ntwo", 10, "web has the new secret")
+        until(lambda: get(8088, "/page") == "db\n" + 4 * "migrate\n" + "two", 10, "web has the new secret")
 
         del services["web"]
         self.write("shop", services, **rest)
@@ -69,7 +70,7 @@ class ApplicationTest(ComposeCase):
         other = self.write("other/shop", services, **rest)
         self.assertIn(f"was deployed from {shop}", self.cluster("deploy", str(other)).stderr)
         self.deploy(other, "--adopt")
-        self.assertEqual(2 * "db\nmigrate\n", self.cluster("exec", "shop~db", "--", "cat", "/data/log").stdout)
+        self.assertEqual("db\n" + 6 * "migrate\n" + "db\nmigrate\n", self.inside("shop~db", "cat /data/log"))
 
     def test_a_failure_shows_its_log_and_stops_only_its_dependents(self):
         folder = self.write("broken", {
@@ -86,10 +87,10 @@ class ApplicationTest(ComposeCase):
                          {one["name"]: one["running"] for one in self.cluster.json("services", "--project", "broken")})
 
     def test_a_new_version_that_exits_does_not_remove_the_service(self):
-        check = {"test": "test -e /ready", "start_interval": "200ms"}
-        self.deploy(self.write("typo", {"web": self.script(": > /ready; sleep 999", healthcheck=check)}))
+        fields = {"restart": "on-failure", "healthcheck": {"test": "test -e /ready", "start_interval": "200ms"}}
+        self.deploy(self.write("typo", {"web": self.script(": > /ready; sleep 999", **fields)}))
 
-        done = self.cluster("deploy", str(self.write("typo", {"web": self.script("true", healthcheck=check)})))
+        done = self.cluster("deploy", str(self.write("typo", {"web": self.script("true", **fields)})))
 
         self.assertEqual(1, done.returncode)
         self.assertIn("returns to version 1", done.stderr)

@@ -118,8 +118,8 @@ class LaptopTest(unittest.TestCase):
         user = OrdinaryUser(subordinate_ids=False)
         with without("haproxy", "nft", "newuidmap"):
             cluster = self.start(user, "--agents", "1", "--agent-mem", "1024")
-            said = cluster.deploy({name: {"mem_limit": "600m", "networks": ["back"]} for name in "ab"}, check=False,
-                                  networks={"back": {"internal": True}})
+            said = cluster.deploy({name: {"mem_reservation": "600m", "networks": ["back"]} for name in "ab"},
+                                  check=False, networks={"back": {"internal": True}})
         for advice in ("package haproxy", "package uidmap", "--add-subuids", "reserve 1200 MiB",
                        "no agent can run a.*package nftables"):
             self.assertRegex(said, advice)

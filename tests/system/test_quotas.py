@@ -74,6 +74,15 @@ class QuotaTest(team_cluster.TeamTest):
         self.alice("services", "remove", "--wait", "app")
         self.await_stored(0)
 
+    @unittest.skipUnless(HAS_ADAPTERS and all(map(shutil.which, ["busybox", "skopeo"])), "it needs the adapters, busybox and skopeo")
+    def test_a_memory_limit_of_compose_counts_in_full(self) -> None:
+        self.limit("mem:1GiB")
+        service = {"image": Registry().image, "command": ["sleep", "600"], "stop_signal": "SIGKILL", "mem_limit": "200m"}
+        (self.alice.home / "compose.yaml").write_text(json.dumps({"name": "shop", "services": {"bounded": service}}))
+        self.addCleanup(self.alice, "services", "remove", "--wait", "bounded", check=False)
+        self.alice("deploy", "compose.yaml")
+        self.assertIn("mem:200", self.quota()["used"])
+
     def test_a_memory_limit_above_the_request_counts_in_full(self) -> None:
         self.limit("mem:1GiB")
         for _ in range(2):

@@ -25,24 +25,24 @@ def is_ready(laptop: Laptop) -> bool:
         return False
 
 
-def add_row(laptop: Laptop, expected: int) -> None:
+def add_row(laptop: Laptop, expected: int, deployments: int) -> None:
     local_mesos.until(lambda: is_ready(laptop), 90, "the databases answer")
     for database in DATABASES:
         query(laptop, database, "create table if not exists steps (n int); insert into steps values (1)")
         expect(query(laptop, database, "select count(*) from steps"), str(expected), f"the rows of {database}")
-    expect(query(laptop, "named", "select count(*) from seeds"), "1", "the runs of the seed script")
+    expect(query(laptop, "named", "select count(*) from seeds"), str(deployments), "the runs of the seed script")
 
 
 def upgrade(laptop: Laptop, release: str, build: str) -> None:
     laptop.install(release)
     laptop.type("cluster up")
     laptop.type("cluster deploy compose.yaml")
-    add_row(laptop, 1)
+    add_row(laptop, 1, 1)
     laptop.type("cluster down --keep")
     laptop.install(build)
     for rows, command in enumerate(("up", "deploy compose.yaml", "deploy compose.yaml"), start=2):
         laptop.type(f"cluster {command}")
-        add_row(laptop, rows)
+        add_row(laptop, rows, rows - 1)
     laptop.type("cluster down")
 
 

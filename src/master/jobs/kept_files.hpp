@@ -8,7 +8,7 @@
 
 namespace cluster::jobs {
 
-// True if the latest deployment only restarts tasks with `keep_files`, as `cluster restart` does.
+// True if the latest deployment starts the same containers with `keep_files`, as a restart does.
 bool passes_files_on(const ClusterState&, const ServiceRecord&);
 
 // Returns the agent on which the instance, or its predecessor in such a deployment, has run last.

@@ -62,7 +62,8 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
         std::vector<PortMapping>{
             {.port = 80}, {.port = 9000, .protocol = "udp"}, {.port = 9001, .protocol = "udp"}});
   CHECK(stage.instances == 2);
-  CHECK(stage.resources.to_string() == "cpus:0.01;mem:64");
+  CHECK(stage.resources.to_string() == "cpus:0.01");
+  CHECK(stage.settings.mem_max == 64);
   CHECK(stage.settings.checks.front().interval == 90s);
   CHECK(stage.settings.checks.front().purpose == CheckPurpose::readiness);
   CHECK(stage.settings.volumes ==
@@ -82,7 +83,7 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
   CHECK(shop.stage("db").kill_grace == 60s);
   // Elsewhere it would begin without its data.
   CHECK(shop.stage("db").settings.unreachable_max == 8760h);
-  CHECK(shop.stage("db").resources.mem() == Scalar::whole(1024));
+  CHECK(shop.stage("db").settings.mem_max == 1024);
 
   const jobfile::JobFile& migrate = shop.file("migrate");
   CHECK(migrate.job.kind == JobKind::batch);
@@ -181,12 +182,28 @@ TEST_CASE("a service of Docker Compose has the restart policy of its file", "[im
     return std::pair(one.only().settings.restart_when, one.only().settings.restart_limit);
   };
   using enum RestartCondition;
-  CHECK(policy("user: a") == std::pair(on_failure, 0u));
+  CHECK(policy("user: a") == std::pair(never, 0u));
   CHECK(policy("restart: no") == std::pair(never, 0u));
   CHECK(policy("restart: unless-stopped") == std::pair(always, 0u));
   CHECK(policy("restart: 'on-failure:3'") == std::pair(on_failure, 3u));
   CHECK(policy("restart: no, deploy: {restart_policy: {condition: any, max_attempts: 2}}") ==
         std::pair(always, 2u));
+}
+
+TEST_CASE("a file of Docker Compose can ask for more than Docker's defaults", "[import][compose]") {
+  const auto job = [](const std::string& fields) {
+    const std::string text = "services: {a: {" + fields + "}}";
+    return import_files({.files = {{.name = "", .bytes = text}}}, true).jobs.at(0);
+  };
+  const ServiceSettings rolling =
+      job("image: x, deploy: {update_config: {order: start-first}}").settings;
+  CHECK(rolling.deployment.healthy_min == 100);
+  CHECK(rolling.notes.empty());
+  CHECK(job("image: x, mem_limit: 1g, mem_reservation: 8m").job.stages.at(0).resources.mem() ==
+        Scalar::whole(8));
+  CHECK(job("image: 'oci:/x:1', pull_policy: never").keeps_image);
+  CHECK_FALSE(job("image: 'oci:/x:1'").keeps_image);
+  CHECK_FALSE(job("image: x, pull_policy: daily").keeps_image);
 }
 
 TEST_CASE("a one-time command becomes the job file of a batch, unless it serves others",

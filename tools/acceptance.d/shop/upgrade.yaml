@@ -1,4 +1,4 @@
-# Databases with and without a named volume, and a script that must run once. `user` lets them start without subordinate ids.
+# Databases with and without a named volume, and a script for each deployment. `user` lets them start without subordinate ids.
 x-database: &database
   image: ${IMAGES}/postgres
   user: server
