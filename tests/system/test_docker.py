@@ -81,7 +81,7 @@ class DockerTest(ClusterTest):
         self.assertEqual(self.send("HEAD", "/_ping").getheader("Api-Version"), "1.44")
         self.assertEqual(self.get("/v1.24/version")["ApiVersion"], "1.44")
         self.assertIn(b"No such image", self.send("POST", "/containers/create", {"Image": "none"}, 404).read())
-        self.assertIn(b"cluster deploy", self.send("POST", "/build", iter([b"x" * 5_000_000]), 501).read())
+        self.assertIn(b"build context", self.send("POST", "/build", iter([b"x" * 5_000_000]), 400).read())
         self.send("POST", "/containers/create", "[", 400)
         path = self.create("true", "first")
         self.send("POST", "/containers/create?name=first", {"Image": self.registry.image}, 409)

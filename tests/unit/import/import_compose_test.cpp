@@ -279,12 +279,22 @@ TEST_CASE("a config of Docker Compose keeps its mode", "[import][compose]") {
         std::vector<SecretUse>{{.name = "c", .file = "/c", .mode = "0550"}});
 }
 
+TEST_CASE("the Docker socket of a Compose file is that of the cluster", "[import][compose]") {
+  const Converted one =
+      convert("services: {a: {image: x, volumes: ['/var/run/docker.sock:/s:ro']}}");
+  CHECK(std::ranges::none_of(one.imported.remarks, &Remark::is_fatal));
+  CHECK(one.only().settings.identity);
+  CHECK(one.only().settings.volumes ==
+        std::vector<VolumeMount>{
+            {.kind = VolumeKind::sandbox, .source = ".identity/docker.sock", .target = "/s"}});
+}
+
 TEST_CASE("losses that break a service of Docker Compose are fatal", "[import][compose]") {
   for (const char* field :
-       {"network_mode: 'service:vpn'", "volumes: ['/var/run/docker.sock:/s']",
-        "volumes: ['undefined:/v']", "volumes: [':/v']", "env_file: missing", "ports: ['80:x']",
-        "ports: ['1-2:3-9']", "secrets: [undefined]", "depends_on: [b]", "enviroment: [A=1]",
-        "cap_drop: [NET_RAV]", "pid: host", "networks: {default: {ipv4_address: 10.0.0.2}}"}) {
+       {"network_mode: 'service:vpn'", "volumes: ['undefined:/v']", "volumes: [':/v']",
+        "env_file: missing", "ports: ['80:x']", "ports: ['1-2:3-9']", "secrets: [undefined]",
+        "depends_on: [b]", "enviroment: [A=1]", "cap_drop: [NET_RAV]", "pid: host",
+        "networks: {default: {ipv4_address: 10.0.0.2}}"}) {
     INFO(field);
     const Converted one = convert(std::string("services: {a: {image: x, ") + field + "}}");
     CHECK(std::ranges::any_of(one.imported.remarks, &Remark::is_fatal));

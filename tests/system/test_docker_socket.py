@@ -1,0 +1,161 @@
+"""What test libraries need of Docker's API: a socket in containers, builds, and privileged commands."""
+import io
+import json
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import tarfile
+import tempfile
+import unittest
+import urllib.parse
+from pathlib import Path
+
+import team_cluster
+from docker_api import DockerApiTest, read_streams
+from harness import HAS_ADAPTERS, SLOWNESS, until
+from optional_apis import Api
+
+BIND = {"Binds": ["/var/run/docker.sock:/var/run/docker.sock"]}
+CURL = "curl -sS --unix-socket /var/run/docker.sock"
+needs_curl = unittest.skipUnless(HAS_ADAPTERS and shutil.which("curl") and shutil.which("busybox"),
+                                 "it needs the adapters, curl and busybox")
+
+
+def archive_of(files):
+    data = io.BytesIO()
+    with tarfile.open(fileobj=data, mode="w") as archive:
+        for name, content in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(content), 0o755
+            archive.addfile(entry, io.BytesIO(content))
+    return data.getvalue()
+
+
+def curl_archive():
+    curl = shutil.which("curl")
+    paths = {path[1:]: path for path in re.findall(r"/\S+", subprocess.check_output(["ldd", curl], text=True))}
+    paths |= {"bin/curl": curl} | {f"bin/{name}": shutil.which("busybox") for name in ("sh", "sleep", "cat")}
+    return archive_of({name: Path(path).read_bytes() for name, path in paths.items()})
+
+
+def echo_through(path, run, data):
+    """Sends all data to a created exec before it reads, and returns the output."""
+    folder = os.open(path.parent, os.O_PATH)  # The whole path is too long for an address.
+    with socket.socket(socket.AF_UNIX) as link, link.makefile("rb") as file:
+        link.settimeout(30 * SLOWNESS)
+        link.connect(f"/proc/self/fd/{folder}/{path.name}")
+        os.close(folder)
+        link.sendall(f"POST /exec/{run}/start HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n".encode() + data)
+        link.shutdown(socket.SHUT_WR)
+        while file.readline().strip():
+            pass
+        return read_streams(file)[1]
+
+
+class LocalCluster(DockerApiTest):
+    up = ("--masters", "3", "--agents", "1")
+
+    @classmethod
+    def setUpClass(cls):
+        base = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        (base / "storage.conf").write_text(f'[storage]\ndriver = "vfs"\nrunroot = "{base}/r"\ngraphroot = "{base}/g"\n')
+        (base / "registries.conf").write_text('[[registry]]\nlocation = "127.0.0.1"\ninsecure = true\n'
+                                              '[[registry]]\nlocation = "docker.io"\nblocked = true\n')
+        os.environ.update(CONTAINERS_STORAGE_CONF=f"{base}/storage.conf",
+                          CONTAINERS_REGISTRIES_CONF=f"{base}/registries.conf")
+        super().setUpClass()
+
+    def build(self, text, status=200, **query):
+        context = archive_of({"Dockerfile": text.encode(), "word": b"hello\n"})
+        return self.transfer("POST", "/build?" + urllib.parse.urlencode(query), context, status).decode()
+
+    @needs_curl
+    def test_the_socket_is_limited_without_grants_and_outlasts_daemons(self):
+        self.transfer("POST", "/images/create?fromSrc=-&repo=curl", curl_archive())
+        reaper = self.start(self.create("sleep 600", BIND | {"ReadonlyRootfs": True}, Image="curl", User="33"))
+        self.assertEqual(self.call("GET", reaper + "/json")["Mounts"][0]["Source"], "/var/run/docker.sock")
+        privileged = self.create("true", {"Privileged": True})
+        for path in ("/build", privileged + "/start"):
+            self.assertIn("which no task can have", self.execute(reaper, f"{CURL} -X POST http://docker{path}"))
+        heir = self.create(f"{CURL} -f http://docker/info", {"VolumesFrom": [reaper.split("/")[-1]]}, Image="curl")
+        self.assertEqual(self.wait(self.start(heir)), 0)
+
+        self.start(privileged)
+        self.cluster.kill("agent-1")
+        self.cluster.up()
+        self.cluster.kill(self.cluster.leader())
+        self.api.wait()
+        self.assertEqual(self.execute(reaper, f"{CURL} -X DELETE 'http://docker{privileged}?force=1&v=1' 2>&1"), "")
+        self.call("GET", privileged + "/json", status=404)
+
+    def test_a_privileged_command_has_more_capabilities(self):
+        path = self.start(self.create("sleep 600"))
+
+        def capabilities(**fields):
+            body = {"Cmd": ["grep", "CapEff", "/proc/self/status"], "AttachStdout": True, **fields}
+            with self.connect(f"/exec/{self.call('POST', path + '/exec', body, 201)['Id']}/start") as (_, file):
+                return int(read_streams(file)[1].split()[1], 16)
+
+        self.assertGreater(capabilities(Privileged=True), capabilities())
+        self.assertEqual(capabilities(Privileged=True, User="web"), 0)
+
+    @unittest.skipUnless(shutil.which("buildah"), "it needs buildah")
+    def test_a_build_starts_from_the_images_of_the_project(self):
+        self.call("POST", f"/images/{self.registry.image}/tag?repo=pulled", status=201)
+        output = self.build("FROM pulled\nCOPY word /\nENV A=a\n", t="base", labels='{"by": "test"}')
+        self.assertIn("Successfully tagged base:latest", output)
+        self.assertIn("Successfully", self.build("ARG TAG\nFROM base:$TAG AS pulled\nENV B=b\nFROM pulled\nENV C=c\n",
+                                                 t="app:1", buildargs='{"TAG": "latest", "UNSET": null}'))
+        self.assertEqual(self.output_of(self.create("cat /word; echo $A$B$C", Image="app:1")), "hello\nabc\n")
+
+        self.assertIn("errorDetail", self.build("FROM scratch\nCOPY missing /\n", t="base"))
+        self.assertEqual(self.call("GET", "/images/base/json")["Config"]["Labels"]["by"], "test")
+        for query in ({"dockerfile": "../Dockerfile"}, {"dockerfile": "Other"}, {"labels": "[1]"}):
+            self.build("FROM scratch\n", 400, **query)
+
+
+@needs_curl
+class SharedCluster(team_cluster.TeamTest):
+    def test_the_socket_has_the_permissions_of_a_member(self):
+        api = Api(self.admin.json("apis", "enable", "docker"), ssl.create_default_context(cafile=self.admin.authority))
+        alice, admin = (user("tokens", "make").stdout.strip() for user in (self.alice, self.admin))
+        digest = api.request("POST", "/images/create?fromSrc=-&repo=curl", curl_archive(), alice)[1]["status"]
+        job = f"""name = "tool"\nkind = "service"\nimage = "cluster://docker-shop@{digest}"\ncommand = ["sleep", "600"]
+                  volumes = ["./.identity/docker.sock:/var/run/docker.sock"]\ndeployment.healthy_for = "0s"
+                  resources = "cpus:0.05;mem:128"\nstop_signal = "SIGKILL"\n"""
+        file = self.alice.home / "tool.toml"
+        file.write_text(job)
+        self.assertIn("needs identity = true", self.alice.refused("deploy", file))
+        file.write_text(job + "identity = true\n")
+        self.alice("deploy", "--wait", file)
+
+        def inside(path, body=None):
+            data = () if body is None else ("-d", json.dumps(body))
+            return self.alice("exec", "tool", "--", *CURL.split(), "-H", f"Authorization: Bearer {admin}", *data,
+                              "http://docker" + path).stdout
+
+        inside("/containers/create?name=child", {"Image": "curl", "Cmd": ["sleep", "600"], "StopSignal": "SIGKILL"})
+        self.assertEqual(inside("/containers/child/start", {}), "")
+        self.assertIn("of alice lacks", inside("/projects/blog/containers/json"))
+        command = {"Cmd": ["sh", "-c", "cat >/data; cat /data"], "AttachStdin": True, "AttachStdout": True}
+        self.assertIn("lacks", inside("/containers/child/exec", command | {"Privileged": True}))
+        run = json.loads(inside("/containers/child/exec", command | {"User": "privileged::"}))["Id"]
+        self.assertIn('lacks the right \\"host', inside(f"/exec/{run}/start", {}))
+
+        path, = (self.base / "node").rglob("identities/*/docker.sock")
+        data = os.urandom(5 << 20)
+        self.assertTrue(echo_through(path, json.loads(inside("/containers/child/exec", command))["Id"], data) == data)
+
+        status, answer = api.request("POST", "/build", b"x" * 5_000_000, admin)
+        self.assertEqual((status, "cluster deploy" in answer["message"]), (501, True))
+        self.admin("apis", "disable", "docker")
+        self.assertIn("cluster apis enable docker", inside("/_ping"))
+        self.alice("kill", "tool")
+        until(lambda: not path.exists(), 30, "the socket is removed")
+
+
+if __name__ == "__main__":
+    team_cluster.main()
