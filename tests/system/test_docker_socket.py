@@ -102,6 +102,12 @@ class LocalCluster(DockerApiTest):
         self.assertGreater(capabilities(Privileged=True), capabilities())
         self.assertEqual(capabilities(Privileged=True, User="web"), 0)
 
+    @needs_curl
+    @unittest.skipUnless("4294967295" in Path("/proc/self/uid_map").read_text(), "it needs the machine's root")
+    def test_another_user_of_the_machine_cannot_build(self):
+        answer = subprocess.check_output(["curl", "-s", "-X", "POST", self.api.url + "/build"], user=65534, env={})
+        self.assertIn(b"another user", answer)
+
     @unittest.skipUnless(shutil.which("buildah"), "it needs buildah")
     def test_a_build_starts_from_the_images_of_the_project(self):
         self.call("POST", f"/images/{self.registry.image}/tag?repo=pulled", status=201)

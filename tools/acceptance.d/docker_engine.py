@@ -98,8 +98,7 @@ def run_commands(docker: Docker, image: str) -> None:
     expect_in("HostConfig.PidMode", docker.run("run", "--pid", "host", image, code=125))
     expect(docker.run("ps", "-aq"), "")
     (docker.home / "context").mkdir()
-    (docker.home / "context/Dockerfile").write_text("FROM scratch\n")
-    expect_in("cluster deploy", docker.run("build", "context", code=1))
+    (docker.home / "context/Dockerfile").write_text("FROM scratch\nCOPY Dockerfile /\n")
 
 
 def use_terminals(docker: Docker, image: str) -> None:
@@ -231,6 +230,7 @@ def use(cluster: local_mesos.Servers, docker: Docker, image: str, python: str) -
 
 
 def run(build: pathlib.Path, cache: installation.Cache) -> None:
+    installation.require(buildah="buildah")
     programs = docker_setup.install(cache)
     python = cache.python("docker-py-7.2.0", "docker==7.2.0", "testcontainers==4.15.0") / "bin/python"
     for who in ("the owner of one machine", "a developer under a quota"):
@@ -241,7 +241,9 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
 def use_as_owner(build: pathlib.Path, programs: pathlib.Path, python: str) -> None:
     os.environ[AGENT_VARIABLE] = "127.0.0.1"
     with local_mesos.Cluster(build) as cluster:
-        use(cluster, Docker(cluster, programs), docker_setup.Registry().image, python)
+        docker = Docker(cluster, programs)
+        use(cluster, docker, docker_setup.Registry().image, python)
+        expect_in("Successfully tagged own:latest", docker.run("build", "-t", "own", "context"))
 
 
 def use_as_developer(build: pathlib.Path, programs: pathlib.Path, python: str) -> None:
@@ -252,6 +254,7 @@ def use_as_developer(build: pathlib.Path, programs: pathlib.Path, python: str) -
         os.environ[AGENT_VARIABLE] = cluster.network["agent-3"].address
         docker = Docker(cluster, programs, cluster.admin)
         use(cluster, docker, registry.image, python)
+        expect_in("cluster deploy", docker.run("build", "context", code=1))
         for option in ("--network=host", "--privileged", "--volume=/etc:/host", "--device=/dev/fuse"):
             expect_in('the right "host"', docker.run("run", "--rm", option, registry.image, "true", code=125))
 

@@ -43,6 +43,9 @@ def replace_docker_hub(folder: pathlib.Path) -> None:
     (folder / "containers/registries.conf").write_text(
         f'[[registry]]\nprefix="docker.io"\nlocation="127.0.0.1:{registry.server_port}"\ninsecure=true\n')
     (folder / "resolv.conf").write_text("nameserver 127.0.0.1\n")
+    (folder / "containers/policy.json").write_text('{"default": [{"type": "insecureAcceptAnything"}]}')
+    (folder / "containers/storage.conf").write_text(
+        f'[storage]\ndriver="vfs"\nrunroot="{folder}/run"\ngraphroot="{folder}/images"\n')
     for name in "containers", "resolv.conf":
         subprocess.run(["mount", "--bind", folder / name, f"/etc/{name}"], check=True)
 
@@ -66,7 +69,8 @@ def problems_of(report: pathlib.Path, is_complete: bool) -> list[str]:
 
 
 def run(build: pathlib.Path, cache: installation.Cache) -> None:
-    installation.require(busybox="busybox-static", skopeo="skopeo", haproxy="haproxy", nft="nftables")
+    installation.require(busybox="busybox-static", skopeo="skopeo", haproxy="haproxy", nft="nftables",
+                         buildah="buildah")
     environment = cache.python("docker-py-suite-7.2.0", "docker==7.2.0", "pytest", "pytest-timeout", "paramiko",
                                "websocket-client")
     source = cache.python_source(environment, "docker", "7.0.0")  # Later ones have no tests.

@@ -63,6 +63,7 @@ class ServedRequest final : public Exchange {
   Result<void> require(Right right) const override { return require_for(project_, right); }
 
   Result<void> require_local_admin() const override {
+    const bool is_owner = is_from_owner();
     return master_.with_master([&](const MasterParts& parts) -> Result<void> {
       const auto is_local = [](const Peer& member) { return is_loopback(member.endpoint); };
       if (!is_loopback(Endpoint{request_.address, 0}) ||
@@ -76,7 +77,8 @@ class ServedRequest final : public Exchange {
             registry::AccessControl(parts.registry.state()).denial(*caller, right, {});
         if (!denial.empty()) return audited(parts, *caller, denial.as(Errc::permission));
       }
-      return {};
+      if (is_owner) return {};
+      return audited(parts, *caller, {Errc::permission, "another user of this machine runs it"});
     });
   }
 

@@ -1,12 +1,8 @@
 // The route of `docker build`. buildah runs on the master, as its user and outside any quota, so
-// only the admins of a local cluster may use it.
-#include <algorithm>
+// only the owner of a local cluster may use it.
 #include <cstdint>
-#include <set>
-#include <sstream>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/image_spool.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/engine/routes.hpp"
@@ -14,6 +10,7 @@
 #include "agentlib/files/decompressed.hpp"
 #include "agentlib/files/unpack.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "api/images/dockerfile.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/text/lower_case.hpp"
@@ -72,50 +69,6 @@ Result<void> unpack_build_context(Request& request, const std::string& directory
   return Error{Errc::invalid_argument, "cannot unpack the build context: " + done.error().context};
 }
 
-// Finds the words that may name an image, without evaluating the Dockerfile's variables.
-class BaseImageWords {
- public:
-  BaseImageWords(const std::string& dockerfile, const Labels& arguments) {
-    for (const auto& [name, value] : arguments) words_.insert(value);
-    std::istringstream in(dockerfile);
-    for (std::string word, before; in >> word;) {
-      std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
-      if (const std::size_t at = word.find("from="); at != word.npos)
-        words_.insert(container::split_at(word.substr(at + 5), ',').front());
-      if (word.empty() || word.starts_with("--")) continue;
-      if (before == "from" || before == "arg") words_.insert(word.substr(word.find('=') + 1));
-      if (before == "from as") stages_.insert(lower_case(word));
-      if (before == "from") {
-        before = "from image";
-      } else {
-        before =
-            (before == "from image" && lower_case(word) == "as" ? "from " : "") + lower_case(word);
-      }
-    }
-  }
-
-  // Returns the spellings under which the build may ask for this image.
-  std::set<std::string> spellings_of(const std::string& image) const {
-    std::set<std::string> found;
-    for (const std::string& word : words_) {
-      if (!stages_.contains(word) && familiar_image_name(word) == image) found.insert(word);
-      const std::size_t variable = word.find('$');
-      if (variable == word.npos) continue;
-      const std::string repository = repository_of(image);
-      if (word.find(repository.substr(repository.rfind('/') + 1)) == word.npos &&
-          !words_.contains(repository))
-        continue;
-      found.insert(image);
-      if (image.ends_with(":latest") && !stages_.contains(repository)) found.insert(repository);
-    }
-    return found;
-  }
-
- private:
-  std::set<std::string> words_;
-  std::set<std::string> stages_;
-};
-
 class DockerBuild {
  public:
   explicit DockerBuild(Request& request) : request_(request) {}
@@ -128,7 +81,7 @@ class DockerBuild {
   Result<void> receive() {
     if (const auto local = request_.exchange.require_local_admin(); !local) {
       return Error{local.error().code,
-                   "only the admins of a local cluster can build images through Docker's API (" +
+                   "only the owner of a local cluster can build images through Docker's API (" +
                        local.error().context +
                        "); use `cluster deploy compose.yaml` or `cluster build`, or build "
                        "elsewhere and use `docker load` or a registry"};
@@ -188,20 +141,17 @@ class DockerBuild {
 
   // A name means the project's image, and not what a registry has under that name.
   Result<void> add_base_images() {
-    const auto images = stored_images(request_);
-    if (!images) return images.error();
-    const BaseImageWords words(dockerfile_, build_.arguments);
-    for (const auto& [digest, names] : *images) {
-      for (const Json& image : names) {
-        const auto spellings = words.spellings_of(text_at(image, "name"));
-        if (spellings.empty()) continue;
-        const auto pulled = texts_at(image_summary(std::vector<Json>(1, image)), "RepoDigests");
-        if (build_.pull && !pulled.empty()) continue;
-        const auto source = pulled.empty() ? export_base_image(image) : pulled.front();
-        if (!source) return source.error();
-        for (const std::string& name : spellings)
-          build_.contexts[name] = "docker-image://" + *source;
-      }
+    for (const agentlib::DockerfileImage& use :
+         agentlib::images_in_dockerfile(dockerfile_, build_.arguments, build_.target)) {
+      if (build_.contexts.contains(use.name)) continue;
+      const auto image = find_image(request_, use.name);
+      if (!image && image.error().code == Errc::not_found) continue;
+      if (!image) return image.error();
+      const auto pulled = texts_at(image_summary(std::vector<Json>(1, *image)), "RepoDigests");
+      if (build_.pull && !pulled.empty()) continue;
+      const auto source = pulled.empty() ? export_base_image(*image) : pulled.front();
+      if (!source) return source.error();
+      build_.contexts[use.name] = "docker-image://" + *source;
     }
     return {};
   }
