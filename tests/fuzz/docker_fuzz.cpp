@@ -14,6 +14,7 @@
 #include "adapters/docker/engine/container_json.hpp"
 #include "adapters/docker/engine/detach_keys.hpp"
 #include "adapters/docker/engine/image_changes.hpp"
+#include "adapters/docker/engine/image_selection.hpp"
 #include "adapters/docker/engine/image_spool.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "agentlib/files/tar_writer.hpp"
@@ -67,6 +68,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         values[data[i + 1] % values.size()];
   convert(body);
   static_cast<void>(select_containers({Container()}, {{"all", "1"}, {"filters", text}}));
+  ImagesByDigest images;
+  images["sha256:0"].push_back({{"name", "a:1"}});
+  static_cast<void>(select_images(images, {{"filters", text}}, {}));
   static_cast<void>(parse_log_query({{"stdout", "1"}, {"since", text}, {"tail", text}}, {}));
   static_cast<void>(decode_container(text, 1));
   match_path("/images/*/json", without_version(text));

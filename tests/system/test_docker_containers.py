@@ -1,8 +1,11 @@
 """What the containers of Docker's API inherit, keep and show."""
+import base64
 import io
+import json
 import subprocess
 import tarfile
 import time
+import urllib.request
 
 from docker_api import DockerApiTest
 from harness import PROGRAM, until
@@ -79,9 +82,12 @@ class ContainerTest(DockerApiTest):
 
         def stopped():
             return self.cluster("exec", task, "--", "ps", "-o", "stat", check=True).stdout.count("\nT")
+        prepared = self.call("POST", path + "/exec", {"Cmd": ["true"]}, 201)["Id"]
         self.call("POST", path + "/pause", status=204)
         self.cluster("volumes", "snapshot", "paused", "now", check=True)
         self.assertEqual((stopped(), self.inspect(path)["State"]["Status"]), (2, "paused"))
+        for refused in path + "/start", path + "/attach", f"/exec/{prepared}/start":
+            self.call("POST", refused, status=409)
         self.call("POST", path + "/unpause", status=204)
         self.assertEqual(stopped(), 0)
 
@@ -94,6 +100,53 @@ class ContainerTest(DockerApiTest):
         self.start(path)
         self.call("POST", path + "/update", {"NanoCpus": 10**8}, 409)
         self.assertEqual(self.inspect(path)["HostConfig"]["NanoCpus"], 10**9)
+
+    def test_a_killed_container_stays_stopped_until_its_next_start(self):
+        path = self.start(self.create("trap 'exit 7' TERM HUP; echo run >>/runs; while :; do sleep 0.1; done",
+                                      {"RestartPolicy": {"Name": "always"}}))
+        until(lambda: self.execute(path, "cat /runs"), 20, "it handles signals")
+        self.call("POST", path + "/pause", status=204)
+        self.call("POST", path + "/kill?signal=TERM", status=204)
+        self.assertEqual(self.wait(path), 7)
+        until(lambda: self.inspect(path)["State"]["Status"] == "exited", 20, "it has exited")
+        self.assertEqual(self.inspect(path)["State"]["ExitCode"], 7)
+        self.start(path)
+        until(lambda: self.execute(path, "cat /runs") == "run\nrun", 20, "it has run twice")
+        self.call("POST", path + "/kill?signal=HUP", status=204)
+        until(lambda: (now := self.inspect(path))["RestartCount"] and now["State"]["Status"] == "running", 20,
+              "it restarts")
+
+    def test_ranges_and_empty_bindings_get_free_ports(self):
+        host = {"NetworkMode": "bridge", "PortBindings": {"80/tcp": [{"HostPort": "8070-8071"}], "81/tcp": []}}
+        for expected in "8070", "8071":
+            ports = self.inspect(self.start(self.create("exec sleep 600", host)))["NetworkSettings"]["Ports"]
+            self.assertEqual(ports["80/tcp"][0]["HostPort"], expected)
+            self.assertGreaterEqual(int(ports["81/tcp"][0]["HostPort"]), 20000)
+        self.assertIn("already allocated",
+                      self.call("POST", self.create("true", host) + "/start", status=500)["message"])
+
+    def test_the_target_of_a_link_is_fully_resolved(self):
+        path = self.start(self.create("exec sleep 600"))
+        self.execute(path, "ln -s b /a; ln -s /var/opt /b; ln -s ../a/../none /tmp/c; ln -s loop /loop")
+        for link, target in ("/a", "/var/opt"), ("/tmp/c", "/var/none"), ("/a/", ""):
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.api.port}{path}/archive?path={link}") as response:
+                stat = json.loads(base64.b64decode(response.headers["X-Docker-Container-Path-Stat"]))
+            self.assertEqual(stat["linkTarget"], target)
+        self.assertIn("too many links", self.call("GET", path + "/archive?path=/loop", status=500)["message"])
+
+    def test_sizes_are_shown_on_request(self):
+        path = self.create("head -c 300000 /dev/urandom >/file")
+        self.output_of(path)
+        for row in self.call("GET", path + "/json?size=1"), self.call("GET", "/containers/json?size=1&limit=1")[0]:
+            self.assertGreaterEqual(row["SizeRw"], 300_000)
+            self.assertGreater(row["SizeRootFs"], row["SizeRw"])
+
+    def test_refused_requests_change_nothing(self):
+        name = self.inspect(self.create("true"))["Name"]
+        body = {"Image": self.registry.image, "HostConfig": {"Binds": ["unwanted:/data"]}}
+        self.call("POST", "/containers/create?name=" + name, body, 409)
+        self.call("GET", "/volumes/unwanted", status=404)
+        self.call("GET", "/events?since=2&until=1", status=400)
 
     def test_a_copy_can_belong_to_the_user(self):
         path = self.start(self.create("exec sleep 600", User="web"))

@@ -1,7 +1,9 @@
 """Images that are committed, imported, saved, loaded and removed through Docker's API."""
 import gzip
+import shutil
 import subprocess
 import tempfile
+import unittest
 import urllib.parse
 
 from docker_api import DockerApiTest
@@ -73,6 +75,23 @@ class ImageTest(DockerApiTest):
         self.call("GET", "/images/aged:release/json")
         for path in ids[0] + "?force=1", *ids[1:]:
             self.assertIn("Deleted", self.call("DELETE", "/images/" + path)[-1])
+
+    def test_an_image_that_loses_its_tag_stays(self):
+        old = self.call("GET", f"/images/{self.pull('moved')}/json")["Id"]
+        self.pull("moved", User="web")
+        self.assertEqual(self.call("GET", f"/images/{old}/json")["RepoTags"], [])
+        self.call("POST", f"/images/{old}/tag?repo=a&tag={old}", status=400)
+        self.assertEqual(self.call("DELETE", "/images/" + old), [{"Deleted": old}])
+
+    def test_a_pull_from_a_closed_port_has_an_error_status(self):
+        message = self.call("POST", "/images/create?fromImage=127.0.0.1:1/app", status=500)["message"]
+        self.assertRegex(message, "127.0.0.1:1.*refused")
+        self.assertNotIn("no agent", message)
+
+    @unittest.skipUnless(shutil.which("zstd"), "it needs zstd")
+    def test_zstd_may_have_a_skippable_frame_and_a_large_window(self):
+        data = b"\x5e\x2a\x4d\x18" + bytes(4) + subprocess.check_output(["zstd", "--long=28"], input=bytes(1024))
+        self.transfer("POST", "/images/create?fromSrc=-&repo=wide", data)
 
     def test_images_are_stable_and_stay_while_containers_use_them(self):
         used, unused = (self.pull(tag, Labels={"old": ""}) for tag in ("used", "unused"))

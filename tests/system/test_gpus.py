@@ -108,6 +108,11 @@ class RootAgentTest(GpuTest):
         until(lambda: "stopped" in log.read_text(), 10, "the last hook runs")
         self.assertEqual([json.loads(line)["status"] for line in log.read_text().splitlines()], ["running", "stopped"])
 
+    def test_hooks_see_the_memory_limit_and_no_other_variable(self) -> None:
+        write_specification(hooks=[hook("createRuntime", FIND_ROOT + "cat $bundle/config.json >>$root/owned")])
+        config, = self.words("cat /owned", env={"NVIDIA_GPU_MEMORY_LIMIT": "512", "NVIDIA_VISIBLE_DEVICES": "all"})
+        self.assertEqual(json.loads(config)["process"]["env"], ["NVIDIA_GPU_MEMORY_LIMIT=512"])
+
     def test_a_launch_says_what_is_wrong_with_the_specification(self) -> None:
         cases: dict[str, dict[str, Any]] = {
             "hook /bin/sh (exit code 3: no cache)": {"hooks": [hook("createContainer", "echo no cache; exit 3")]},

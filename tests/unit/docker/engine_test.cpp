@@ -5,7 +5,9 @@
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
 #include "adapters/docker/engine/image_changes.hpp"
+#include "adapters/docker/engine/image_selection.hpp"
 #include "adapters/docker/engine/images.hpp"
+#include "adapters/docker/engine/port_choice.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -109,7 +111,8 @@ TEST_CASE("containers need all labels of a filter and one of its other values", 
   CHECK(count(R"({"name": ["^/web$"]})") == 1);
   CHECK(count(R"({"status": ["created", "dead", "paused", "removing", "restarting"]})") == 1);
   CHECK(select_containers(all, {}).value().size() == 1);
-  for (const char* bad : {R"({"status": ["up"]})", R"({"colour": []})", R"({"id": 1})", "["})
+  for (const char* bad : {R"({"status": ["up"]})", R"({"colour": []})", R"({"id": 1})", "[",
+                          R"({"health": ["well"]})", R"({"exited": ["x"]})"})
     CHECK(select_containers(all, {{"filters", bad}}).error().code == Errc::invalid_argument);
 }
 
@@ -155,4 +158,59 @@ TEST_CASE("changes of an image are read as in a Dockerfile", "[engine]") {
   CHECK(texts_at(config.value(), "Cmd") == EngineWords{"/bin/sh", "-c", "a b"});
   for (const char* bad : {"RUN x", "ENV A", "ENV A=\"", "ENV A=${B:-c}", "EXPOSE x", "USER"})
     CHECK_FALSE(with_image_changes({}, {bad}));
+}
+
+TEST_CASE("a range of host ports yields each of its unused ports once", "[engine]") {
+  const ContainerConfig config = engine_config(R"({"HostConfig": {"PortBindings": {
+      "80/tcp": [{"HostPort": "65533-65535"}], "81/tcp": [{"HostPort": "65533-65535"}]}}})")
+                                     .value();
+  PortChoice ports(config.job.stages.front().settings.network.publish, config.port_ranges);
+
+  CHECK(ports.avoid("65533/tcp"));
+
+  CHECK(ports.chosen() ==
+        std::vector<PublishedPort>{{.port = 65535, .target = 80}, {.port = 65534, .target = 81}});
+  CHECK_FALSE(ports.avoid("65535/tcp"));
+  CHECK_FALSE(engine_config(R"({"HostConfig": {"PortBindings": {"80": [{"HostPort": "9-8"}]}}})"));
+}
+
+TEST_CASE("named GPUs count as their number", "[engine]") {
+  CHECK(engine_stage(R"({"HostConfig": {"Runtime": "nvidia", "DeviceRequests": [
+      {"Driver": "cdi", "DeviceIDs": ["nvidia.com/gpu=all"]}, {"DeviceIDs": ["0", "2"]}]}})")
+            .resources.scalar("gpus") == Scalar::whole(3));
+  for (const char* bad : {R"({"HostConfig": {"Runtime": "nvidia"}})",
+                          R"({"HostConfig": {"DeviceRequests": [{"DeviceIDs": ["a.b/nic=0"]}]}})"})
+    CHECK(engine_config(bad).error().context.ends_with("--gpus N"));
+}
+
+TEST_CASE("filters select images by age and name, and containers by ancestor", "[engine]") {
+  ImagesByDigest images;
+  const auto id = [](char digit) { return "sha256:" + std::string(64, digit); };
+  for (const char digit : {'1', '2', '3'})
+    images[id(digit)].push_back({{"name", std::string("app:") + digit},
+                                 {"digest", id(digit)},
+                                 {"pulled", (digit - '0') * 1000}});
+  images[id('1')].front()["origin"]["Parent"] = id('2');
+  const auto tags = [&](const Query& query) {
+    const auto rows = select_images(images, query, {});
+    if (!rows) return std::to_string(status_of(rows.error()));
+    std::string found;
+    for (const Json& row : *rows) found += text_at(row, "Id").back();
+    return found;
+  };
+  CHECK(tags({{"filters", R"({"before": ["app:3"], "dangling": ["0"]})"}}) == "21");
+  CHECK(tags({{"filters", R"({"since": ["111111"], "until": ["9", "3"]})"}}) == "2");
+  CHECK(tags({{"filter", "a?p:[13]"}}) == "31");
+  CHECK(tags({{"filters", R"({"before": ["other"]})"}}) == "404");
+  CHECK(tags({{"filters", R"({"dangling": ["flase"]})"}}) == "400");
+
+  const std::vector<Container> all{{.image = "app:3", .image_id = id('1')},
+                                   {.image_id = id('2'), .ports = {{.port = 80}}}};
+  const auto count = [&](const std::string& filters) {
+    return select_containers(all, {{"all", "1"}, {"filters", filters}}, images).value().size();
+  };
+  CHECK(count(R"({"ancestor": ["222222222222"]})") == 2);
+  CHECK(count(R"({"ancestor": ["docker.io/library/app:1"]})") == 1);
+  CHECK(count(R"({"ancestor": ["app:3", "other"]})") == 0);
+  CHECK(count(R"({"publish": ["80"]})") == 0);
 }

@@ -10,6 +10,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/files/file_attributes.hpp"
 #include "agentlib/files/unpack.hpp"
 #include "base/files/owned_file.hpp"
 #include "tests/unit/images/archives.hpp"
@@ -247,4 +248,36 @@ TEST_CASE("disk space is measured once for each file, at any depth", "[images][d
   REQUIRE(write_whole(deep.get(), std::string(2 << 20, 'x')));
   CHECK(disk_use(target.root) >= 3 << 20);
   CHECK(remove_tree(target.root));
+}
+
+TEST_CASE("hard links to a device are left out with it", "[images][unpack]") {
+  Target target;
+  CHECK(unpack_text(tar_of({{.path = "a", .type = '4'},
+                            {.path = "b", .type = '1', .link = "./a"},
+                            {.path = "c", .type = '1', .link = "b"}}),
+                    target.root));
+  CHECK(fs::is_empty(target.root));
+}
+
+TEST_CASE("a layer and its copy have the attributes of users, but not of overlayfs",
+          "[images][unpack]") {
+  Target target;
+  if (::setxattr(target.outside.c_str(), "user.a", "b", 1, 0) != 0) {
+    MARK_SKIPPED("the file system has no attributes");
+    return;
+  }
+  const TarFile header{
+      .path = "x",
+      .contents = "25 SCHILY.xattr.user.a=b\n40 SCHILY.xattr.user.overlay.redirect=b\n",
+      .type = 'x'};
+  const std::string layer = tar_of(
+      {header, {.path = "d", .type = '5', .mode = 0755}, header, {.path = "d/f", .mode = 0444}});
+
+  REQUIRE(unpack_text(layer, target.root, {.bytes_max = 1 << 20, .layer_ids = image_ids()}));
+  REQUIRE(copy_layers({target.root}, target.outside + "/copy", {}));
+
+  for (const std::string& root : {target.root, target.outside + "/copy"}) {
+    for (const char* path : {"/d", "/d/f"})
+      CHECK(portable_attributes(root + path) == FileAttributes{{"user.a", "b"}});
+  }
 }
