@@ -3,7 +3,8 @@
 // the directory that it is for.
 //
 // The first byte of an input selects the kind: an image's name, manifest or configuration, a reply
-// of skopeo, a tar archive, a registry's question who asks, or a file with credentials.
+// of skopeo, a tar archive, a registry's question who asks, a file with credentials, or a
+// Dockerfile.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include "agentlib/files/plain_tar_reader.hpp"
 #include "agentlib/files/tar_reader.hpp"
 #include "agentlib/health/image_check.hpp"
+#include "api/images/dockerfile.hpp"
 #include "api/images/image_codec.hpp"
 #include "api/images/image_name.hpp"
 #include "api/model/image_volumes.hpp"
@@ -57,6 +59,15 @@ void read_image_config(std::string_view text) {
   CLUSTER_CHECK(sent && unmounted_volumes(*sent, {}) == paths, "masters and agents agree on paths");
 }
 
+void read_dockerfile(std::string_view text) {
+  std::size_t end = 0;
+  for (const DockerfileImage& image : images_in_dockerfile(text, {}, "")) {
+    CLUSTER_CHECK(image.offset >= end, "the names can be replaced one by one");
+    end = image.offset + image.size;
+  }
+  CLUSTER_CHECK(end <= text.size(), "the names are within the text");
+}
+
 template <class Reader>
 void read_tar(std::string_view text) {
   std::size_t at = 0;
@@ -90,7 +101,7 @@ void read_tar(std::string_view text) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const std::string_view text(reinterpret_cast<const char*>(data) + 1, size - 1);
-  switch (data[0] % 7) {
+  switch (data[0] % 8) {
     case 0: read_name(text); break;
     case 1: read_manifest(text); break;
     case 2: read_image_config(text); break;
@@ -103,6 +114,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       read_tar<PlainTarReader>(text);
       break;
     case 5: static_cast<void>(decode_challenge(text)); break;
+    case 7: read_dockerfile(text); break;
     default:
       static_cast<void>(decode_registry_token(text));
       static_cast<void>(cluster::project_logins_in(text));
@@ -153,5 +165,6 @@ std::vector<std::string> fuzz_corpus() {
   add(4, block("x", "00000000061", 'x') + record + block("file", "00000000005", '0') + record);
   add(5, "Bearer realm=\"https://a/token\",service=\"a\",scope=\"repository:b:pull\"");
   add(6, R"({"token":"x","auths":{"host/team":{"auth":"YTpi"}}})");
+  add(7, "ARG A=b\nFROM ${A:-c} AS d\nCOPY --from=e \\\n f g\nRUN --mount=from=h <<E\nE\n");
   return corpus;
 }
