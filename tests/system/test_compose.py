@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """Services of Compose files behave as they do under Docker."""
+import os
+
 from compose_projects import ComposeCase, busybox_image, get
 from harness import program, until
 from namespaces import run_in_namespaces
@@ -115,7 +117,7 @@ class ComposeTest(ComposeCase):
         for client, name in (("links~shop", "live"), ("links~suite", "trial")):
             until(lambda client=client, name=name: self.inside(client, f"wget -qO- {name}:82/name"), 20, f"{name} listens")
             self.assertEqual(self.inside(client, f"for n in {'store db ' * 8}; do wget -qO- $n/name; done").split(), [name] * 16)
-        if Path("/proc/net/if_inet6").exists():
+        if os.path.exists("/proc/net/if_inet6"):
             until(lambda: get(18003, "/name", "::1") == "live\n", 10, "the port is open at ::1")
 
     def test_57_idle_services_with_a_common_volume_start(self):
