@@ -105,7 +105,8 @@ class ComposeTest(ComposeCase):
 
     def test_links_and_aliases_hold_where_they_are_declared(self):
         def site(name, network):
-            listeners = " && ".join(f"httpd -h / -p {place}" for place in ("db:80", f"{name}:81", f"{name}-box:82"))
+            listeners = " && ".join(f"httpd -h / -p $(busybox nslookup -type=a {host}. | busybox sed -n 's/^Address: //p'):{port}"
+                                    for port, host in enumerate(("db", name, name + "-box"), 80)).replace("$", "$$")
             return self.script(f"echo {name} > /name; {listeners} && sleep 999", hostname="other", restart="no",
                                container_name=name + "-box", networks={network: {"aliases": ["db"]}})
 
@@ -119,6 +120,8 @@ class ComposeTest(ComposeCase):
             self.assertEqual(self.inside(client, f"for n in {'store db ' * 8}; do wget -qO- $n/name; done").split(), [name] * 16)
         if os.path.exists("/proc/net/if_inet6"):
             until(lambda: get(18003, "/name", "::1") == "live\n", 10, "the port is open at ::1")
+        self.deploy(self.write("later", {"more": site("more", "default") | {"ports": ["18004:80"]}}))
+        until(lambda: get(18004, "/name") == "more\n", 10, "another port opens beside it")
 
     def test_57_idle_services_with_a_common_volume_start(self):
         services = {f"s{i}": self.server("sleep 999", volumes=["v:/v"], cpus=i % 2) for i in range(57)}

@@ -62,7 +62,8 @@ class NetworkTest(DockerApiTest):
 
     def test_a_container_listens_on_its_alias(self):
         self.network("own")
-        path = self.create("httpd -p broker:80 -h /www && wget -qO- broker", {"NetworkMode": "own"},
+        address = "$(nslookup -type=a broker. | sed -n 's/^Address: //p')"  # httpd takes only numbers.
+        path = self.create(f"httpd -p {address}:80 -h /www && wget -qO- broker", {"NetworkMode": "own"},
                            NetworkingConfig={"EndpointsConfig": {"own": {"Aliases": ["broker"]}}})
         self.assertEqual(self.output_of(path), "one\n")
 

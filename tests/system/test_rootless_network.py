@@ -125,7 +125,7 @@ class RootlessNetworkTest(unittest.TestCase):
                 project = "shop"
                 command = {json.dumps(["sh", "-c", '/usr/bin/python3 -Sc "$0" $(cat places) | grep shop~cache', CLIENT])}
                 network.mode = "{mode}"
-                """ + 'templates = [{ path = "places", text = "{{#services.cache}}{{address}}:{{port}}{{/services.cache}}" }]')
+                """ + 'templates = [{ path = "/places", text = "{{#services.cache}}{{address}}:{{port}}{{/services.cache}}" }]')
             self.cluster("wait", job, check=True)
 
     def test_only_internal_tasks_cannot_connect_to_the_outside(self):

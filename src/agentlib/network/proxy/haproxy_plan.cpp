@@ -55,7 +55,10 @@ std::string HaproxyPlan::configure(const std::vector<Listener>& listeners,
   for (const Listener& listener : listeners) {
     const ServerSection section = section_of(listener);
     const std::string& place = places_[section.name] = place_to_listen(listener);
-    text += "listen " + section.name + "\n  bind " + place + "\n" + slots_.add(section);
+    // Linux sets this option on a socket with one IPv6 address. A reload takes over only sockets
+    // whose options match.
+    const char* end = listener.address.find(':') == std::string::npos ? "\n" : " v6only\n";
+    text += "listen " + section.name + "\n  bind " + place + end + slots_.add(section);
   }
   return text;
 }
