@@ -61,7 +61,7 @@ class QuotaTest(team_cluster.TeamTest):
     @unittest.skipUnless(HAS_ADAPTERS and all(map(shutil.which, ["busybox", "skopeo"])), "it needs the adapters, busybox and skopeo")
     def test_compose_needs_no_memory_limit_and_its_image_and_layer_count(self):
         self.limit("cpus:1;mem:1GiB;disk:20")
-        service = {"image": Registry().image, "command": ["sleep", "600"], "stop_signal": "SIGKILL"}
+        service = {"image": Registry().image, "command": ["sleep", "600"], "stop_signal": "SIGKILL", "restart": "on-failure"}
         (self.alice.home / "compose.yaml").write_text(json.dumps({"name": "shop", "services": {"app": service}}))
         self.addCleanup(self.alice, "services", "remove", "--wait", "app", check=False)
         for _ in range(2):
