@@ -29,8 +29,9 @@ class Laptop:
         project = self.home / "shop"
         for directory in (project, self.home / "bin"):
             directory.mkdir()
-        shutil.copy(shop_images.SHOP / compose_file, project / "compose.yaml")
-        (project / ".env").write_text(f"IMAGES={images}\n")
+        if compose_file:
+            shutil.copy(shop_images.SHOP / compose_file, project / "compose.yaml")
+            (project / ".env").write_text(f"IMAGES={images}\n")
         environment = {"HOME": str(self.home), "PATH": f"{self.home}/bin:/usr/bin:/bin"}  # Debian gives users no sbin.
         if is_root:
             os.chown(self.home, 0, 0)
@@ -56,7 +57,7 @@ class Laptop:
 
 
 @contextlib.contextmanager
-def open_laptop(compose_file: str, images: str, is_root: bool = False) -> Iterator[Laptop]:
+def open_laptop(compose_file: str = "", images: str = "", is_root: bool = False) -> Iterator[Laptop]:
     """Ends the account's processes afterwards. After a failure, it prints their logs and exits."""
     signal.signal(signal.SIGTERM, compose_shop.end)
     laptop = Laptop(compose_file, images, is_root)
