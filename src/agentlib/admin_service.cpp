@@ -53,6 +53,7 @@ AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& laun
                            ImageRequests* images, bool has_network,
                            std::vector<std::string> host_paths, std::string agent_directory,
                            std::function<bool(const TaskKey&)> is_open,
+                           std::function<bool(const TaskKey&)> is_confined,
                            std::function<TaskId(const TaskKey&)> executor_of,
                            std::function<void(bool)> on_stop_requested,
                            std::function<Metrics()> metrics_of_all)
@@ -67,6 +68,7 @@ AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& laun
       host_paths_(std::move(host_paths)),
       directory_(std::move(agent_directory)),
       is_open_(std::move(is_open)),
+      is_confined_(std::move(is_confined)),
       executor_of_(std::move(executor_of)),
       on_stop_requested_(std::move(on_stop_requested)),
       metrics_of_all_(std::move(metrics_of_all)),
@@ -349,6 +351,9 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
   if (!is_input && (start.arguments.empty() || start.arguments.front().empty())) {
     return refuse(session, id, Errc::invalid_argument, "name a command or a path");
   }
+  // Its author controls the programs in it, and would gain these capabilities.
+  if (is_privileged_exec(start) && is_confined_(key))
+    return refuse(session, id, Errc::permission, "a confined task cannot run privileged commands");
   static constexpr const char* ways[] = {exec_command,     exec_terminal,     exec_read_files,
                                          exec_write_files, exec_read_outputs, exec_input};
   static constexpr const char* later_ways[] = {exec_connect, exec_command_as, exec_terminal_as,

@@ -40,6 +40,7 @@ class AdminService final : public relay::ClientHandler {
                TaskMonitor& monitor, VolumeRequests& copies, ImageRequests* images,
                bool has_network, std::vector<std::string> host_paths, std::string agent_directory,
                std::function<bool(const TaskKey&)> is_open,
+               std::function<bool(const TaskKey&)> is_confined,
                std::function<TaskId(const TaskKey&)> executor_of,
                std::function<void(bool kill_tasks)> on_stop_requested,
                std::function<Metrics()> metrics_of_all);
@@ -124,6 +125,7 @@ class AdminService final : public relay::ClientHandler {
   std::map<runtime::SessionId, std::map<std::uint64_t, Need>> started_;
   std::string directory_;
   std::function<bool(const TaskKey&)> is_open_;
+  std::function<bool(const TaskKey&)> is_confined_;
   std::function<TaskId(const TaskKey&)> executor_of_;
   std::function<void(bool)> on_stop_requested_;
   std::function<Metrics()> metrics_of_all_;

@@ -20,6 +20,7 @@
 #include "agentlib/storage/staging.hpp"
 #include "agentlib/storage/unmanaged_volumes.hpp"
 #include "api/model/job_file_move.hpp"
+#include "api/wire/spec_codec.hpp"
 #include "base/certificate_expiry.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/task/spec_rules.hpp"
@@ -278,6 +279,12 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
       [this](const TaskKey& key) {
         const TaskRow* row = driver->core().tasks().find(key);
         return row != nullptr && !is_terminal(row->status.state);
+      },
+      [this](const TaskKey& key) {
+        const TaskRow* row = driver->core().tasks().find(key);
+        if (row == nullptr) return true;
+        const auto spec = wire::decode_task_spec(row->spec.view());
+        return !spec || spec->settings.confined;
       },
       [this](const TaskKey& key) { return driver->core().tasks().executor_of(key); },
       [this](bool kill_tasks) { request_stop(kill_tasks); },
