@@ -41,18 +41,28 @@ def curl_archive():
     return archive_of({name: Path(path).read_bytes() for name, path in paths.items()})
 
 
-def echo_through(path, run, data):
-    """Sends all data to a created exec before it reads, and returns the output."""
+def send_to(path, data, ends=False):
+    """Sends all data to a socket before it reads. Returns the first head, and all that follows it."""
     folder = os.open(path.parent, os.O_PATH)  # The whole path is too long for an address.
     with socket.socket(socket.AF_UNIX) as link, link.makefile("rb") as file:
         link.settimeout(30 * SLOWNESS)
         link.connect(f"/proc/self/fd/{folder}/{path.name}")
         os.close(folder)
-        link.sendall(f"POST /exec/{run}/start HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n".encode() + data)
-        link.shutdown(socket.SHUT_WR)
-        while file.readline().strip():
-            pass
-        return read_streams(file)[1]
+        link.sendall(data)
+        if ends:
+            link.shutdown(socket.SHUT_WR)
+        return file.read().split(b"\r\n\r\n", 1)
+
+
+def check_pipelining(test, path):
+    """A second request on a connection would lack the task's token."""
+    second = b'POST /volumes/create HTTP/1.1\r\nContent-Length: 18\r\n\r\n{"Name": "second"}'
+    for first in (b"GET /info HTTP/1.1", b"GET /info HTTP/1.0\r\nProxy-Connection: keep-alive",
+                  b"GET /info HTTP/1.1\r\nUpgrade: h2c", b"POST /exec/none/start HTTP/1.1\r\nUpgrade: tcp"):
+        head, rest = send_to(path, first + b"\r\nConnection: keep-alive, Upgrade\r\n\r\n" + second)
+        test.assertRegex(head, b"^HTTP/1.1 (200|404)")
+        test.assertNotIn(b"HTTP/1.1", rest)
+    test.assertIn(b" 404 ", send_to(path, b"GET /volumes/second HTTP/1.1\r\n\r\n")[0])
 
 
 class LocalCluster(DockerApiTest):
@@ -78,8 +88,9 @@ class LocalCluster(DockerApiTest):
         reaper = self.start(self.create("sleep 600", BIND | {"ReadonlyRootfs": True}, Image="curl", User="33"))
         self.assertEqual(self.call("GET", reaper + "/json")["Mounts"][0]["Source"], "/var/run/docker.sock")
         privileged = self.create("true", {"Privileged": True})
-        for path in ("/build", privileged + "/start"):
-            self.assertIn("which no task can have", self.execute(reaper, f"{CURL} -X POST http://docker{path}"))
+        self.assertIn("which no task can have", self.execute(reaper, f"{CURL} -X POST http://docker/build"))
+        check_pipelining(self, *Path(self.cluster.directory).rglob("identities/*/docker.sock"))
+        self.assertEqual(self.api.request("GET", "/info", token="cluster_task.damaged")[0], 401)
         heir = self.create(f"{CURL} -f http://docker/info", {"VolumesFrom": [reaper.split("/")[-1]]}, Image="curl")
         self.assertEqual(self.wait(self.start(heir)), 0)
 
@@ -112,10 +123,11 @@ class LocalCluster(DockerApiTest):
     def test_a_build_starts_from_the_images_of_the_project(self):
         self.call("POST", f"/images/{self.registry.image}/tag?repo=pulled", status=201)
         output = self.build("FROM pulled\nCOPY word /\nENV A=a\n", t="base", labels='{"by": "test"}')
+        self.assertIn(" : FROM pulled", output)
         self.assertIn("Successfully tagged base:latest", output)
-        self.assertIn("Successfully", self.build("ARG TAG\nFROM base:$TAG AS pulled\nENV B=b\nFROM pulled\nENV C=c\n",
-                                                 t="app:1", buildargs='{"TAG": "latest", "UNSET": null}'))
-        self.assertEqual(self.output_of(self.create("cat /word; echo $A$B$C", Image="app:1")), "hello\nabc\n")
+        text = "ARG TAG\nFROM base:$TAG AS pulled\nENV B=b\nFROM pulled\nCOPY --from=base /word /copy\nENV C=c\n"
+        self.assertIn("Successfully", self.build(text, t="app:1", buildargs='{"TAG": "latest", "UNSET": null}'))
+        self.assertEqual(self.output_of(self.create("cat /copy; echo $A$B$C", Image="app:1")), "hello\nabc\n")
 
         self.assertIn("errorDetail", self.build("FROM scratch\nCOPY missing /\n", t="base"))
         self.assertEqual(self.call("GET", "/images/base/json")["Config"]["Labels"]["by"], "test")
@@ -153,13 +165,20 @@ class SharedCluster(team_cluster.TeamTest):
 
         path, = (self.base / "node").rglob("identities/*/docker.sock")
         data = os.urandom(5 << 20)
-        self.assertTrue(echo_through(path, json.loads(inside("/containers/child/exec", command))["Id"], data) == data)
+        run = json.loads(inside("/containers/child/exec", command))["Id"]
+        _, output = send_to(path, f"POST /exec/{run}/start HTTP/1.1\r\nUpgrade: tcp\r\n\r\n".encode() + data, ends=True)
+        self.assertTrue(read_streams(io.BytesIO(output))[1] == data)
+        check_pipelining(self, path)
 
+        run = api.request("POST", "/projects/shop/containers/child/exec", command | {"Privileged": True}, admin)[1]["Id"]
+        self.assertIn("confined", api.request("POST", f"/projects/shop/exec/{run}/start", {}, admin)[1]["message"])
         status, answer = api.request("POST", "/build", b"x" * 5_000_000, admin)
         self.assertEqual((status, "cluster deploy" in answer["message"]), (501, True))
+        self.admin("identities", "revoke", "alice")
+        self.assertIn(b"is revoked", send_to(path, b"GET /info HTTP/1.1\r\n\r\n")[1])
         self.admin("apis", "disable", "docker")
-        self.assertIn("cluster apis enable docker", inside("/_ping"))
-        self.alice("kill", "tool")
+        self.assertIn(b"cluster apis enable docker", send_to(path, b"GET /info HTTP/1.1\r\n\r\n")[1])
+        self.admin("kill", "shop~tool")
         until(lambda: not path.exists(), 30, "the socket is removed")
 
 

@@ -94,7 +94,7 @@ class Registry(http.server.ThreadingHTTPServer):
         defaults: dict[str, object] = {"Cmd": ["sh"], "Env": ["PATH=/bin"]}
         config = self.put("config.v1+json", {
             "os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64",
-            "config": defaults | settings,
+            "config": defaults | settings, "history": [{"created": "2020-01-01T00:00:00Z"}],
             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
         manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         self.contents[tag] = self.contents[str(manifest["digest"])]

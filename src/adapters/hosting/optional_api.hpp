@@ -48,8 +48,8 @@ class Exchange {
   // Fails with `permission` unless the caller has this right for the whole project.
   virtual Result<void> require(Right) const = 0;
   // Fails with `unsupported` unless the masters and the client use only this machine's loopback,
-  // and with `permission` unless the caller is an admin. Then the caller's code may run on the
-  // master.
+  // and with `permission` unless the caller is an admin and the owner. Then the caller's code may
+  // run on the master.
   virtual Result<void> require_local_admin() const = 0;
   // True if the client is a process of the master's own user, and does not act for a task.
   virtual bool is_from_owner() const = 0;

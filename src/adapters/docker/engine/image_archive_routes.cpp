@@ -26,6 +26,8 @@ Result<SpooledImage> single_layer_image(ImageSpool& spool, const Result<SpooledB
     if (const Json& value = json_at(facts, name); !value.is_null() && value != "")
       json[name] = value;
   }
+  // buildah cannot extend an image whose history lacks a layer.
+  json["history"].push_back({{"created", time_text(WallTime())}});
   const auto config = spool.add_json(json);
   if (!config) return config.error();
   return SpooledImage{.config = *config, .layers = {*layer}};

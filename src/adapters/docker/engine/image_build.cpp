@@ -1,5 +1,6 @@
 // The route of `docker build`. buildah runs on the master, as its user and outside any quota, so
 // only the owner of a local cluster may use it.
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -95,9 +96,10 @@ class DockerBuild {
     build_ = *std::move(build);
     build_.context = context_->directory;
     if (auto unpacked = unpack_build_context(request_, build_.context); !unpacked) return unpacked;
-    dockerfile_ = agentlib::read_file(build_.context + "/" + build_.dockerfile, dockerfile_size_max)
-                      .value_or("");
-    if (!dockerfile_.empty()) return {};
+    build_.dockerfile_text =
+        agentlib::read_file(build_.context + "/" + build_.dockerfile, dockerfile_size_max)
+            .value_or("");
+    if (!build_.dockerfile_text.empty()) return {};
     return Error{Errc::invalid_argument,
                  "Cannot locate specified Dockerfile: " + build_.dockerfile};
   }
@@ -141,19 +143,25 @@ class DockerBuild {
 
   // A name means the project's image, and not what a registry has under that name.
   Result<void> add_base_images() {
-    for (const agentlib::DockerfileImage& use :
-         agentlib::images_in_dockerfile(dockerfile_, build_.arguments, build_.target)) {
-      if (build_.contexts.contains(use.name)) continue;
-      const auto image = find_image(request_, use.name);
-      if (!image && image.error().code == Errc::not_found) continue;
-      if (!image) return image.error();
-      const auto pulled = texts_at(image_summary(std::vector<Json>(1, *image)), "RepoDigests");
-      if (build_.pull && !pulled.empty()) continue;
-      const auto source = pulled.empty() ? export_base_image(*image) : pulled.front();
+    auto uses =
+        agentlib::images_in_dockerfile(build_.dockerfile_text, build_.arguments, build_.target);
+    std::ranges::reverse(uses);
+    for (const agentlib::DockerfileImage& use : uses) {
+      const auto source = sources_.contains(use.name) ? sources_.at(use.name) : source_of(use.name);
       if (!source) return source.error();
-      build_.contexts[use.name] = "docker-image://" + *source;
+      sources_[use.name] = *source;
+      if (*source != use.name) build_.dockerfile_text.replace(use.offset, use.size, *source);
     }
     return {};
+  }
+
+  Result<std::string> source_of(const std::string& name) {
+    const auto image = find_image(request_, name);
+    if (!image && image.error().code == Errc::not_found) return name;
+    if (!image) return image.error();
+    const auto pulled = texts_at(image_summary(std::vector<Json>(1, *image)), "RepoDigests");
+    if (pulled.empty()) return export_base_image(*image);
+    return build_.pull ? name : pulled.front();
   }
 
   Result<std::string> export_base_image(const Json& image) {
@@ -167,7 +175,11 @@ class DockerBuild {
   }
 
   // Clients look for the steps in the words of Docker's builder.
-  void tell_output(const std::string& line) {
+  void tell_output(std::string line) {
+    for (const auto& [name, source] : sources_) {
+      if (const std::size_t at = line.find(source); at != line.npos)
+        line.replace(at, source.size(), name);
+    }
     const std::size_t colon = line.find(": ");
     if (!line.starts_with("STEP ") || colon == line.npos) return tell(line + "\n");
     tell("Step" + line.substr(4, colon - 4) + " " + line.substr(colon));
@@ -184,7 +196,7 @@ class DockerBuild {
   std::unique_ptr<transfers::ImageLayout> context_;
   ImageSpool bases_;
   ImageBuild build_;
-  std::string dockerfile_;
+  Labels sources_;  // buildah gets these in place of the names of base images.
 };
 
 }  // namespace
