@@ -38,7 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const dns::TaskScope scope = dns::parse_resolver_options(message).scope;
   const auto query = dns::parse_query(message);
   if (!query) return 0;
-  dns::TaskScope changed{.task = "t"};
+  dns::TaskScope changed{.own_address = "10.0.0.2", .task = "t", .has_direct_names = true};
   bool forwards = true;
   dns::update_scope("~t " + std::string(message), changed, forwards);
   static_cast<void>(dns::answer_task(*query, changed, message));

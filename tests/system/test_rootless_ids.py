@@ -181,6 +181,12 @@ class SubordinateIdsTest(RootlessTest):
         self.inside("wiki~web", MAKE_LOGS)
         self.compose("wiki", web="root", cron="app")
         self.inside("wiki~web", f"su app -c '{APPEND_LOGS}'")
+        # The manual gives this command for converting them.
+        self.user.run("unshare", "--map-auto", "--map-root-user", "chown", "-hR", "--from", "999", "0:0", self.home / "wiki/src",
+                      *Path(self.cluster.directory).glob("*/volumes/wiki~data"), check=True)
+        self.ok("restart", "--wait", "wiki~web")
+        self.inside("wiki~web", f"su app -c '{APPEND_LOGS}'")
+        self.inside("wiki~cron", APPEND_LOGS)
 
     def test_an_init_container_gives_a_volume_to_the_main_one(self):
         for name, model in (("job", "false"), ("pod", "true")):
