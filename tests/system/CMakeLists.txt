@@ -31,7 +31,7 @@ add_dependencies(system_test_programs cluster_program cluster_first cluster_form
   clock_shift)
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.py)
 if(NOT CLUSTER_ADAPTERS)
-  list(FILTER files EXCLUDE REGEX "test_(agent_api|applications|aurora|chronos|compose|ecs|import|maintenance|marathon|marathon_clients|marathon_teams|pods|reserved_resources|site_drain|stream_credentials|team_frameworks|team_machines).py$")
+  list(FILTER files EXCLUDE REGEX "test_(agent_api|applications|aurora|chronos|compose|compose_lifecycle|ecs|import|maintenance|marathon|marathon_clients|marathon_teams|pods|reserved_resources|site_drain|stream_credentials|team_frameworks|team_machines).py$")
 endif()
 foreach(file IN LISTS files)
   get_filename_component(name ${file} NAME_WE)

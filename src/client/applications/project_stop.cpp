@@ -179,7 +179,7 @@ class ProjectSwitch {
     // The rows do not show the changes of this round, so its dependents wait for the next.
     const std::set<std::string> waiting = open_;
     for (const std::string& name : waiting) {
-      const Result<bool> may = may_start(order.dependencies(name), waiting);
+      const Result<bool> may = may_start(order, name, waiting);
       if (may && !*may) continue;
       const Result<void> done = may ? start_service(*find(name)) : may.error();
       if (!done && (is_failover(done.error()) || call_.ended())) return done.error();
@@ -196,8 +196,14 @@ class ProjectSwitch {
     return is_done ? Result<bool>(true) : steps_.wait({}, {.interval = transition_poll_interval});
   }
 
-  Result<bool> may_start(const ServiceOrder::Conditions& dependencies,
+  Result<bool> may_start(const ServiceOrder& order, const std::string& service,
                          const std::set<std::string>& waiting) {
+    ServiceOrder::Conditions dependencies = order.dependencies(service);
+    // A one-time service in between does not run again, so it does not wait for its database.
+    if (options_.shutdown) {
+      for (const std::string& name : order.all_dependencies(service))
+        dependencies.merge(order.dependencies(name));
+    }
     for (const auto& [name, condition] : dependencies) {
       if (waiting.contains(name)) return false;
       Result<bool> is_met = has_reached(name, condition);

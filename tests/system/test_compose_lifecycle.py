@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""A Compose project stops and starts in order, and its services can be deployed or run one by one."""
+from compose_projects import ComposeCase, busybox_image
+from harness import program, until
+from namespaces import run_in_namespaces
+
+
+class LifecycleTest(ComposeCase):
+    up_arguments = ("--masters", "1")
+
+    def projects(self, verb, *arguments, check=True):
+        return program("projects", verb, "--dir", self.cluster.directory, *arguments, check=check)
+
+    def services(self, project):
+        return sorted(one["name"] for one in self.cluster.json("services", "--project", project))
+
+    def test_a_database_outlives_its_client_and_starts_before_it(self):
+        # The client is slow to save, so that a database that stops with it is gone by then.
+        save = "sleep 1; wget -qO- db/row >> /out/log; exit"
+        folder = self.write("order", {
+            "db": self.server("echo db >> /out/log; echo saved > /row; httpd -f -h /", "wget -qO- 127.0.0.1/row",
+                              volumes=["./out:/out"]),
+            "seed": self.script("echo seed >> /out/log", volumes=["./out:/out"],
+                                depends_on={"db": {"condition": "service_healthy"}}),
+            "web": self.server(f"trap '{save}' TERM; echo >> /starts; echo web >> /out/log; sleep 999 & wait",
+                               volumes=["./out:/out"], stop_signal="SIGTERM",
+                               depends_on={"seed": {"condition": "service_completed_successfully"}})})
+        log = folder / "out/log"
+
+        def expect(*words):
+            until(lambda: len(log.read_text().split()) >= len(words), 20, f"the log has {words}")
+            self.assertEqual(list(words), log.read_text().split())
+            log.write_text("")
+
+        self.deploy(folder)
+        expect("db", "seed", "web")
+        self.assertEqual("stopped web\nstopped db\n", self.projects("stop", "order").stdout)
+        self.projects("start", "order")
+        expect("saved", "db", "seed", "web")
+        self.cluster("down", "--keep", check=True)
+        self.cluster("up", check=True)
+        expect("saved", "db", "web")
+        until(lambda: self.inside("order~web", "cat /starts") == "\n\n\n", 10, "web has kept its files")
+        self.projects("stop", "order")
+        self.deploy(folder)
+        expect("saved", "db", "seed", "web")
+        self.deploy(folder, "--remove")
+        self.deploy(folder)
+        expect("saved", "db", "seed", "web")
+        self.projects("remove", "order")
+        expect("saved")
+
+    def test_a_failed_dependency_keeps_its_dependents_stopped(self):
+        self.deploy(self.write("broken", {
+            "seed": self.script("test ! -e /v/ran && : > /v/ran", volumes=["v:/v"]),
+            "web": self.server("sleep 999", depends_on={"seed": {"condition": "service_completed_successfully"}})},
+            volumes={"v": {}}))
+        self.projects("stop", "broken")
+
+        done = self.projects("start", "broken", "--wait=30s", check=False)
+
+        self.assertEqual(1, done.returncode)
+        self.assertIn("web: seed has failed", done.stderr)
+
+    def test_a_command_runs_with_the_settings_of_a_service(self):
+        web = {"image": self.image, "entrypoint": ["sh", "-c"], "command": ["sleep 999"], "environment": ["A=1", "B=2"],
+               "volumes": ["v:/v"], "ports": ["18010:80"], "depends_on": {"db": {"condition": "service_healthy"}}}
+        folder = self.write("once", {
+            "db": self.server("echo row > /row; httpd -f -h /", "wget -qO- 127.0.0.1/row"), "web": web,
+            "other": self.server("sleep 999"), "tool": self.script("echo tool", profiles=["tools"])}, volumes={"v": {}})
+
+        def run(*arguments):
+            done = self.cluster("run", "--file", str(folder), "--service", *arguments)
+            return done.returncode, done.stdout or done.stderr
+
+        self.assertEqual((7, "1 3\n"), run("web", "-e", "B=3", "--", "wget -qO /v/f db/row; echo $A $B; exit 7"))
+        self.assertEqual(["once~db"], self.services("once"))
+        self.assertEqual({"web", "url"}, set(self.deploy(folder, "--service", "web", "--no-deps", "--remove-orphans")))
+        self.assertEqual((0, "row\n"), run("web", "--directory", "/v", "--", "cat f"))
+        self.assertEqual((0, "tool\n"), run("tool"))
+        self.assertEqual(2, run("ghost")[0])
+        self.assertEqual(["once~db", "once~web"], self.services("once"))
+        self.assertEqual("unchanged", self.deploy(folder)["web"])
+
+    def test_a_volume_of_the_image_below_a_bind_mount_hides_no_files_and_can_be_renewed(self):
+        image = busybox_image(f"{self.cluster.base}/nested", Volumes={"/app/modules": {}, "/app/data": {}, "/own": {}})
+        folder = self.write("nested-app", {"web": self.server("sleep 999", image=image, volumes=["./src:/app", "/cache"])})
+        (folder / "src/data").mkdir(parents=True)
+        (folder / "src/data/f").touch()
+        files = "for d in /app/modules /app/data /own /cache; do test -e $d/f && echo $d; done"
+
+        self.assertIn("hides the image's VOLUME /app/data", self.cluster("deploy", str(folder), check=True).stderr)
+        self.inside("nested-app~web", ": > /app/modules/f; : > /own/f; : > /cache/f")
+        self.assertFalse((folder / "src/modules/f").exists())
+        (folder / "src/modules/local").touch()
+        self.assertEqual("unchanged", self.deploy(folder)["web"])
+        self.assertEqual(4, len(self.inside("nested-app~web", files).split()))
+        self.projects("remove", "nested-app")
+        self.deploy(folder, "--renew-anon-volumes")
+
+        self.assertEqual("/app/data\n", self.inside("nested-app~web", files))
+
+
+if __name__ == "__main__":
+    run_in_namespaces("--net")

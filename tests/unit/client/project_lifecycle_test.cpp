@@ -1,0 +1,128 @@
+// Stops, starts and renews the services of an application, also while messages are lost.
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/model/image_volumes.hpp"
+#include "client/teams/service_order.hpp"
+#include "tests/unit/client/lossy_call.hpp"
+
+namespace cluster::test {
+namespace {
+
+struct LayeredApplication {
+  using Names = std::vector<std::string>;
+
+  LayeredApplication() {
+    for (const std::string name : {"db", "api", "web"}) {
+      ApplicationJob job{.spec = value_of(JobSpec::parse("name = '" + name + R"('
+          kind = "service"
+          shell = "exec sleep 600"
+          deployment = { healthy_for = "1ms" })"))};
+      if (!spec.jobs.empty()) job.after = {{.name = spec.jobs.back().spec.name}};
+      spec.jobs.push_back(job);
+    }
+  }
+
+  Result<void> deploy(const Client& by, const ApplicationOptions& options = {}) const {
+    for (auto events = by.deploy_application(spec, options);;) {
+      const auto event = events.next().get();
+      if (!event) return event.error();
+      if (!*event) return {};
+    }
+  }
+
+  template <class Operation>
+  void repeat_with_losses(std::mt19937& random, Operation operation) {
+    for (int attempt = 0;; ++attempt) {
+      REQUIRE(attempt < 100);
+      const auto call = std::make_shared<LossyCall>(random());
+      const bool is_done = static_cast<bool>(
+          operation(intercepted_client(cluster, std::bind_front(&LossyCall::send, call))
+                        .with({.cancel = call->stop.get_token()})));
+      losses += call->losses;
+      if (is_done) return;
+    }
+  }
+
+  EmbeddedCluster cluster;
+  Client client = cluster.connect().with_project("shop");
+  ApplicationSpec spec{.project = "shop"};
+  int losses = 0;
+};
+
+TEST_CASE("services in a cycle of notes do not wait for each other", "[client][projects]") {
+  const calls::ServiceOrder order(
+      {{"application.after.a", "b=ready db"}, {"application.after.b", "a=unknown"}}, {});
+
+  CHECK(order.all_dependencies("b") == std::set<std::string>{"db"});
+  CHECK(order.dependencies("b").empty());
+}
+
+TEST_CASE_METHOD(LayeredApplication, "a shutdown restores only what it has stopped", "[client]") {
+  value_of(deploy(client));
+
+  CHECK(value_of(client.stop_project("shop", {.services = {"web"}})).changed == Names{"web"});
+  CHECK(value_of(client.stop_project("shop", {.shutdown = true})).changed == Names{"api"});
+  CHECK(value_of(client.start_project("shop", {.shutdown = true})).changed == Names{"api"});
+  CHECK(value_of(client.stop_project("shop")).changed == Names{"api", "db"});
+  CHECK(value_of(client.start_project("shop", {.services = {"api"}})).changed ==
+        Names{"db", "api"});
+  CHECK(error_of(client.stop_project("shop", {.services = {"ghost"}})).code == Errc::not_found);
+}
+
+TEST_CASE_METHOD(LayeredApplication, "under random faults a start undoes a stop", "[client]") {
+  const auto seed = GENERATE(range(1U, 3U));
+  CAPTURE(seed);
+  std::mt19937 random(seed);
+  value_of(deploy(client));
+  value_of(client.scale("web", 2));
+  for (const std::string name : {"active", "paused"}) {
+    value_of(client.set_schedule(
+        value_of(JobSpec::parse("name = '" + name + "'\nshell = 'true'\nschedule = '@yearly'"))));
+  }
+  value_of(client.pause_schedule("paused"));
+
+  repeat_with_losses(random, [](const Client& by) { return by.stop_project("shop").get(); });
+  CHECK(value_of(client.tasks({.open_only = true})).empty());
+  CHECK(value_of(client.schedule("active")).is_paused);
+  repeat_with_losses(random, [](const Client& by) { return by.start_project("shop").get(); });
+
+  CHECK(losses > 0);
+  CHECK(value_of(client.service("db")).ready == 1);
+  CHECK(value_of(client.service("web")).instances == 2);
+  CHECK_FALSE(value_of(client.schedule("active")).is_paused);
+  CHECK(value_of(client.schedule("paused")).is_paused);
+}
+
+TEST_CASE_METHOD(LayeredApplication, "under random faults a renewal deletes only anonymous volumes",
+                 "[client]") {
+  const auto seed = GENERATE(range(1U, 3U));
+  CAPTURE(seed);
+  std::mt19937 random(seed);
+  spec.jobs.pop_back();
+  for (ApplicationJob& job : spec.jobs) {
+    const std::string& name = job.spec.name;
+    job.spec.stages[0].settings.volumes = {
+        {.kind = VolumeKind::persistent, .source = anonymous_volume(name, "/a"), .target = "/a"},
+        {.kind = VolumeKind::persistent, .source = name + "-b-123456", .target = "/b"}};
+  }
+  value_of(deploy(client));
+  const auto shell = [&](const char* service, const char* line) {
+    return std::string(value_of(client.exec(service, {"sh", "-c", line})).output.view());
+  };
+  for (const char* service : {"db", "api"}) shell(service, "touch a/f b/f");
+
+  while (losses < 3) {
+    repeat_with_losses(random, [&](const Client& by) {
+      return deploy(by, {.only = {"api"}, .renew_anonymous_volumes = true});
+    });
+  }
+
+  CHECK(shell("api", "echo ?/f") == "b/f\n");
+  CHECK(shell("db", "echo ?/f") == "a/f b/f\n");
+}
+
+}  // namespace
+}  // namespace cluster::test
