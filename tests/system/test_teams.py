@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 import team_cluster
-from harness import SLOWNESS
+from harness import HAS_ADAPTERS, SLOWNESS
 from team_cluster import TeamTest, User
 
 PRINT_PROJECT = ("run", "--cpus", "0.01", "--mem", "32", "--", "printenv", "CLUSTER_PROJECT")
@@ -36,6 +36,22 @@ class Teams(TeamTest):
         self.assertIn("no project nowhere", self.admin.refused(
             "join-tokens", "create", "user", "eve", "--rights", "view", "--project", "nowhere"))
         self.assertIn("a user's token", self.admin.refused("join-tokens", "create", "agent", "--role", "team-a"))
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
+    def test_a_member_stops_and_starts_a_project_and_runs_a_command_of_its_service(self):
+        self.admin("projects", "create", "press", "--role", "press")
+        self.addCleanup(self.admin, "projects", "remove", "press")
+        user = self.log_in("pia", self.invitation("pia", "--project", "press"))
+        folder = user.home / "app"
+        folder.mkdir()
+        (folder / "web.toml").write_text('name = "web"\nkind = "service"\ncpus = 0.01\nmem = 32\nenv.A = "set"\n'
+                                         'shell = "exec sleep 600"\ndeployment.healthy_for = "1ms"\n')
+        user("deploy", folder, "--renew-anon-volumes")
+
+        self.assertEqual("stopped web\n", user("projects", "stop", "press").stdout)
+        self.assertEqual("set\n", user("run", "--file", folder, "--service", "web", "--", "printenv", "A").stdout)
+        self.assertEqual("started web\n", user("projects", "start", "press").stdout)
+        user.refused("projects", "stop", "blog")
 
     def test_an_open_invitation_keeps_the_name_of_its_project_from_other_roles(self):
         self.admin("projects", "create", "brief")

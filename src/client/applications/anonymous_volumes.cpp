@@ -161,6 +161,10 @@ Result<void> renew_anonymous_volumes(ApplicationRun& run) {
   if (!run.options.renew_anonymous_volumes) return {};
   const auto known = learn_volumes(run.call);
   if (!known) return known.error();
+  if (const auto& failure = known->failure) return *failure;
+  // An interrupted renewal may have left a volume of which the masters know nothing.
+  for (const SkippedAgent& one : known->skipped)
+    run.warn("", "volumes on " + one.hostname + " are not renewed: " + one.problem);
   std::map<std::string, std::vector<VolumePlace>> by_service;
   for (const ApplicationJob& job : run.spec.jobs) {
     const std::string& service = job.spec.name;
