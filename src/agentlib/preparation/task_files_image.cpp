@@ -6,12 +6,30 @@
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/preparation/task_files.hpp"
+#include "api/model/image_pins.hpp"
 #include "api/model/image_volumes.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/restart_policy.hpp"
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
+namespace {
+
+// The cache trusts a tag for a while, but `docker pull` must see a push that has just ended. If the
+// registry does not respond, the cached image stays.
+Result<void> follow_moved_tag(CachedImages& cache, const PrepareRequest& request,
+                              const PrepareCall& call, Image& image) {
+  const std::string& name = request.spec.settings.image;
+  if (is_local_image(name) || name.find('@') != name.npos) return {};
+  const auto digest = cache.resolve(name, call.cancel, request.registry_secret);
+  if (!digest || *digest == image.digest) return {};
+  auto current = cache.get(name + "@" + *digest, call, request.registry_secret);
+  if (!current) return current.error();
+  image = *std::move(current);
+  return {};
+}
+
+}  // namespace
 
 Result<std::string> TaskFiles::list_image_volumes(const std::string& image,
                                                   std::string_view registry_secret,
@@ -27,6 +45,9 @@ Result<void> TaskFiles::apply_image(const PrepareRequest& request, Images& image
   const TaskSettings& settings = request.spec.settings;
   if (settings.image.empty()) return {};
   Image& image = images.at(settings.image);
+  if (settings.builtin == BuiltinCommand::describe_image && !options_.own_images) {
+    if (auto current = follow_moved_tag(*images_, request, call, image); !current) return current;
+  }
   if (settings.image_volumes && request.spec.job) {
     // The masters answer this refusal with a version of the service that has the volumes.
     const auto missing = unmounted_volumes(image.config.volumes, settings);
