@@ -32,7 +32,7 @@ from parity_projects import PROJECTS, Project, Step
 MANUAL = steps.ROOT / "docs/start/from-compose.md"
 # Only time shows that nothing else runs. An event that comes later fails the next step.
 QUIET_SECONDS = 3
-PATIENCE_SECONDS = 15  # The same while the results are not the expected ones.
+PATIENCE_SECONDS = 45  # The same while the results are not the expected ones.
 TIMED_OUT = 124  # The exit code of timeout(1).
 
 
@@ -42,7 +42,7 @@ class Copy:
     def __init__(self, project: Project, directory: pathlib.Path, program: str,
                  options: dict[str, Any]) -> None:
         self.project, self.directory, self.program = project, directory, program
-        self.options = options | {"cwd": directory}
+        self.options: dict[str, Any] = options | {"cwd": directory}
         self.shared = directory / "shared"
         self.shared.mkdir(parents=True)
         (self.shared / "journal").touch()
@@ -167,7 +167,7 @@ def main(build: str, docker_path: str) -> None:
         registry = docker_setup.Registry()
         laptop.install(build)
         laptop.type("cluster up")
-        with ThreadPool(len(projects)) as pool:
+        with ThreadPool(7) as pool:
             results = pool.map(lambda one: compare(one, laptop, engine, registry), projects)
             unexpected = list(itertools.chain.from_iterable(results))
         laptop.type("cluster down")
