@@ -62,6 +62,14 @@ class LifecycleTest(ComposeCase):
         self.assertEqual(1, done.returncode)
         self.assertIn("web: seed has failed", done.stderr)
 
+    def test_a_start_repeats_a_service_whose_first_deployment_has_failed(self):
+        folder = self.write("failed", {"seed": self.script("echo ran >> /out/log; exit 1", volumes=["./out:/out"])})
+        self.assertEqual(1, self.cluster("deploy", str(folder)).returncode)
+
+        self.projects("start", "failed", "--wait=30s")
+
+        until(lambda: (folder / "out/log").read_text() == "ran\nran\n", 10, "it has run twice")
+
     def test_a_command_runs_with_the_settings_of_a_service(self):
         web = {"image": self.image, "entrypoint": ["sh", "-c"], "command": ["sleep 999"], "environment": ["A=1", "B=2"],
                "volumes": ["v:/v"], "ports": ["18010:80"], "depends_on": {"db": {"condition": "service_healthy"}}}

@@ -216,7 +216,13 @@ class ProjectSwitch {
   Result<bool> has_reached(const std::string& name, DependencyCondition condition) {
     if (failures_.contains(name)) return Error{Errc::failed, name + " has not started"};
     const wire::ServiceRow* row = find(name);
-    if (row == nullptr || meets_condition(*row, condition)) return true;
+    if (row == nullptr) return true;
+    // A failed run is rolled back to a version whose earlier run may have succeeded.
+    const auto& deployment = row->record.deployment;
+    if (repeated_.contains(row->record.name) && condition != DependencyCondition::started &&
+        deployment && deployment->to != intended_version(row->record))
+      return Error{Errc::failed, name + " has failed"};
+    if (meets_condition(*row, condition)) return true;
     if (intended_count(*row).failed > 0) return Error{Errc::failed, name + " has failed"};
     const Duration patience = options_.shutdown ? dependency_wait_after_shutdown
                                                 : intended_settings(*row).deployment.deadline;
@@ -235,12 +241,20 @@ class ProjectSwitch {
     if (scales ||
         (!options_.shutdown && have_all_instances_exited(row) && !is_deploying(row.record))) {
       const auto done =
-          (scales ? client_.scale(name, static_cast<std::uint32_t>(*count)) : client_.restart(name))
+          (scales ? client_.scale(name, static_cast<std::uint32_t>(*count)) : run_again(row.record))
               .get();
       if (!done) return done.error();
       result_.changed.push_back(name);
     }
     return set_note(key, "");
+  }
+
+  // If its first deployment has failed, a service has no version to restart.
+  Op<Deployment> run_again(const ServiceRecord& service) {
+    repeated_.insert(service.name);
+    if (service.current != 0) return client_.restart(service.name);
+    const auto spec = client_.service_spec(service.name).get();
+    return spec ? client_.deploy(*spec) : Op<Deployment>::ready(spec.error());
   }
 
   Result<void> set_note(const std::string& key, const std::string& text) {
@@ -264,7 +278,8 @@ class ProjectSwitch {
   StopSequence sequence_;
   std::map<std::string, std::string> notes_;
   std::vector<wire::ServiceRow> services_;
-  std::set<std::string> open_;  // These services have yet to stop or start.
+  std::set<std::string> open_;      // These services have yet to stop or start.
+  std::set<std::string> repeated_;  // These exited services run again.
   std::map<std::string, Time> awaited_since_;
   std::map<std::string, std::string> failures_;
   ProjectTransition result_;
