@@ -130,6 +130,7 @@ class LocalCluster(DockerApiTest):
         self.assertEqual(self.output_of(self.create("cat /copy; echo $A$B$C", Image="app:1")), "hello\nabc\n")
 
         self.assertIn("errorDetail", self.build("FROM scratch\nCOPY missing /\n", t="base"))
+        self.assertIn("The command '/bin/sh -c exit 3' returned a non-zero code: 3", self.build("FROM pulled\nRUN exit 3"))
         self.assertEqual(self.call("GET", "/images/base/json")["Config"]["Labels"]["by"], "test")
         for query in ({"dockerfile": "../Dockerfile"}, {"dockerfile": "Other"}, {"labels": "[1]"}):
             self.build("FROM scratch\n", 400, **query)

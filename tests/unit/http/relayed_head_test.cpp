@@ -1,7 +1,7 @@
 #include "runtime/http/relayed_head.hpp"
 
-#include "catch.hpp"
 #include "runtime/http/request_reader.hpp"
+#include "tests/catch.hpp"
 
 namespace cluster::http {
 

@@ -70,6 +70,18 @@ Result<void> unpack_build_context(Request& request, const std::string& directory
   return Error{Errc::invalid_argument, "cannot unpack the build context: " + done.error().context};
 }
 
+// Reports a failed RUN step in Docker's words.
+std::string build_error_text(const std::string& why) {
+  constexpr std::string_view step = "building at STEP \"RUN ";
+  constexpr std::string_view status = ": exit status ";
+  const std::size_t first = why.find(step);
+  const std::size_t end = why.rfind("\": ");
+  const std::size_t code = why.rfind(status);
+  if (first == why.npos || code == why.npos || end > code || end < first + step.size()) return why;
+  return "The command '/bin/sh -c " + why.substr(0, end).substr(first + step.size()) +
+         "' returned a non-zero code: " + why.substr(code + status.size());
+}
+
 class DockerBuild {
  public:
   explicit DockerBuild(Request& request) : request_(request) {}
@@ -113,7 +125,7 @@ class DockerBuild {
         tell("[Warning] " + std::string(name) + " has no effect on this cluster's builds\n");
     }
     if (const auto built = run(); !built) {
-      const std::string& why = built.error().context;
+      const std::string why = build_error_text(built.error().context);
       send({{"error", why}, {"errorDetail", {{"message", why}}}});
     }
   }
