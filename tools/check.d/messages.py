@@ -15,6 +15,7 @@ SEARCH = re.compile(rf"{MESSAGE}(?:(?:\.|->)(?:r?find|starts_with|ends_with)\(\s
 # The files that may search messages, with the number of places, by the reason for it.
 ALLOWED: dict[str, dict[str, int]] = {
     "The text is another program's, or no message.": {
+        "src/adapters/docker/engine/image_build.cpp": 2,
         "apps/supervisor/network/router_link.cpp": 1, "src/adapters/import/json_document.cpp": 2,
         "src/agentlib/network/proxy/ingress/ingress.cpp": 1, "src/agentlib/network/proxy/ingress/lego.cpp": 2,
         "src/agentlib/network/proxy/network/task_network.cpp": 1, "src/api/model/pool_json.cpp": 3,
