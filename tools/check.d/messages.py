@@ -29,7 +29,8 @@ ALLOWED: dict[str, dict[str, int]] = {
         "src/api/model/task_ends.hpp": 3, "src/master/state/apply_outputs.cpp": 3},
     "The same process has marked the text with a constant.": {
         "src/adapters/marathon/api_defaults.cpp": 1, "src/agentlib/access_gate.cpp": 1,
-        "src/agentlib/volumes/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1},
+        "src/agentlib/volumes/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1,
+        "src/master/controllers/services/plans/plan.cpp": 1},
 }
 SENTENCES = "src/base/reasons/sentences.cpp"
 

@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <sstream>
 
 #include "api/model/colocation.hpp"
 #include "api/model/image_volumes.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/teams/mounts/local_paths.hpp"
 #include "client/volumes/volume_finder.hpp"
 
 namespace cluster::calls {
@@ -38,9 +38,8 @@ std::string mounted_local_directory(const ApplicationSpec& spec, const TaskSetti
   const auto upload = std::ranges::find(tasks.uploads, mount.source, &Upload::path);
   const bool is_upload = mount.kind == VolumeKind::sandbox && upload != tasks.uploads.end();
   const std::string& path = is_upload ? upload->source : mount.source;
-  std::error_code ignored;
   const bool is_local = std::ranges::count(spec.local_paths, path) > 0;
-  return is_local && std::filesystem::is_directory(path, ignored) ? path : "";
+  return is_local && transfers::is_local_directory(path) ? path : "";
 }
 
 // Earlier versions have kept the data in the mounted directory, so a volume never hides files.
@@ -55,17 +54,13 @@ bool may_cover_with_volume(ApplicationRun& run, const JobSpec& job, const std::s
   if (has_volume) return true;
   const std::string directory = mounted_local_directory(run.spec, tasks, *above);
   if (directory.empty()) return false;
-  const auto place = directory / std::filesystem::path(path).lexically_relative(above->target);
-  std::error_code error;
-  const bool is_free = std::filesystem::exists(place, error)
-                           ? std::filesystem::is_empty(place, error)
-                           : !error && !above->read_only;
+  const auto [place, is_free] = transfers::find_mount_point(directory, *above, path);
   run.warn(job.name,
            is_free ? fmt::format("the image's VOLUME {} gets a volume, so its files are not in {}",
-                                 path, place.string())
+                                 path, place)
                    : fmt::format("{} hides the image's VOLUME {}; add that path to `volumes` to "
                                  "get the image's files",
-                                 place.string(), path));
+                                 place, path));
   return is_free;
 }
 

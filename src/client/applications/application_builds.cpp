@@ -114,10 +114,10 @@ class ApplicationBuilder {
       if (auto done = replace(changed.dockerfile_text, use); !done) return done.error();
     }
     constexpr std::string_view scheme = "docker-image://";
-    for (auto& [name, context] : changed.contexts) {
-      if (!context.starts_with(scheme)) continue;
-      const std::string image = context.substr(scheme.size());
-      if (auto done = replace(context, {image, scheme.size(), image.size()}); !done)
+    for (auto& [name, source] : changed.contexts) {
+      if (!source.starts_with(scheme)) continue;
+      const std::string image = source.substr(scheme.size());
+      if (auto done = replace(source, {image, scheme.size(), image.size()}); !done)
         return done.error();
     }
     return changed == *read ? build : changed;

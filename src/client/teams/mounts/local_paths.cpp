@@ -135,6 +135,21 @@ std::string relative_mount_path(const std::string& path, const std::string& dire
   return shown;
 }
 
+bool is_local_directory(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_directory(path, ignored);
+}
+
+LocalMountPoint find_mount_point(const std::string& directory, const VolumeMount& above,
+                                 const std::string& path) {
+  const auto place = directory / std::filesystem::path(path).lexically_relative(above.target);
+  std::error_code error;
+  const bool is_free = std::filesystem::exists(place, error)
+                           ? std::filesystem::is_empty(place, error)
+                           : !error && !above.read_only;
+  return {place.string(), is_free};
+}
+
 std::vector<std::string> sibling_directories(const std::string& directory) {
   std::vector<std::string> all;
   std::error_code error;

@@ -22,6 +22,16 @@ Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*
 // Returns "./data" or "../data".
 std::string relative_mount_path(const std::string& path, const std::string& directory);
 
+bool is_local_directory(const std::string& path);
+
+struct LocalMountPoint {
+  std::string path;
+  bool is_free = false;  // It is empty, or a container can create it.
+};
+// Finds a container's `path` on this machine. The mount `above` shows `directory` there.
+LocalMountPoint find_mount_point(const std::string& directory, const VolumeMount& above,
+                                 const std::string& path);
+
 // Returns the directories beside `directory`, and itself.
 std::vector<std::string> sibling_directories(const std::string& directory);
 
