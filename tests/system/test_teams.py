@@ -39,18 +39,18 @@ class Teams(TeamTest):
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
     def test_a_member_stops_and_starts_a_project_and_runs_a_command_of_its_service(self):
-        self.admin("projects", "create", "press", "--role", "press")
-        self.addCleanup(self.admin, "projects", "remove", "press")
-        user = self.log_in("pia", self.invitation("pia", "--project", "press"))
+        self.admin("projects", "create", "bindery", "--role", "bindery")
+        self.addCleanup(self.admin, "projects", "remove", "bindery")
+        user = self.log_in("pia", self.invitation("pia", "--project", "bindery"))
         folder = user.home / "app"
         folder.mkdir()
         (folder / "web.toml").write_text('name = "web"\nkind = "service"\ncpus = 0.01\nmem = 32\nenv.A = "set"\n'
                                          'shell = "exec sleep 600"\ndeployment.healthy_for = "1ms"\n')
         user("deploy", folder, "--renew-anon-volumes")
 
-        self.assertEqual("stopped web\n", user("projects", "stop", "press").stdout)
+        self.assertEqual("stopped web\n", user("projects", "stop", "bindery").stdout)
         self.assertEqual("set\n", user("run", "--file", folder, "--service", "web", "--", "printenv", "A").stdout)
-        self.assertEqual("started web\n", user("projects", "start", "press").stdout)
+        self.assertEqual("started web\n", user("projects", "start", "bindery").stdout)
         user.refused("projects", "stop", "blog")
 
     def test_an_open_invitation_keeps_the_name_of_its_project_from_other_roles(self):
