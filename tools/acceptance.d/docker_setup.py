@@ -91,10 +91,10 @@ class Registry(http.server.ThreadingHTTPServer):
     def push(self, tag: str, version: str, **settings: object) -> str:
         """Returns the name of a new image. Every repository has it, unless `tag` is REPOSITORY:TAG."""
         layer = self.put("layer.v1.tar", busybox_layer(version))
-        defaults: dict[str, object] = {"Cmd": ["sh"], "Env": ["PATH=/bin"]}
+        settings = {"Cmd": ["sh"], "Env": ["PATH=/bin"], **settings}
         config = self.put("config.v1+json", {
             "os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64",
-            "config": defaults | settings, "history": [{"created": "2020-01-01T00:00:00Z"}],
+            "config": settings, "history": [{"created": "2020-01-01T00:00:00Z"}],
             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
         manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         self.contents[tag] = self.contents[str(manifest["digest"])]
