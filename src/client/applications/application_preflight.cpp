@@ -186,7 +186,7 @@ class PortPreflight {
   std::vector<Error> problems_;
 };
 
-// What is deployed keeps running without its registry, and a finished batch needs no image.
+// A deployed service keeps running without its registry, and a finished batch needs no image.
 std::set<std::string> new_images_of(const ApplicationRun& run, const ApplicationJob& job) {
   std::set<std::string> images;
   const bool is_known = run.notes.contains(std::string(job_note_prefix) + job.spec.name);

@@ -50,7 +50,7 @@ bool is_in_folder_of(const InputFile& file, const InputFile& other) {
   return location_of(file).starts_with(folder_part(location_of(other)));
 }
 
-// What a kustomization refers to, directly or through others. Files are given by their locations.
+// Holds the direct and indirect references of a kustomization. Files are given by their locations.
 struct Listing {
   std::set<std::string> files{};
   std::set<std::string> mentioned{};    // Any of its texts, taken as a path: patches, for example.
