@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstring>
 
 #include "agentlib/container/packet_rules.hpp"
@@ -57,6 +58,7 @@ class BridgeLock {
   ~BridgeLock() {
     if (file_ >= 0) ::close(file_);
   }
+  bool exists() const { return file_ >= 0; }  // False for a plan without the bridge.
   bool is_held() const { return is_held_; }
   void wait_for_others() {
     if (file_ >= 0) ::flock(file_, LOCK_EX);
@@ -67,25 +69,36 @@ class BridgeLock {
   bool is_held_ = false;
 };
 
-void remove_idle_bridge(const ContainerPlan& plan) {
-  const BridgeLock lock(plan, LOCK_EX | LOCK_NB);
-  if (!lock.is_held()) return;
-  const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+// A bridge that is gone counts as idle: its remover may have died before it removed the chains.
+bool is_bridge_idle(int socket) {
   ifreq request{};
   std::strcpy(request.ifr_name, task_bridge);
   std::array<int, 1024> ports{};  // The index of the interface at each port.
   unsigned long question[] = {BRCTL_GET_PORT_LIST, reinterpret_cast<unsigned long>(ports.data()),
                               ports.size(), 0};
   request.ifr_data = reinterpret_cast<char*>(question);
-  const bool is_idle =
-      ::ioctl(socket, SIOCDEVPRIVATE, &request) >= 0 &&
-      std::all_of(ports.begin(), ports.end(), [](int index) { return index == 0; });
-  if (is_idle) {
-    request.ifr_data = nullptr;
-    request.ifr_flags = 0;  // Only a bridge that is down can be removed.
-    ::ioctl(socket, SIOCSIFFLAGS, &request);
-    ::ioctl(socket, SIOCBRDELBR, task_bridge);
-    remove_port_chains();
+  if (::ioctl(socket, SIOCDEVPRIVATE, &request) < 0) return errno == ENODEV;
+  return std::all_of(ports.begin(), ports.end(), [](int index) { return index == 0; });
+}
+
+// The lock's holder may be a task that saw this one's port or rules and so leaves the bridge.
+// Therefore this waits for the lock while the bridge is idle, but not for a plugin that hangs.
+void remove_idle_bridge(const ContainerPlan& plan) {
+  constexpr int attempts_max = 100;
+  constexpr useconds_t pause = 20'000;
+  const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    const BridgeLock lock(plan, LOCK_EX | LOCK_NB);
+    if (!lock.exists() || !is_bridge_idle(socket)) break;
+    if (lock.is_held()) {
+      ifreq down{};  // Only a bridge that is down can be removed.
+      std::strcpy(down.ifr_name, task_bridge);
+      ::ioctl(socket, SIOCSIFFLAGS, &down);
+      ::ioctl(socket, SIOCBRDELBR, task_bridge);
+      remove_port_chains();
+      break;
+    }
+    ::usleep(pause);
   }
   ::close(socket);
 }
@@ -164,6 +177,8 @@ void remove_network(const ContainerPlan& plan, const std::string& path, const st
     const std::string config = has_result ? with_result(plugin->config, result) : plugin->config;
     run(plan, plugin->program, {"DEL", path, config}, ignored);
   }
+  // Without the namespace the plugins leave rules, which would keep the shared chains in use.
+  if (path.empty()) remove_packet_rules(network_name(plan), plan.network_id);
   remove_idle_bridge(plan);
 }
 

@@ -40,8 +40,8 @@ bool add_again(const ContainerPlan& plan, const NetworkPlugin& plugin, const std
                const std::string& result, std::string& why);
 
 // Removes what `add_network` has made, also parts of it, and the bridge after its last task.
-// `result` is what it returned; some plugins know only by this what to remove. With an empty path,
-// for a namespace that is gone, call `remove_packet_rules` too.
+// `result` is what it returned; some plugins know only by this what to remove. The path is empty
+// for a namespace that is gone.
 void remove_network(const ContainerPlan& plan, const std::string& path, const std::string& result);
 
 // Returns the network's name from the configuration of its plugins.

@@ -16,7 +16,6 @@
 #include <thread>
 
 #include "agentlib/container/network_plugins.hpp"
-#include "agentlib/container/packet_rules.hpp"
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/references.hpp"
@@ -372,7 +371,6 @@ void kill_leftovers(const std::string& run_directory, const std::string& sandbox
   if (!has_plugins || !uses_cni(*order->container)) return;
   const std::string result = read_file(run_directory + "/" + network_file).value_or("");
   remove_network(*order->container, {}, result);
-  remove_packet_rules(network_name(*order->container), order->container->network_id);
 }
 
 }  // namespace cluster::agentlib

@@ -51,9 +51,11 @@ std::string read_from(const std::string& address, std::uint16_t port) {
   return text;
 }
 
+enum class ServerEnd { orderly, supervisor_killed, killed_after_removing_the_bridge };
+
 // Runs a server in a task with a mapped port. Returns what a client of the machine gets, and what
 // remains after the task's end.
-std::string ask_server(bool kills_supervisor) {
+std::string ask_server(ServerEnd ending) {
   if (!enter_test_network()) return "cannot separate the test's network";
   OpenDirectory directory;
   auto image = make_busybox_image(directory.path());
@@ -70,9 +72,13 @@ std::string ask_server(bool kills_supervisor) {
   std::string result = answer + mapped + (address.starts_with("10.87.") ? "private" : address);
   const std::string hosts = contents_of(directory.path() + "/server/run/hosts");
   if (hosts.find("\n" + address + " ") == std::string::npos) result += ", its name has no address";
-  if (kills_supervisor) {
+  if (ending != ServerEnd::orderly) {
     task->signal(SIGKILL);
     eventually([&] { return !is_alive(*task->mark(supervisor_file)); });
+    const std::string removal =
+        "PATH=/usr/sbin:/sbin:$PATH ip link del " + std::string(task_bridge);
+    if (ending == ServerEnd::killed_after_removing_the_bridge && std::system(removal.c_str()) != 0)
+      return "cannot remove the bridge";
     kill_leftovers(directory.path() + "/server/run", task->sandbox(), {});
   }
   task.reset();
@@ -98,10 +104,11 @@ TEST_CASE("a task with a private network is reachable at its mapped port", "[con
   }
   if (!make_busybox_image(directory.path())) return;
   const std::string result = directory.path() + "/result";
-  const bool kills_supervisor = GENERATE(false, true);
+  const ServerEnd ending = GENERATE(ServerEnd::orderly, ServerEnd::supervisor_killed,
+                                    ServerEnd::killed_after_removing_the_bridge);
   const pid_t child = ::fork();
   if (child == 0) {
-    const std::string text = ask_server(kills_supervisor);
+    const std::string text = ask_server(ending);
     std::ofstream(result) << text;
     ::_exit(0);
   }
