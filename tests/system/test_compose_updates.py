@@ -90,6 +90,14 @@ class ComposeUpdatesTest(ImageServicesCase):
 
         self.assertEqual(["rows\nfile"], self.shell("older~db.2", "cat /store/rows /file"))
 
+    def test_files_survive_only_the_mounts_that_a_deployment_may_add_itself(self):
+        mounts = []
+        for added, files in (["./src:/src"], ""), (["/src/cache", "/run/docker.sock:/s"], "x"), (["/other"], ""):
+            mounts += added
+            self.deploy("gains", {"web": {"image": self.image("plain"), "volumes": mounts}})
+
+            self.assertEqual([files + "x"], self.shell("gains~web", "echo -n x >>/file; cat /file"))
+
 
 if __name__ == "__main__":
     run_in_namespaces("--net")

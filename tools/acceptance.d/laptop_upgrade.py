@@ -1,4 +1,4 @@
-"""A Compose application of the last release keeps its rows when this build starts and deploys it again."""
+"""A Compose application of the last release keeps its rows and files when this build starts and deploys it again."""
 from __future__ import annotations
 
 import pathlib
@@ -12,6 +12,7 @@ from laptop_account import Laptop, open_laptop, run_with_images
 from upgrade_workload import expect
 
 DATABASES = ("unnamed", "named")
+FILE_KEEPERS = {"writer": "0", "reader": "999", "covered": "0"}  # Services and their users.
 
 
 def query(laptop: Laptop, database: str, statement: str) -> str:
@@ -20,17 +21,26 @@ def query(laptop: Laptop, database: str, statement: str) -> str:
 
 def is_ready(laptop: Laptop) -> bool:
     try:
+        for service in FILE_KEEPERS:
+            laptop.type(f"cluster exec shop~{service} -- true")
         return all(query(laptop, database, "select 1") == "1" for database in DATABASES)
     except local_mesos.Failure:
         return False
 
 
 def add_row(laptop: Laptop, expected: int, deployments: int) -> None:
-    local_mesos.until(lambda: is_ready(laptop), 90, "the databases answer")
+    local_mesos.until(lambda: is_ready(laptop), 90, "the services answer")
     for database in DATABASES:
         query(laptop, database, "create table if not exists steps (n int); insert into steps values (1)")
         expect(query(laptop, database, "select count(*) from steps"), str(expected), f"the rows of {database}")
     expect(query(laptop, "named", "select count(*) from seeds"), str(deployments), "the runs of the seed script")
+
+
+def add_file(laptop: Laptop, count: int) -> None:
+    """Each container gets another file outside its volumes, and still owns the earlier ones."""
+    for service, user in FILE_KEEPERS.items():
+        owners = laptop.type(f"cluster exec shop~{service} -- sh -c 'touch /tmp/step{count}; stat -c %u /tmp/step*'")
+        expect(owners.split(), [user] * count, f"the owners of the files of {service}")
 
 
 def upgrade(laptop: Laptop, release: str, build: str) -> None:
@@ -38,11 +48,15 @@ def upgrade(laptop: Laptop, release: str, build: str) -> None:
     laptop.type("cluster up")
     laptop.type("cluster deploy compose.yaml")
     add_row(laptop, 1, 1)
+    add_file(laptop, 1)
     laptop.type("cluster down --keep")
     laptop.install(build)
     for rows, command in enumerate(("up", "deploy compose.yaml", "deploy compose.yaml"), start=2):
         laptop.type(f"cluster {command}")
         add_row(laptop, rows, rows - 1)
+        add_file(laptop, rows)
+    for service in FILE_KEEPERS:
+        laptop.type(f"cluster exec shop~{service}.2 -- true")  # The upgrade has made exactly one new version.
     laptop.type("cluster down")
 
 

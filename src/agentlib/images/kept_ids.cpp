@@ -83,7 +83,7 @@ KeptIdsChoice::KeptIdsChoice(const TaskSettings& task, const std::string& direct
 }
 
 Result<KeptIds> KeptIdsChoice::choose(const TaskSpec& container, Image& image,
-                                      const PrepareCall& call) {
+                                      const std::string& writable_layer, const PrepareCall& call) {
   if (!has_subordinate_ids()) return KeptIds{};
   const Accounts accounts = read_accounts(image.layers);
   const auto decision = decide_program(
@@ -92,13 +92,17 @@ Result<KeptIds> KeptIdsChoice::choose(const TaskSpec& container, Image& image,
   const TaskUser& user = decision->user;
   const bool has_owners = std::ranges::all_of(image.layers, has_subordinate_owners);
   const bool can_share = has_owners && (user.user != 0 || overrides_file_modes(container.settings));
+  KeptIds alone;  // These ids apply to a container that shares no files.
+  if (user.user != 0 && (uses_own_files_ || !has_owners) &&
+      !has_files_of(rootless_owner(subordinate_ids().users, user.user)))
+    alone = {.user = user.user, .group = user.group};
   KeptIds kept = can_share ? shared_ids(container, accounts) : KeptIds{};
-  if (user.user == 0) {
-    // An init container that runs as root prepares files for the main one.
-    if (!is_first_) kept = of_main_;
-  } else if (user.user != kept.user && (uses_own_files_ || !has_owners) &&
-             !has_files_of(rootless_owner(subordinate_ids().users, user.user))) {
-    kept = {.user = user.user, .group = user.group};
+  if (alone.user != 0 && alone.user != kept.user) kept = alone;
+  // An init container that runs as root prepares files for the main one.
+  if (user.user == 0 && !is_first_) kept = of_main_;
+  if (!writable_layer.empty()) {
+    const auto converted = convert_writable_layer(writable_layer, alone, kept, call.cancel);
+    if (!converted) return converted.error();
   }
   if (std::exchange(is_first_, false)) of_main_ = kept;
   for (std::string& layer : image.layers) {

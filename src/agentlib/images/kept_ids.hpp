@@ -17,8 +17,10 @@ class KeptIdsChoice {
   // Create it before the task's new volumes. `directory` holds the persistent volumes.
   KeptIdsChoice(const TaskSettings& task, const std::string& directory);
 
-  // Also replaces the image's layers by those that fit the result.
-  Result<KeptIds> choose(const TaskSpec& container, Image& image, const PrepareCall& call);
+  // Also replaces the image's layers by those that fit the result, and converts the files in
+  // `writable_layer` unless that is empty.
+  Result<KeptIds> choose(const TaskSpec& container, Image& image, const std::string& writable_layer,
+                         const PrepareCall& call);
 
  private:
   // Returns the ids that the tasks which share its files keep; none if the container cannot.

@@ -81,7 +81,8 @@ class ImageRequests {
 };
 
 // See `KeptIdsChoice::choose`.
-using KeptIdsChooser = std::function<Result<KeptIds>(const TaskSpec&, Image&, const PrepareCall&)>;
+using KeptIdsChooser = std::function<Result<KeptIds>(
+    const TaskSpec&, Image&, const std::string& writable_layer, const PrepareCall&)>;
 
 // Undoes `layer_for`. The core needs it for the tasks of an earlier agent.
 inline std::string original_layer(const std::string& layer) {

@@ -33,6 +33,7 @@
 #include "base/task/external_volumes.hpp"
 #include "base/task/process_model.hpp"
 #include "base/task/task_disk.hpp"
+#include "base/task/task_needs.hpp"
 
 namespace cluster::agentlib {
 
@@ -303,18 +304,19 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
   const TaskSettings& settings = program.view.spec.settings;
   std::optional<Image> root;
   if (!settings.image.empty()) root = images.at(settings.image);
-  const auto kept = root ? program.choose_ids(program.view.spec, *root, call) : KeptIds{};
+  Result<std::string> layer = std::string();
+  if (root && settings.keep_files && !program.is_container &&
+      std::ranges::none_of(settings.volumes, is_root_volume))
+    layer = open_kept_layer(program.view.spec, program.run, *root);
+  if (!layer) return std::move(layer).error();
+  const auto kept = root ? program.choose_ids(program.view.spec, *root, *layer, call) : KeptIds{};
   if (!kept) return kept.error();
   if (auto free = await_volumes(settings, call); !free) return free;
   LaunchOrder& order = program.order;
   auto volumes = prepare_volumes(program.view.spec, order.sandbox, options_.volumes,
                                  root ? &*root : nullptr, call.cancel);
   if (!volumes) return std::move(volumes).error();
-  if (root && settings.keep_files && !program.is_container && volumes->root.empty()) {
-    auto layer = open_kept_layer(program.view.spec, program.run, *root);
-    if (!layer) return std::move(layer).error();
-    volumes->root = *std::move(layer);
-  }
+  if (!layer->empty()) volumes->root = *std::move(layer);
   if (root && !options_.has_overlay) {
     auto copied = volumes->root.empty() ? copy_image(program, *root, call) : with_file_access([&] {
       return copy_image_once(volumes->root, program.run, *root, call);

@@ -64,6 +64,15 @@ bool may_cover_with_volume(ApplicationRun& run, const JobSpec& job, const std::s
   return is_free;
 }
 
+// A deployed service stays outside the project's group, whose agent may lack its other files.
+Result<void> pin_to_agent(const ApplicationRun& run, JobSpec& job) {
+  const auto deployed = run.client.service_spec(job.name).get();
+  if (!deployed && deployed.error().code != Errc::not_found) return deployed.error();
+  const bool stays_outside = deployed && deployed->stages.front().settings.colocate.empty();
+  join_colocation_group(job.stages.front().settings, stays_outside ? "" : application_group);
+  return {};
+}
+
 // Returns the names of the first instance's anonymous volumes.
 Result<std::set<std::string>> anonymous_volumes_of(const ApplicationRun& run, const JobSpec& job) {
   auto paths = declared_image_volumes(run, job);
@@ -143,10 +152,12 @@ Result<void> mount_covered_volumes(ApplicationRun& run) {
                                               .source = anonymous_volume(job.spec.name, path),
                                               .target = path,
                                               .per_instance = true});
-      if (tasks.placement.empty()) join_colocation_group(tasks, application_group);
       note += path + "\n";
     }
     if (note.empty() && before.empty()) continue;
+    if (!note.empty() && tasks.placement.empty()) {
+      if (auto pinned = pin_to_agent(run, job.spec); !pinned) return pinned;
+    }
     if (auto noted = run.set_notes({{key, note}}); !noted) return noted;
   }
   return {};

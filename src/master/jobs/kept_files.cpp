@@ -2,10 +2,15 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "api/model/image_volumes.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/restart_policy.hpp"
+#include "base/task/docker_socket.hpp"
+#include "base/task/file_owner_variable.hpp"
 #include "base/task/task_memory.hpp"
 #include "master/state/task_volumes.hpp"
 
@@ -58,8 +63,17 @@ AgentId agent_that_ran(const ClusterState& state, const JobTask& task) {
   return has_run ? last->agent : AgentId();
 }
 
-// Leaves out how an instance is scheduled, restarted and named. Releases convert one Compose file
-// differently in these respects, which must not cost its services their files.
+// Such a volume hides no file of the writable layer.
+bool is_anonymous_inside_bind(const VolumeMount& mount, const std::vector<VolumeMount>& all) {
+  return mount.per_instance && std::ranges::any_of(all, [&](const VolumeMount& above) {
+           return (above.kind == VolumeKind::host || above.kind == VolumeKind::sandbox) &&
+                  is_mounted_within(mount.target, above.target);
+         });
+}
+
+// Leaves out how an instance is scheduled, restarted, reached and mapped to the machine's users.
+// These depend on the release and on the other services of a Compose file, so they can differ for
+// an unchanged service.
 StageSpec container_of(StageSpec stage) {
   TaskSettings& settings = stage.settings;
   settings.mem_max = memory_limit_of(settings, stage.resources).to_double();
@@ -71,7 +85,25 @@ StageSpec container_of(StageSpec stage) {
   settings.network.aliases.clear();
   settings.network.links.clear();
   settings.network.segments.clear();
+  for (PublishedPort& port : settings.network.publish) port.port = 0;
+  settings.colocate.clear();
+  settings.unreachable_max = {};
+  settings.submitter.project_rights.clear();
+  stage.command.environment.erase(file_owner_variable);
+  std::erase_if(settings.volumes, [all = settings.volumes](const VolumeMount& mount) {
+    return is_anonymous_inside_bind(mount, all);
+  });
   return stage;
+}
+
+bool is_same_container(const StageSpec& old, StageSpec next) {
+  // Release 1.0 drops Docker's socket from a Compose file.
+  if (!old.settings.identity && std::erase_if(next.settings.volumes, is_docker_socket) > 0) {
+    next.settings.identity = false;
+    next.settings.identity_lifetime = {};
+    next.settings.submitter = {};
+  }
+  return container_of(old) == container_of(std::move(next));
 }
 
 }  // namespace
@@ -86,7 +118,7 @@ bool passes_files_on(const ClusterState& state, const ServiceRecord& service) {
   if (old == nullptr || fresh == nullptr) return false;
   const StageSpec& next = fresh->spec.stages.front();
   if (!next.settings.keep_files || next.settings.gang) return false;
-  return container_of(old->spec.stages.front()) == container_of(next);
+  return is_same_container(old->spec.stages.front(), next);
 }
 
 AgentId agent_with_files(const ClusterState& state, const JobRecord& job, std::uint32_t index,

@@ -18,6 +18,23 @@ services:
     depends_on:
       named: {condition: service_healthy}
     restart: "no"
+  # The release converts these differently: two share files with a `user`, and one has the image's VOLUME in a bind mount.
+  writer: &idle
+    image: ${IMAGES}/web
+    entrypoint: [python3, -c, "import signal; signal.pause()"]
+    stop_signal: SIGKILL
+    restart: unless-stopped
+    volumes: ["./shared:/shared"]
+  reader:
+    <<: *idle
+    user: server
+  covered:
+    <<: *idle
+    image: ${IMAGES}/redis
+    working_dir: /
+    mem_limit: 128m
+    links: ["named:db"]
+    volumes: ["./lib:/var/lib"]
 
 volumes:
   data:

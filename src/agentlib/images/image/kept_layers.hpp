@@ -21,4 +21,10 @@ bool has_subordinate_owners(const std::string& layer);
 Result<std::string> layer_for(const KeptIds& kept, const std::string& layer,
                               const std::stop_token& cancel);
 
+// Gives the files that `keep_files` has kept in `directory` their owners under `kept`, so that the
+// container sees no change. `unrecorded` applies to a layer without a record of its ids. After a
+// failure or a crash, the layer is either unchanged or complete.
+Result<void> convert_writable_layer(const std::string& directory, const KeptIds& unrecorded,
+                                    const KeptIds& kept, const std::stop_token& cancel);
+
 }  // namespace cluster::agentlib
