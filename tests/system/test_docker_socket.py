@@ -119,6 +119,12 @@ class LocalCluster(DockerApiTest):
         answer = subprocess.check_output(["curl", "-s", "-X", "POST", self.api.url + "/build"], user=65534, env={})
         self.assertIn(b"another user", answer)
 
+    @needs_curl
+    def test_a_container_with_the_owners_user_and_network_cannot_build(self):
+        self.transfer("POST", "/images/create?fromSrc=-&repo=curl", curl_archive())
+        path = self.create(f"curl -sS -X POST {self.api.url}/build", {"NetworkMode": "host"}, Image="curl")
+        self.assertIn("in a container", self.output_of(path))
+
     @unittest.skipUnless(shutil.which("buildah"), "it needs buildah")
     def test_a_build_starts_from_the_images_of_the_project(self):
         self.call("POST", f"/images/{self.registry.image}/tag?repo=pulled", status=201)

@@ -119,6 +119,9 @@ class PreflightTest(unittest.TestCase):
         other = OrdinaryUser()
         for host in (body["HostConfig"], {"VolumesFrom": ["own"]}):
             self.assertIn("only the user who runs", send(other, "/containers/create", body | {"HostConfig": host}))
+        inside = self.cluster("run", "--image", self.image, "--", "/busybox", "wget", "-O-", "--post-data", json.dumps(body),
+                              f"http://{address}/containers/create")
+        self.assertIn("403 Forbidden", inside.stderr)
         self.assertIn("does not allow", self.cluster("run", "--volume", bind, "--", "true").stderr)
         send(self.user, "/containers/own", method="DELETE")
         kept = {json.loads(send(self.user, "/containers/create", body))["Id"][:12] for _ in range(2)}

@@ -1,13 +1,10 @@
 #include "network/connection_owner.hpp"
 
-#include <dirent.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdio>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "agentlib/process/process_mark.hpp"
@@ -28,19 +25,8 @@ bool runs_as_user(const std::string& process, unsigned user) {
 
 bool has_client_socket(pid_t pid, const ClientSocket& socket) {
   const std::string process = "/proc/" + std::to_string(pid);
-  DIR* files = ::opendir((process + "/fd").c_str());
-  if (files == nullptr) return errno == EACCES && runs_as_user(process, socket.user);
-  const std::string wanted = "socket:[" + std::to_string(socket.inode) + "]";
-  bool is_found = false;
-  bool is_hidden = false;
-  for (const dirent* file = nullptr; !is_found && (file = ::readdir(files)) != nullptr;) {
-    char target[64];
-    const ssize_t size = ::readlinkat(::dirfd(files), file->d_name, target, sizeof target);
-    is_hidden = is_hidden || (size < 0 && errno == EACCES);
-    is_found = size > 0 && std::string_view(target, static_cast<std::size_t>(size)) == wanted;
-  }
-  ::closedir(files);
-  return is_found || (is_hidden && runs_as_user(process, socket.user));
+  const auto holds = holds_socket(process, socket);
+  return holds ? *holds : runs_as_user(process, socket.user);
 }
 
 }  // namespace

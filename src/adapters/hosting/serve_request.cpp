@@ -78,7 +78,8 @@ class ServedRequest final : public Exchange {
         if (!denial.empty()) return audited(parts, *caller, denial.as(Errc::permission));
       }
       if (is_owner) return {};
-      return audited(parts, *caller, {Errc::permission, "another user of this machine runs it"});
+      return audited(parts, *caller,
+                     {Errc::permission, "the caller is another user, or in a container"});
     });
   }
 

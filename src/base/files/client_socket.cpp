@@ -1,10 +1,13 @@
 #include "base/files/client_socket.hpp"
 
 #include <arpa/inet.h>
+#include <dirent.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <string>
 
@@ -39,6 +42,32 @@ std::optional<ClientSocket> find_socket_between(const sockaddr_in& peer, const s
   return std::nullopt;
 }
 
+// Returns an empty string and sets errno if the link cannot be read.
+std::string proc_link_target(int directory, const std::string& path) {
+  char target[64];
+  const ssize_t size = ::readlinkat(directory, path.c_str(), target, sizeof target);
+  return {target, size < 0 ? 0 : static_cast<std::size_t>(size)};
+}
+
+std::string namespaces_of_process(const std::string& process) {
+  return proc_link_target(AT_FDCWD, process + "/ns/pid") +
+         proc_link_target(AT_FDCWD, process + "/ns/user");
+}
+
+bool is_held_outside_containers(const ClientSocket& socket) {
+  const std::string own = namespaces_of_process("/proc/self");
+  DIR* all = ::opendir("/proc");
+  if (all == nullptr) return false;
+  bool is_found = false;
+  for (const dirent* entry = nullptr; !is_found && (entry = ::readdir(all)) != nullptr;) {
+    const std::string process = std::string("/proc/") + entry->d_name;
+    is_found =
+        namespaces_of_process(process) == own && holds_socket(process, socket).value_or(false);
+  }
+  ::closedir(all);
+  return is_found;
+}
+
 }  // namespace
 
 std::optional<ClientSocket> find_client_socket(int connection) {
@@ -51,6 +80,22 @@ std::optional<ClientSocket> find_client_socket(int connection) {
   return find_socket_between(peer, own);
 }
 
+std::optional<bool> holds_socket(const std::string& process, const ClientSocket& socket) {
+  DIR* files = ::opendir((process + "/fd").c_str());
+  if (files == nullptr) return errno == EACCES ? std::nullopt : std::optional(false);
+  const std::string wanted = "socket:[" + std::to_string(socket.inode) + "]";
+  bool is_found = false;
+  bool is_hidden = false;
+  for (const dirent* file = nullptr; !is_found && (file = ::readdir(files)) != nullptr;) {
+    const std::string target = proc_link_target(::dirfd(files), file->d_name);
+    is_hidden = is_hidden || (target.empty() && errno == EACCES);
+    is_found = target == wanted;
+  }
+  ::closedir(files);
+  if (is_hidden && !is_found) return std::nullopt;
+  return is_found;
+}
+
 bool is_own_client(const Endpoint& client, const Endpoint& server) {
   const auto convert = [](const Endpoint& from, sockaddr_in& to) {
     to.sin_port = htons(from.port);
@@ -60,7 +105,7 @@ bool is_own_client(const Endpoint& client, const Endpoint& server) {
   sockaddr_in peer{};
   if (!convert(client, peer) || !convert(server, own)) return false;
   const auto found = find_socket_between(peer, own);
-  return found && found->user == ::geteuid();
+  return found && found->user == ::geteuid() && is_held_outside_containers(*found);
 }
 
 }  // namespace cluster::agentlib

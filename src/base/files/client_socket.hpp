@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "cluster/types.hpp"
 
@@ -15,7 +16,11 @@ struct ClientSocket {
 // `connection` is an accepted IPv4 connection. None: its client is elsewhere, or has closed it.
 std::optional<ClientSocket> find_client_socket(int connection);
 
-// True if a process of this user holds the client's end of that IPv4 connection.
+// `process` is a directory in /proc. Returns nothing if its open files are hidden from this one.
+std::optional<bool> holds_socket(const std::string& process, const ClientSocket&);
+
+// True if a process of this user holds the client's end of that IPv4 connection. Containers may
+// run as this user too, so it must be in the PID and user namespaces of this process.
 bool is_own_client(const Endpoint& client, const Endpoint& server);
 
 }  // namespace cluster::agentlib

@@ -26,8 +26,8 @@ Result<BindGrant> plan_bind_grant(const Request& request, const TaskSettings& se
   if (!request.exchange.is_from_owner()) {
     return Error{
         Errc::permission,
-        fmt::format("only the user who runs this cluster may mount its machine's files, or "
-                    "allow that with `cluster up --host-path {}`",
+        fmt::format("only the user who runs this cluster may mount its machine's files, and "
+                    "not from a container; that user can allow it with `cluster up --host-path {}`",
                     fmt::join(sources, " --host-path "))};
   }
   for (std::string& source : sources) source = agentlib::real_host_path(source);
