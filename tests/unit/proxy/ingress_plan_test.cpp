@@ -109,6 +109,16 @@ TEST_CASE("each further key has its rule", "[proxy][ingress]") {
                             "  default_backend service:db\nbackend service:db\n  server s1 "));
 }
 
+TEST_CASE("IPv6 sockets have the options with which a reload finds them", "[proxy][ingress]") {
+  IngressOptions options;
+  options.places.http = Endpoint{.host = "::1", .port = 80};
+  options.places.https = Endpoint{.host = "::", .port = 443};
+
+  CHECK_THAT(configuration({service("db", {.tcp = 5432})}, options),
+             Contains("bind [::1]:80 v6only\n") && Contains("bind [::1]:5432 v6only\n") &&
+                 Contains("bind [::]:443 v4v6 ssl"));
+}
+
 TEST_CASE("a change of instances needs no new configuration, and one of addresses does",
           "[proxy][ingress]") {
   IngressPlan plan;

@@ -43,6 +43,13 @@ std::string global_section(int connections_max, bool is_root, const std::string&
          "  stats socket unix@control.sock mode 600 level admin\n  description " + id + "\n";
 }
 
+// Linux sets v6only on a socket with one IPv6 address. A reload takes over only sockets whose
+// options match.
+std::string bind_options(std::string_view address) {
+  if (address == "::") return " v4v6";
+  return address.find(':') == std::string_view::npos ? "" : " v6only";
+}
+
 std::string HaproxyPlan::configure(const std::vector<Listener>& listeners,
                                    const HaproxyOptions& options) {
   std::string text = global_section(8000, options.is_root, options.id, agentlib::proxy_group) +
@@ -55,10 +62,8 @@ std::string HaproxyPlan::configure(const std::vector<Listener>& listeners,
   for (const Listener& listener : listeners) {
     const ServerSection section = section_of(listener);
     const std::string& place = places_[section.name] = place_to_listen(listener);
-    // Linux sets this option on a socket with one IPv6 address. A reload takes over only sockets
-    // whose options match.
-    const char* end = listener.address.find(':') == std::string::npos ? "\n" : " v6only\n";
-    text += "listen " + section.name + "\n  bind " + place + end + slots_.add(section);
+    text += "listen " + section.name + "\n  bind " + place + bind_options(listener.address) + "\n" +
+            slots_.add(section);
   }
   return text;
 }

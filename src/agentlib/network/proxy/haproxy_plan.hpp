@@ -34,6 +34,9 @@ struct HaproxyOptions {
 std::string global_section(int connections_max, bool is_root, const std::string& id,
                            unsigned group = 65534);
 
+// Returns what follows this address and its port in a line "bind".
+std::string bind_options(std::string_view address);
+
 // The settings of sections that pass on any connections.
 extern const std::string_view tcp_defaults;
 

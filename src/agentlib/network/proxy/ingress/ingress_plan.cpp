@@ -49,7 +49,7 @@ std::string access_log_rules(const IngressOptions& options, std::string_view fie
 }
 
 std::string bind_line(const Endpoint& endpoint) {
-  return "  bind " + to_string(endpoint) + (endpoint.host == "::" ? " v4v6" : "");
+  return "  bind " + to_string(endpoint) + bind_options(endpoint.host);
 }
 
 ServerSection section_of_service(const IngressService& service) {
