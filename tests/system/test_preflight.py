@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import resource
 import shutil
 import socket
 import unittest
@@ -54,6 +55,21 @@ class PreflightTest(unittest.TestCase):
         self.assertIn("port 9080/tcp belongs to service site~web",
                       self.deploy("rival", {"web": {"ports": ["9080:80"]}}, check=False).stderr)
 
+    def test_the_port_of_the_web_ui_and_limits_that_need_root_are_no_obstacle(self):
+        highest = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        services = {"web": {"ports": ["5050:80"], "pids_limit": 100, "cpuset": "0", "ulimits": {"nofile": highest + 1}}}
+
+        done = self.deploy("admin", services)
+
+        self.assertEqual(done.stdout, "web: http://127.0.0.1:13050\n")
+        for text in ("reserved for a master", "without its limit processes_max", "without its limit cpuset"):
+            self.assertIn(text, done.stderr)
+        self.assertRegex(self.cluster("exec", "admin~web", "--", "/busybox", "cat", "/proc/1/limits").stdout,
+                         f"open files +{highest} +{highest} ")
+        self.assertIn("web: unchanged", self.deploy("admin", services).stderr)
+        self.write("ui.toml", 'name = "ui"\nkind = "service"\ncommand = ["true"]\nnetwork.publish = ["5050:80"]\n')
+        self.assertIn("--http-port", self.cluster("deploy", "ui.toml").stderr)
+
     def test_all_problems_are_named_and_nothing_starts(self):
         registry = Registry()
         self.addCleanup(registry.server_close)
@@ -61,19 +77,20 @@ class PreflightTest(unittest.TestCase):
         registry.login = "dTpw"
         self.enterContext(socket.create_server(("127.0.0.1", 7310)))
         self.enterContext(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", 7311))
-        for name, target in (("one", "/usr/share"), ("two", "/usr/lib")):
+        for name, target in (("one", "/usr/share"), ("same", "/usr/share"), ("two", "/usr/lib")):
             self.user.run("ln", "-s", target, name, check=True)
 
         done = self.deploy("wrong", {
             "fine": {},
-            "ports": {"ports": ["7310:80", "7311:80/udp", "5050:81"]},
+            "ports": {"ports": ["7310:80", "7311:80/udp"]},
             "denied": {"image": registry.image},
             "typo": {"image": self.image + "s"},
             "built": {"image": "built", "build": "."},
-            "paths": {"volumes": [f"{self.home}/one:/a", f"{self.home}/two:/b", "/usr/absent:/c"]}}, check=False)
+            "paths": {"volumes": [f"{self.home}/{name}:/{name}" for name in ("one", "same", "two")] + ["/usr/absent:/c"]}},
+            check=False)
 
         self.assertEqual(done.returncode, 1, done.stderr)
-        for text in ("7310/tcp: another program", "7311/udp: another program", "--http-port", "built: cannot read",
+        for text in ("7310/tcp: another program", "7311/udp: another program", "built: cannot read",
                      "denied: cannot look up", "typo: cannot look up", "may not create it in /usr",
                      "up --host-path /usr/share --host-path /usr/lib"):
             self.assertIn(text, done.stderr)

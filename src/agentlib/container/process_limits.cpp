@@ -2,6 +2,7 @@
 
 #include <linux/capability.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <map>
@@ -43,6 +44,8 @@ std::uint64_t highest_limit(int resource) {
 }  // namespace
 
 Result<std::vector<ResourceLimit>> resolve_process_limits(const TaskSettings& settings) {
+  // Files for Docker raise limits further than an ordinary user may.
+  const bool lowers = settings.own_system_files && ::geteuid() != 0;
   std::vector<ResourceLimit> limits;
   for (const auto& [name, limit] : settings.limits) {
     auto number = limit_numbers().find(name);
@@ -52,7 +55,7 @@ Result<std::vector<ResourceLimit>> resolve_process_limits(const TaskSettings& se
     }
     const std::uint64_t highest = highest_limit(number->second);
     const auto resolved = [&](std::uint64_t value) {
-      return value == unlimited_process_limit ? highest : value;
+      return value == unlimited_process_limit || (lowers && value > highest) ? highest : value;
     };
     if (resolved(limit.hard) > highest) {
       return Error{Errc::invalid_argument, "limits: " + name + " can be at most " +

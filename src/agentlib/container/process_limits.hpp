@@ -10,6 +10,7 @@
 namespace cluster::agentlib {
 
 // Fails with `invalid_argument` if a limit is unknown, or higher than this agent can set it.
+// Without root, such a limit is lowered instead for tasks with `own_system_files`.
 Result<std::vector<ResourceLimit>> resolve_process_limits(const TaskSettings& settings);
 
 }  // namespace cluster::agentlib

@@ -13,6 +13,7 @@
 #include "client/applications/application_run.hpp"
 #include "client/lookups/missing_feature.hpp"
 #include "client/steps/problems.hpp"
+#include "client/teams/mounts/local_agents.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -96,6 +97,29 @@ void warn_about_memory(const ApplicationRun& run, const std::vector<wire::AgentR
                            needed, total)});
 }
 
+// Docker also discards these limits with a warning if it lacks their cgroup controllers.
+void drop_unenforceable_limits(ApplicationRun& run, const std::vector<wire::AgentRow>& agents) {
+  const auto drops = [&](const JobSpec& job, const char* limit) {
+    std::string why;
+    for (const wire::AgentRow& agent : agents) {
+      const auto feature = std::ranges::find(agent.features, limit, &AgentFeature::name);
+      if (feature == agent.features.end() || feature->missing.empty()) return false;
+      why = feature->missing;
+    }
+    const auto local = find_local_agents(run.call);
+    if (!local || !local->is_own_rootless) return false;
+    run.warn(job.name, fmt::format("runs without its limit {}: {}", limit, why));
+    return true;
+  };
+  for (ApplicationJob& job : run.spec.jobs) {
+    for (StageSpec& stage : job.spec.stages) {
+      TaskSettings& tasks = stage.settings;
+      if (tasks.processes_max > 0 && drops(job.spec, "processes_max")) tasks.processes_max = 0;
+      if (!tasks.cpuset.empty() && drops(job.spec, "cpuset")) tasks.cpuset.clear();
+    }
+  }
+}
+
 }  // namespace
 
 // The first member of a co-location group chooses the agent before the masters know the others.
@@ -124,6 +148,7 @@ Result<void> check_agents_suit(ApplicationRun& run) {
   std::erase_if(agents->rows, [](const wire::AgentRow& one) {
     return one.record.state == AgentRecord::State::gone;
   });
+  drop_unenforceable_limits(run, agents->rows);
   warn_about_features(run, agents->rows);
   warn_about_memory(run, agents->rows);
   if (run.options.force) return {};

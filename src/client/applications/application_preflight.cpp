@@ -101,19 +101,28 @@ class PortPreflight {
   void move_forbidden_ports(JobSpec& job) {
     for (PublishedPort& port : job.stages.front().settings.network.publish) {
       // The agents may have a capability that this process lacks.
-      if (port.port == 0 || overlaps_any(port, working_) || local_port_error(port) != EACCES)
-        continue;
+      if (port.port == 0 || overlaps_any(port, working_)) continue;
+      const int error = local_port_error(port);
+      const std::string why = why_forbidden(job, port, error);
+      if (why.empty()) continue;
       const auto other = substitute_for(job, port);
       if (!other) {
-        add_problem(job, port, EACCES);
+        if (error == EACCES) add_problem(job, port, error);
         continue;
       }
-      run_.warn(job.name,
-                fmt::format("port {} is published as {}, because {}", published_port_text(port),
-                            other->port, proxy::listen_problem(EACCES, port.port)));
+      run_.warn(job.name, fmt::format("port {} is published as {}, because {}",
+                                      published_port_text(port), other->port, why));
       port.port = other->port;
       wanted_.push_back(port);
     }
+  }
+
+  // A port of another program is not moved, because clients would reach that program instead.
+  std::string why_forbidden(const JobSpec& job, const PublishedPort& port, int error) const {
+    if (error == EACCES) return proxy::listen_problem(error, port.port);
+    const auto refusal = error == EADDRINUSE ? refusal_of(job, {port}) : std::nullopt;
+    if (!refusal || refusal->reason != reasons::port_reserved) return {};
+    return fmt::format("it is reserved for {}", refusal->reason.value("user"));
   }
 
   // Port 80 becomes 8080, or else 9080 and so on. A deployed service keeps its substitute.

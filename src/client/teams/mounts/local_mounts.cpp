@@ -87,6 +87,7 @@ void add_forbidden_paths(const LocalAgents& agents, const std::vector<JobSpec*>&
                          std::vector<std::string> allowed, std::vector<Error>& problems) {
   allowed.insert(allowed.end(), agents.host_paths.begin(), agents.host_paths.end());
   std::string options;
+  std::set<std::string> advised;
   bool has_links = false;
   for (const auto& [source, job] : host_sources_of(jobs)) {
     const std::string real = agentlib::real_host_path(source);
@@ -95,7 +96,7 @@ void add_forbidden_paths(const LocalAgents& agents, const std::vector<JobSpec*>&
         {Errc::permission,
          job + " mounts " + source +
              (real == source ? " of this machine" : ", which a symlink leads to " + real)});
-    options += " --host-path " + real;
+    if (advised.insert(real).second) options += " --host-path " + real;
     has_links |= real != source;
   }
   if (options.empty()) return;
