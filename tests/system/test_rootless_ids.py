@@ -163,7 +163,7 @@ class SubordinateIdsTest(RootlessTest):
         (folder / "compose.yaml").write_text(json.dumps({
             "services": {name: common | {"user": user} for name, user in users.items()},
             "volumes": {"data": {}}, "secrets": {"word": {"file": "word"}}}))
-        self.ok("deploy", "--remove-orphans", str(folder))
+        return self.cluster("deploy", "--remove-orphans", str(folder), check=True).stderr
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the adapters")
     def test_a_user_has_one_id_in_services_that_share_files(self):
@@ -172,6 +172,11 @@ class SubordinateIdsTest(RootlessTest):
         self.inside("blog~cron", "touch /src/cron; " + APPEND_LOGS)
         for name in ("blog~web", "blog~cron"):
             self.assertEqual(self.inside(name, "stat -c %u /src/root /src/cron; cat /run/secrets/word").split(), ["0", "999", "sesame"])
+        said = self.compose("blog", added="7", tool="0", web="root", cron="app")
+        self.assertIn("web: unchanged", said)
+        self.assertEqual([line.split(":")[0] for line in said.splitlines() if "other owners" in line], ["added"])
+        self.assertEqual(self.inside("blog~tool", "stat -c %u /src/root /src/cron").split(), ["0", "999"])
+        self.ok("projects", "remove", "blog")
         self.compose("blog", web="0")
         self.inside("blog~web", f"su app -c '{APPEND_LOGS}'")
 
@@ -179,7 +184,7 @@ class SubordinateIdsTest(RootlessTest):
     def test_a_user_keeps_the_files_of_its_subordinate_id(self):
         self.compose("wiki", web="root")
         self.inside("wiki~web", MAKE_LOGS)
-        self.compose("wiki", web="root", cron="app")
+        self.assertIn("now stands for user app", self.compose("wiki", web="root", cron="app"))
         self.inside("wiki~web", f"su app -c '{APPEND_LOGS}'")
         # The manual gives this command for converting them.
         self.user.run("unshare", "--map-auto", "--map-root-user", "chown", "-hR", "--from", "999", "0:0", self.home / "wiki/src",

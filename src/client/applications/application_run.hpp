@@ -119,17 +119,27 @@ Result<void> build_application_images(ApplicationRun&);
 
 // application_fit.cpp
 
-// Fails if a job suits no agent, and there is no node pool that could add one.
+// Fails if a job suits no agent, and there is no node pool that could add one. On a local cluster
+// without root, it first drops the limits that need a missing cgroup controller.
 Result<void> check_agents_suit(ApplicationRun&);
 // Sets `colocate_resources` in one of the application's jobs.
 JobSpec with_group_sizes(const ApplicationSpec&, JobSpec);
 
 // application_preflight.cpp
 
-// Replaces low ports that the machine of a local cluster forbids, and fails if a port is taken.
+// Replaces the ports that a local cluster without root cannot offer, and fails if a port is taken.
 Result<void> provide_application_ports(ApplicationRun&);
 // Fails if a registry lacks or denies an image that a job does not have yet.
 Result<void> check_pulled_images(ApplicationRun&);
+
+// file_owners.cpp
+
+// Lets a service keep the id map of its files when those that share them change.
+Result<void> keep_file_owners(ApplicationRun&);
+// Records the maps for that, and warns of those that change.
+Result<void> note_file_owners(ApplicationRun&);
+// Warns of services that write the same files with different id maps. The images must be built.
+Result<void> warn_of_differing_owners(ApplicationRun&);
 
 // application_urls.cpp
 
@@ -146,8 +156,6 @@ Result<void> keep_replaced_volumes(ApplicationRun&);
 Result<void> keep_separate_volumes(ApplicationRun&);
 // Lets a single instance keep the host name under which it has stored its data.
 Result<void> keep_host_names(ApplicationRun&);
-// Lets a service keep the id map of its files after it has stopped sharing them.
-Result<void> keep_file_owners(ApplicationRun&);
 // Applies `install_only` and `upgrade_only`.
 Result<void> select_due_jobs(ApplicationRun&);
 // Makes further deployments count as upgrades.

@@ -8,7 +8,6 @@
 
 #include "api/model/colocation.hpp"
 #include "api/model/replaced_volumes.hpp"
-#include "base/task/file_owner_variable.hpp"
 #include "client/applications/application_run.hpp"
 
 namespace cluster::calls {
@@ -290,22 +289,6 @@ Result<void> keep_host_names(ApplicationRun& run) {
     settings.hostname.clear();
     settings.domainname.clear();
     settings.hostname_suffix = HostnameSuffix::none;
-  }
-  return {};
-}
-
-Result<void> keep_file_owners(ApplicationRun& run) {
-  for (ApplicationJob& job : run.spec.jobs) {
-    StageSpec& stage = job.spec.stages.front();
-    if (job.spec.kind != JobKind::service || !stage.settings.own_system_files ||
-        stage.settings.volumes.empty())
-      continue;
-    const auto service = run.client.service_spec(job.spec.name).get();
-    if (!service && service.error().code != Errc::not_found) return service.error();
-    if (!service) continue;
-    const auto& deployed = service->stages.front().command.environment;
-    if (const auto owner = deployed.find(file_owner_variable); owner != deployed.end())
-      stage.command.environment.insert(*owner);
   }
   return {};
 }

@@ -7,24 +7,10 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/file_owner_variable.hpp"
-#include "base/task/time_zone_mount.hpp"
+#include "base/task/shared_files.hpp"
 
 namespace cluster::importing::compose {
 namespace {
-
-bool is_bind_of_files(const VolumeMount& mount) {
-  return mount.kind == VolumeKind::host && !is_time_zone_mount(mount);
-}
-
-bool mounts_share_files(const VolumeMount& one, const VolumeMount& other) {
-  if (one.kind != other.kind || (one.read_only && other.read_only)) return false;
-  if (one.kind == VolumeKind::persistent) return !one.per_instance && one.source == other.source;
-  if (!is_bind_of_files(one)) return false;
-  if (one.source == other.source) return true;
-  // A read-only part of another mount is usually a configuration file.
-  return !one.read_only && !other.read_only &&
-         (one.source.starts_with(other.source + "/") || other.source.starts_with(one.source + "/"));
-}
 
 // Takes the first stage, and those that share files with it, also through others.
 std::vector<StageSpec*> take_sharing_group(std::vector<StageSpec*>& stages) {
@@ -46,8 +32,7 @@ std::string file_owner_of(const std::vector<StageSpec*>& group) {
   std::set<std::string> users;
   for (const StageSpec* stage : group) {
     const std::string& user = stage->settings.user;
-    const std::string account = user.substr(0, user.find(':'));
-    if (account.empty() || account == "0" || account == "root") continue;
+    if (account_besides_root(user).empty()) continue;
     if (std::ranges::any_of(stage->settings.volumes, is_bind_of_files)) return user;
     users.insert(user);
   }
