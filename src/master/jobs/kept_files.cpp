@@ -25,9 +25,11 @@ struct LayerOwner {
 // A new version has the lowest numbers. Its gaps get the old version's higher ones, in order.
 const JobTask* replaced_instance(const JobTasks& old, const ServiceRecord& service,
                                  std::uint32_t index) {
+  const bool was_stopped = service.deployment->instances_before == 0;
   const auto was_used = [&](std::size_t i) {
     return i < old.size() && old[i].attempt > 0 &&
-           (is_wanted(old[i]) || old[i].retired_at >= service.deployment->started_at);
+           (was_stopped || is_wanted(old[i]) ||
+            old[i].retired_at >= service.deployment->started_at);
   };
   if (was_used(index)) return &old[index];
   std::size_t gaps = 0;
