@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
 """A Compose project stops and starts in order, and its services can be deployed or run one by one."""
+import os
+import signal
+from pathlib import Path
+
 from compose_projects import ComposeCase, busybox_image
 from harness import program, until
 from namespaces import run_in_namespaces
@@ -50,9 +54,35 @@ class LifecycleTest(ComposeCase):
         self.projects("remove", "order")
         expect("saved")
 
+    def test_old_code_stops_before_a_migration_and_returns_after_a_failure(self):
+        def deploy(version, **fields):
+            app = f"trap 'echo stop >> /out/log; exit' TERM; echo {version} | grep -v broken >> /out/log || exit 1"
+            folder = self.write("schema", {
+                "migrate": self.script(f"echo migrate >> /out/log; test {version} != bad", volumes=["./out:/out"]),
+                "app": self.script(f"{app}; echo >> /starts; sleep 999 & wait", volumes=["./out:/out"], stop_signal="SIGTERM",
+                                   depends_on={"migrate": {"condition": "service_completed_successfully"}}, **fields)})
+            return self.cluster("deploy", str(folder)).returncode
+
+        log = Path(self.cluster.base, "schema/out/log")
+        for version, code, events in (("v1", 0, "migrate v1"), ("v1", 0, "migrate"), ("bad", 1, "stop migrate v1"),
+                                      ("broken", 1, "stop migrate v1"), ("v2", 0, "stop migrate v2")):
+            self.assertEqual(code, deploy(version))
+            until(lambda last=events.split()[-1]: last in log.read_text(), 20, f"the log has {events}")
+            self.assertEqual(events.split(), log.read_text().split())
+            log.write_text("")
+        self.assertEqual(0, deploy("v2", restart="on-failure"))
+        until(lambda: self.inside("schema~app", "cat /starts") == "\n\n", 10, "the same container has kept its files")
+        log.write_text("")
+        self.assertEqual(0, deploy("v3", deploy={"update_config": {"order": "start-first"}}))
+        self.assertEqual("migrate", log.read_text().split()[0])
+
     def test_a_failed_dependency_keeps_its_dependents_stopped(self):
         self.deploy(self.write("broken", {
             "seed": self.script("test ! -e /v/ran && : > /v/ran", volumes=["v:/v"]),
+            "db": self.script("echo >> /starts; sleep 999", healthcheck={
+                "test": "grep -c '' /starts | grep -x 1", "interval": "1s", "retries": 2}),
+            "api": self.server("sleep 999", depends_on={"db": {"condition": "service_healthy"}}),
+            "extra": self.server("sleep 999", depends_on={"api": {"condition": "service_healthy", "required": False}}),
             "web": self.server("sleep 999", depends_on={"seed": {"condition": "service_completed_successfully"}})},
             volumes={"v": {}}))
         self.projects("stop", "broken")
@@ -60,7 +90,8 @@ class LifecycleTest(ComposeCase):
         done = self.projects("start", "broken", "--wait=30s", check=False)
 
         self.assertEqual(1, done.returncode)
-        self.assertIn("web: seed has failed", done.stderr)
+        self.assertIn("api: db is unhealthy; web: seed has failed", done.stderr)
+        self.assertEqual("runs\n", self.inside("broken~extra", "echo runs"))
 
     def test_a_start_repeats_a_service_whose_first_deployment_has_failed(self):
         folder = self.write("failed", {"seed": self.script("echo ran >> /out/log; exit 1", volumes=["./out:/out"])})
@@ -69,6 +100,31 @@ class LifecycleTest(ComposeCase):
         self.projects("start", "failed", "--wait=30s")
 
         until(lambda: (folder / "out/log").read_text() == "ran\nran\n", 10, "it has run twice")
+
+    def test_a_start_repeats_a_failed_migration_and_not_its_predecessor(self):
+        for code in 0, 3:
+            folder = self.write("half", {
+                "migrate": self.script(f"echo {code} >> /out/log; exit {code}", volumes=["./out:/out"]),
+                "web": self.server("sleep 999", depends_on={"migrate": {"condition": "service_completed_successfully"}})})
+            self.cluster("deploy", str(folder))
+        self.projects("stop", "half")
+
+        done = self.projects("start", "half", "--wait=30s", check=False)
+
+        self.assertIn("web: migrate has failed; exited with code 3", done.stderr)
+        self.assertEqual("0\n3\n3\n", (folder / "out/log").read_text())
+
+    def test_a_stop_gives_up_on_an_agent_that_hangs(self):
+        self.deploy(self.write("hung", {"web": self.server("sleep 999", stop_grace_period="1ms")}))
+        agent = self.cluster.daemons()["agent-1"]["pid"]
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            done = self.projects("stop", "hung", check=False)
+        finally:
+            os.kill(agent, signal.SIGCONT)
+
+        self.assertRegex(done.stderr, "web: task .* has not ended in its grace period")
+        self.assertEqual("started web\n", self.projects("start", "hung").stdout)
 
     def test_a_command_runs_with_the_settings_of_a_service(self):
         web = {"image": self.image, "entrypoint": ["sh", "-c"], "command": ["sleep 999"], "environment": ["A=1", "B=2"],

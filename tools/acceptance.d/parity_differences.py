@@ -10,25 +10,17 @@ class Difference(NamedTuple):
     here: str
 
 
-ORDER = "keeps running until its dependencies"
 ROLLBACK = "a failed update returns"
 EXIT_CODE = "exits with 1"
 LINKS = "`links`"
 VOLUMES = "keeps anonymous volumes"
 
 DIFFERENCES = {
-    "migration/edit": Difference(
-        ORDER,
-        "app: stopping stopped; migrate: began completed; app: started-v2",
-        "migrate: began completed; app: stopping stopped started-v2"),
-    "follower/edit": Difference(
-        ORDER,
-        "app: stopping stopped; db: stopping stopped started-v2; app: started",
-        "db: stopping stopped started-v2; app: stopping stopped started"),
     "broken/bad-migration": Difference(
-        ORDER,
+        ROLLBACK,
         "app: stopping stopped; migrate: ran-v3; worker: stopping stopped started-v3; exit 1",
-        "migrate: ran-v3; worker: stopping stopped started-v3; exit 1"),
+        "app: stopping stopped started-v1; migrate: ran-v3; "
+        "worker: stopping stopped started-v3; exit 1"),
     "broken/bad-worker": Difference(
         ROLLBACK,
         "app: started-v4; migrate: ran-v4; worker: stopping stopped failed",
@@ -48,10 +40,6 @@ DIFFERENCES = {
         "db: stopping stopped started-v2; seed: failed",
         "db: stopping stopped started-v2; seed: failed; exit 1"),
     "seed/repair": Difference(
-        EXIT_CODE,
-        "db: started-v2; seed: failed",
-        "db: started-v2; seed: failed; exit 1"),
-    "seed/start": Difference(
         EXIT_CODE,
         "db: started-v2; seed: failed",
         "db: started-v2; seed: failed; exit 1"),

@@ -19,7 +19,20 @@ Result<JobSpec> with_upload_digests(JobSpec spec) {
   return spec;
 }
 
+std::string batch_note_prefix(const JobSpec& packed) {
+  return fmt::format("batch {:.16} ", sha256_hex(packed.to_toml()));
+}
+
 }  // namespace
+
+Result<std::string> unchanged_batch(const ApplicationRun& run, const JobSpec& spec) {
+  const auto packed = with_upload_digests(spec);
+  if (!packed) return packed.error();
+  const std::string prefix = batch_note_prefix(*packed) + "succeeded ";
+  const auto note = run.notes.find(std::string(job_note_prefix) + spec.name);
+  if (note == run.notes.end() || !note->second.starts_with(prefix)) return std::string();
+  return run.key(note->second.substr(prefix.size()));
+}
 
 // The id is noted before the job is submitted, so an interrupted call never starts two.
 Result<BatchStart> start_batch(ApplicationRun& run, JobSpec spec) {
@@ -30,7 +43,7 @@ Result<BatchStart> start_batch(ApplicationRun& run, JobSpec spec) {
   if (is_service && !note.starts_with("batch")) return BatchStart{State::none};
   const auto packed = with_upload_digests(spec);
   if (!packed) return packed.error();
-  const std::string prefix = fmt::format("batch {:.16} ", sha256_hex(packed->to_toml()));
+  const std::string prefix = batch_note_prefix(*packed);
   const auto noted = [&](const std::string& text, BatchStart start) -> Result<BatchStart> {
     if (auto done = run.set_notes({{key, text}}); !done) return done.error();
     return start;

@@ -10,7 +10,6 @@
 
 #include "api/model/unhealthy_instances.hpp"
 #include "api/wire/service_messages.hpp"
-#include "base/bytes/sha256.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/applications/rollout_services.hpp"
@@ -38,6 +37,7 @@ class ApplicationRollout {
     // Jobs keep starting without a leader, so the rollout outlasts any failover.
     auto done = run_.steps.run(
         {{.run = [this] { return read_versions(); }},
+         {.run = [this] { return stop_outdated_services(run_, before_); }},
          {.round = [this] { return advance_all(); }, .retry_time_max = Duration::max()}});
     if (!done) return done;
     std::vector<std::string> failed;
@@ -47,6 +47,7 @@ class ApplicationRollout {
         report_urls(run_, job.spec, progress_[job.spec.name].job);
     }
     if (failed.empty()) return {};
+    restore_outdated_services(run_, before_);
     return Error{Errc::failed, fmt::format("project {} is incomplete: {} failed", run_.spec.project,
                                            fmt::join(failed, ", "))};
   }
@@ -125,7 +126,9 @@ class ApplicationRollout {
     Progress& progress = progress_[name];
     progress.started_at = now();
     progress.explain_at = now() + rollout_explain_interval;
-    const JobSpec spec = stamped(job);
+    JobIdsByName ids;
+    for (const ApplicationDependency& one : job.after) ids[one.name] = progress_[one.name].job;
+    const JobSpec spec = with_inputs_digest(run_, job, ids);
     if (!spec.schedule.times.empty()) return start_schedule(spec);
     const auto batch = start_batch(run_, spec);
     if (!batch) return batch.error();
@@ -143,22 +146,6 @@ class ApplicationRollout {
     if (!deployment->is_unchanged)
       run_.report({.name = name, .text = fmt::format("deploying version {}", deployment->version)});
     return {};
-  }
-
-  // Makes the spec differ when a secret or a dependency has changed.
-  JobSpec stamped(const ApplicationJob& job) {
-    JobSpec spec = job.spec;
-    for (StageSpec& stage : spec.stages) {
-      std::string inputs;
-      for (const SecretUse& use : stage.settings.secrets)
-        inputs += utc_text(run_.secret_times[run_.key(use.name)]);
-      for (const ApplicationDependency& dependency : job.after) {
-        if (dependency.restarts) inputs += progress_[dependency.name].job + " ";
-      }
-      if (!inputs.empty())
-        stage.command.environment["CLUSTER_INPUTS_DIGEST"] = sha256_hex(inputs).substr(0, 16);
-    }
-    return spec;
   }
 
   Result<void> start_schedule(const JobSpec& spec) {

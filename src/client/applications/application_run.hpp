@@ -86,6 +86,9 @@ Result<void> renew_anonymous_volumes(ApplicationRun&);
 
 // project_stop.cpp
 
+// Stops these services in order, or starts those of them that such a call has stopped.
+Result<ProjectTransition> switch_for_update(const ApplicationRun&,
+                                            std::vector<std::string> services, bool stops);
 // Stopped services need no such step, because their deployment sets their number of instances.
 Result<void> resume_stopped_schedules(ApplicationRun&);
 
@@ -99,6 +102,8 @@ struct BatchStart {
 // Submits a batch unless it runs or has succeeded. For a service, it only deals with the batch that
 // has had its name.
 Result<BatchStart> start_batch(ApplicationRun&, JobSpec);
+// Returns the id of the batch that has succeeded with this spec, or an empty one.
+Result<std::string> unchanged_batch(const ApplicationRun&, const JobSpec&);
 
 // earlier_conversions.cpp
 

@@ -28,7 +28,7 @@ ServiceOrder::Conditions services_needed_by(const ApplicationSpec& spec,
       const ApplicationJob* other = application_job_named(spec, one.name);
       if (other == nullptr || !seen.insert(one.name).second) continue;
       if (other->spec.kind == JobKind::service) {
-        needed[one.name] = one.is_required ? one.condition : DependencyCondition::started;
+        needed[one.name] = one;
       } else {
         open.push_back(other);
       }

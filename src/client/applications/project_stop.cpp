@@ -1,5 +1,4 @@
-// `Client::stop_project` and `start_project`. A stopped service has no instances. Its number is in
-// a note of the project from before it is scaled down until after it is scaled up.
+// `Client::stop_project` and `start_project`. A stopped service is scaled to 0.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,7 +6,12 @@
 #include <utility>
 
 #include "base/reasons/reasons.hpp"
+#include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/applications/rollout_tasks.hpp"
+#include "client/applications/service_states.hpp"
+#include "client/services/deployments.hpp"
+#include "client/start.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/teams/service_order.hpp"
@@ -16,41 +20,22 @@
 namespace cluster::calls {
 namespace {
 
-constexpr const char* stopped_service_prefix = "stopped.service.";
 constexpr const char* stopped_schedule_prefix = "stopped.schedule.";
-constexpr const char* shutdown_mark = " for a shutdown";
-constexpr Duration transition_poll_interval = std::chrono::milliseconds(150);
-constexpr Duration dependency_wait_after_shutdown = std::chrono::seconds(30);
-
-VersionCount intended_count(const wire::ServiceRow& row) {
-  const auto found =
-      std::ranges::find(row.counts, intended_version(row.record), &VersionCount::version);
-  return found == row.counts.end() ? VersionCount() : *found;
-}
-
-ServiceSettings intended_settings(const wire::ServiceRow& row) {
-  const ServiceVersion* version = find_version(row.record, intended_version(row.record));
-  return version == nullptr ? ServiceSettings() : version->settings;
-}
-
-bool have_all_instances_exited(const wire::ServiceRow& row) {
-  const VersionCount count = intended_count(row);
-  return row.record.instances > 0 && count.completed + count.failed >= row.record.instances;
-}
-
-bool meets_condition(const wire::ServiceRow& row, DependencyCondition condition) {
-  const VersionCount count = intended_count(row);
-  if (count.completed >= row.record.instances) return true;
-  if (condition == DependencyCondition::started)
-    return count.running + count.completed + count.failed > 0;
-  return condition != DependencyCondition::completed &&
-         count.ready + count.completed >= row.record.instances;
-}
+constexpr Duration transition_pause_min = std::chrono::milliseconds(100);
+constexpr Duration transition_pause_max = std::chrono::seconds(2);
+constexpr Duration dependency_wait_after_interruption = std::chrono::seconds(30);
 
 class ProjectSwitch {
  public:
-  ProjectSwitch(const Call& call, const Client& client, const ProjectTransitionOptions& options)
-      : call_(call), client_(client), options_(options), host_(call), steps_(host_) {}
+  // Without `names`, it acts on the whole project.
+  ProjectSwitch(const Call& call, const Client& client, std::vector<std::string> names,
+                ServiceStopCause cause)
+      : call_(call),
+        client_(client),
+        names_(std::move(names)),
+        cause_(cause),
+        host_(call),
+        steps_(host_) {}
 
   Result<ProjectTransition> run(bool stops) {
     if (auto selected = select(stops); !selected) return selected.error();
@@ -64,11 +49,13 @@ class ProjectSwitch {
     std::string text;
     for (const auto& [name, why] : failures_) text += fmt::format("; {}: {}", name, why);
     if (text.empty()) return result_;
-    return Error{Errc::failed, "project " + call_.project() + " is incomplete" + text,
-                 Outcome::maybe};
+    return Error{Errc::failed, "project " + call_.project() + " is incomplete" + text};
   }
 
  private:
+  // After an interruption, its services return in any case, as they would after a crash.
+  bool is_interruption() const { return cause_ != ServiceStopCause::request; }
+
   Result<void> read() {
     const auto project = client_.project(call_.project()).get();
     if (!project) return project.error();
@@ -87,15 +74,15 @@ class ProjectSwitch {
   Result<void> select(bool stops) {
     if (auto known = read(); !known) return known;
     const ServiceOrder order(notes_, services_);
-    for (const std::string& name : options_.services) {
-      if (find(name) == nullptr)
+    for (const std::string& name : names_) {
+      if (find(name) == nullptr && cause_ != ServiceStopCause::update)
         return reasons::not_found("service", qualified_name(call_.project(), name));
       open_.insert(name);
       if (!stops) open_.merge(order.all_dependencies(name));
     }
     for (const wire::ServiceRow& row : services_) {
       const std::string name = plain_service_name(row);
-      if (options_.services.empty()) open_.insert(name);
+      if (names_.empty()) open_.insert(name);
       if (open_.contains(name) && !(stops ? must_stop(row, order) : must_start(row)))
         open_.erase(name);
     }
@@ -107,9 +94,10 @@ class ProjectSwitch {
     const ServiceSettings settings = intended_settings(row);
     if (have_all_instances_exited(row)) return false;
     // Without instances, a deployment would succeed untested.
-    if (options_.shutdown)
+    if (is_interruption()) {
       return !settings.every_agent && !is_deploying(row.record) &&
-             !order.dependencies(name).empty();
+             (cause_ == ServiceStopCause::update || !order.dependencies(name).empty());
+    }
     if (settings.every_agent)
       result_.warnings.push_back(name + " keeps running, because it has every_agent");
     if (!settings.scaling.rules.empty() && settings.scaling.instances_min == 0)
@@ -117,15 +105,15 @@ class ProjectSwitch {
     return !settings.every_agent;
   }
 
-  bool must_start(const wire::ServiceRow& row) {
-    const std::string& note = notes_[stopped_service_prefix + plain_service_name(row)];
-    if (options_.shutdown) return note.ends_with(shutdown_mark);
-    return !note.empty() || have_all_instances_exited(row);
+  bool must_start(const wire::ServiceRow& row) const {
+    const auto stop = stop_of_service(row.record);
+    if (is_interruption()) return stop && stop->cause == cause_;
+    return stop || have_all_instances_exited(row);
   }
 
   // A schedule that was paused before the stop stays paused.
   Result<void> switch_schedules(bool stops) {
-    if (options_.shutdown || !options_.services.empty()) return {};
+    if (is_interruption() || !names_.empty()) return {};
     const auto schedules = client_.schedules().get();
     if (!schedules) return schedules.error();
     for (const ScheduleInfo& schedule : *schedules) {
@@ -152,7 +140,13 @@ class ProjectSwitch {
       if (open_.contains(name) && row.record.instances == 0) {
         const auto tasks = client_.tasks({.job = name, .open_only = true}).get();
         if (!tasks) return tasks.error();
-        if (tasks->empty()) open_.erase(name);
+        const auto is_late = tasks->empty() ? false : sequence_.is_overdue(call_, row.record);
+        if (!is_late) return is_late.error();
+        if (*is_late) {
+          failures_[name] = fmt::format("task {} has not ended in its grace period; check agent {}",
+                                        tasks->front().id, tasks->front().agent);
+        }
+        if (tasks->empty() || *is_late) open_.erase(name);
       }
       if (open_.contains(name)) remaining.push_back(row);
     }
@@ -162,13 +156,21 @@ class ProjectSwitch {
     for (const wire::ServiceRow& row : remaining) {
       const std::string name = plain_service_name(row);
       if (row.record.instances == 0 || needed->contains(name)) continue;
-      const std::string note =
-          std::to_string(row.record.instances) + (options_.shutdown ? shutdown_mark : "");
-      if (auto noted = set_note(stopped_service_prefix + name, note); !noted) return noted.error();
-      if (const auto scaled = client_.scale(name, 0).get(); !scaled) return scaled.error();
+      const auto scaled =
+          start(client_, change_service, service_stop_request(row.record, cause_), {}).get();
+      if (!scaled) return scaled.error();
       result_.changed.push_back(name);
     }
-    return steps_.wait({}, {.interval = transition_poll_interval});
+    return pause();
+  }
+
+  // Each round lists the cluster's services, so the pauses grow while nothing changes.
+  Result<bool> pause() {
+    const Time now = host_.now();
+    if (std::exchange(open_before_, open_.size()) != open_.size()) changed_at_ = now;
+    return steps_.wait(
+        {}, {.interval = std::clamp<Duration>((now - changed_at_) / 5, transition_pause_min,
+                                              transition_pause_max)});
   }
 
   // A service that cannot start holds up only its dependents.
@@ -188,29 +190,35 @@ class ProjectSwitch {
     }
     bool is_done = waiting.empty();
     for (const std::string& name : result_.changed) {
-      if (options_.shutdown || !is_done) break;
+      if (cause_ == ServiceStopCause::shutdown || !is_done) break;
       const Result<bool> runs = has_reached(name, DependencyCondition::started);
       if (!runs) failures_[name] = runs.error().context;
       is_done = !runs || *runs;
     }
-    return is_done ? Result<bool>(true) : steps_.wait({}, {.interval = transition_poll_interval});
+    return is_done ? Result<bool>(true) : pause();
   }
 
   Result<bool> may_start(const ServiceOrder& order, const std::string& service,
                          const std::set<std::string>& waiting) {
     ServiceOrder::Conditions dependencies = order.dependencies(service);
     // A one-time service in between does not run again, so it does not wait for its database.
-    if (options_.shutdown) {
+    if (is_interruption()) {
       for (const std::string& name : order.all_dependencies(service))
         dependencies.merge(order.dependencies(name));
     }
-    for (const auto& [name, condition] : dependencies) {
-      if (waiting.contains(name)) return false;
-      Result<bool> is_met = has_reached(name, condition);
-      // After a shutdown, a service returns in any case, as it would after a crash.
-      if (is_met ? !*is_met : !options_.shutdown) return is_met;
+    ApplicationJob job;
+    JobPhases phases;
+    std::map<std::string, Error> errors;
+    for (auto& [name, dependency] : dependencies) {
+      const auto is_met = waiting.contains(name) ? false : has_reached(name, dependency.condition);
+      if (!is_met) errors.emplace(name, is_met.error());
+      phases[name] = !is_met ? JobPhase::failed : *is_met ? JobPhase::done : JobPhase::waiting;
+      dependency.is_required &= !is_interruption();
+      job.after.push_back(dependency);
     }
-    return true;
+    const StartVerdict verdict = start_verdict(job, phases);
+    if (!verdict.failed_dependency.empty()) return errors.at(verdict.failed_dependency);
+    return verdict.may_start;
   }
 
   Result<bool> has_reached(const std::string& name, DependencyCondition condition) {
@@ -219,12 +227,19 @@ class ProjectSwitch {
     if (row == nullptr) return true;
     // A failed run is rolled back to a version whose earlier run may have succeeded.
     const auto& deployment = row->record.deployment;
-    if (repeated_.contains(row->record.name) && condition != DependencyCondition::started &&
-        deployment && deployment->to != intended_version(row->record))
-      return Error{Errc::failed, name + " has failed"};
+    if (repeated_.contains(row->record.name) && deployment &&
+        deployment->to != intended_version(row->record)) {
+      if (condition == DependencyCondition::started) return true;
+      return failure_of(name);
+    }
     if (meets_condition(*row, condition)) return true;
-    if (intended_count(*row).failed > 0) return Error{Errc::failed, name + " has failed"};
-    const Duration patience = options_.shutdown ? dependency_wait_after_shutdown
+    if (intended_count(*row).failed > 0) return failure_of(name);
+    if (condition == DependencyCondition::healthy) {
+      const auto tasks = client_.tasks({.job = name, .open_only = true}).get();
+      if (tasks && std::ranges::any_of(*tasks, is_unhealthy_task))
+        return Error{Errc::failed, name + " is unhealthy"};
+    }
+    const Duration patience = is_interruption() ? dependency_wait_after_interruption
                                                 : intended_settings(*row).deployment.deadline;
     const Time now = call_.host().now();
     if (now - awaited_since_.emplace(name, now).first->second < patience) return false;
@@ -232,29 +247,34 @@ class ProjectSwitch {
                  fmt::format("{} is not {} after {}", name, word_of(condition), to_text(patience))};
   }
 
-  Result<void> start_service(const wire::ServiceRow& row) {
-    const std::string name = plain_service_name(row);
-    const std::string key = stopped_service_prefix + name;
-    const auto count =
-        parse_whole_number(notes_[key].substr(0, notes_[key].find(' ')), 1, rules::instances_max);
-    const bool scales = count && row.record.instances == 0;
-    if (scales ||
-        (!options_.shutdown && have_all_instances_exited(row) && !is_deploying(row.record))) {
-      const auto done =
-          (scales ? client_.scale(name, static_cast<std::uint32_t>(*count)) : run_again(row.record))
-              .get();
-      if (!done) return done.error();
-      result_.changed.push_back(name);
-    }
-    return set_note(key, "");
+  Error failure_of(const std::string& name) const {
+    const auto tasks = client_.tasks({.job = name}).get();
+    const TaskInfo* ended = tasks ? last_ended(*tasks) : nullptr;
+    return {Errc::failed, name + " has failed" + (ended == nullptr ? "" : cause_suffix(*ended))};
   }
 
-  // If its first deployment has failed, a service has no version to restart.
-  Op<Deployment> run_again(const ServiceRecord& service) {
+  Result<void> start_service(const wire::ServiceRow& row) {
+    const std::string name = plain_service_name(row);
+    const auto stop = stop_of_service(row.record);
+    if (!must_start(row) || (!stop && is_deploying(row.record))) return {};
+    const auto done = (stop ? client_.scale(name, stop->instances) : run_again(row)).get();
+    if (!done) return done.error();
+    result_.changed.push_back(name);
+    return {};
+  }
+
+  // It repeats the last attempt, because an old migration must not run after a new one has failed.
+  Op<Deployment> run_again(const wire::ServiceRow& row) {
+    const ServiceRecord& service = row.record;
     repeated_.insert(service.name);
-    if (service.current != 0) return client_.restart(service.name);
-    const auto spec = client_.service_spec(service.name).get();
-    return spec ? client_.deploy(*spec) : Op<Deployment>::ready(spec.error());
+    const ServiceVersion* last =
+        service.deployment ? find_version(service, service.deployment->to) : nullptr;
+    const bool has_crashed = service.current != 0 && intended_count(row).failed > 0;
+    if (last == nullptr || last->number == service.current || has_crashed)
+      return client_.restart(service.name);
+    const auto spec = start(client_, get_service_spec, service.name, last->number).get();
+    return spec ? start(client_, deploy_service, *spec, {}, last->images)
+                : Op<Deployment>::ready(spec.error());
   }
 
   Result<void> set_note(const std::string& key, const std::string& text) {
@@ -272,7 +292,8 @@ class ProjectSwitch {
 
   const Call& call_;
   const Client& client_;
-  const ProjectTransitionOptions& options_;
+  const std::vector<std::string> names_;
+  const ServiceStopCause cause_;
   CallHost<> host_;
   StepRunner steps_;
   StopSequence sequence_;
@@ -280,6 +301,8 @@ class ProjectSwitch {
   std::vector<wire::ServiceRow> services_;
   std::set<std::string> open_;      // These services have yet to stop or start.
   std::set<std::string> repeated_;  // These exited services run again.
+  std::optional<std::size_t> open_before_;
+  Time changed_at_{};
   std::map<std::string, Time> awaited_since_;
   std::map<std::string, std::string> failures_;
   ProjectTransition result_;
@@ -293,10 +316,18 @@ Result<ProjectTransition> switch_project(const Call& unscoped, const Client& cli
     return Error{Errc::invalid_argument, "name a project other than the default one"};
   const Call call = unscoped.with_project(name);
   const Client scoped = client.with_project(name);
-  return ProjectSwitch(call, scoped, options).run(stops);
+  const auto cause = options.shutdown ? ServiceStopCause::shutdown : ServiceStopCause::request;
+  return ProjectSwitch(call, scoped, options.services, cause).run(stops);
 }
 
 }  // namespace
+
+Result<ProjectTransition> switch_for_update(const ApplicationRun& run,
+                                            std::vector<std::string> services, bool stops) {
+  if (services.empty()) return ProjectTransition();
+  return ProjectSwitch(run.call, run.client, std::move(services), ServiceStopCause::update)
+      .run(stops);
+}
 
 Result<void> resume_stopped_schedules(ApplicationRun& run) {
   for (const ApplicationJob& job : run.spec.jobs) {

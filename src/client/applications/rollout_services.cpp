@@ -2,15 +2,20 @@
 
 #include <utility>
 
+#include "base/bytes/sha256.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/services/deployments.hpp"
 #include "client/start.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::calls {
 namespace {
 
 // A new service gets the digest of the others, so that a worker matches its server.
-ImagePins deployed_pins(const JobSpec& spec, const DeployedVersions& versions) {
+ImagePins deployed_pins(const ApplicationRun& run, const ApplicationJob& job,
+                        const DeployedVersions& versions) {
+  if (!job.keeps_image || run.options.pull) return {};
+  const JobSpec& spec = job.spec;
   ImagePins pins;
   for (const std::string& image : unpinned_images(spec.stages.front().settings, {})) {
     for (const auto& [name, version] : versions) {
@@ -39,12 +44,35 @@ Result<DeployedVersions> read_deployed_versions(const ApplicationRun& run) {
   return versions;
 }
 
+JobSpec with_inputs_digest(const ApplicationRun& run, const ApplicationJob& job,
+                           const JobIdsByName& dependencies) {
+  JobSpec spec = job.spec;
+  for (StageSpec& stage : spec.stages) {
+    std::string inputs;
+    for (const SecretUse& use : stage.settings.secrets) {
+      const auto set = run.secret_times.find(run.key(use.name));
+      inputs += utc_text(set == run.secret_times.end() ? WallTime() : set->second);
+    }
+    for (const ApplicationDependency& dependency : job.after) {
+      if (dependency.restarts) inputs += dependencies.at(dependency.name) + " ";
+    }
+    if (!inputs.empty())
+      stage.command.environment["CLUSTER_INPUTS_DIGEST"] = sha256_hex(inputs).substr(0, 16);
+  }
+  return spec;
+}
+
 Result<Deployment> deploy_application_service(const ApplicationRun& run, const ApplicationJob& job,
                                               JobSpec spec, const DeployedVersions& versions) {
-  ImagePins pins =
-      job.keeps_image && !run.options.pull ? deployed_pins(spec, versions) : ImagePins();
   return start(run.client, deploy_service, with_group_sizes(run.spec, std::move(spec)),
-               {.force = run.options.force}, std::move(pins))
+               {.force = run.options.force}, deployed_pins(run, job, versions))
+      .get();
+}
+
+Result<ChangePlan> plan_application_service(const ApplicationRun& run, const ApplicationJob& job,
+                                            JobSpec spec, const DeployedVersions& versions) {
+  return start(run.client, plan_change, with_group_sizes(run.spec, std::move(spec)), {},
+               deployed_pins(run, job, versions))
       .get();
 }
 

@@ -10,13 +10,26 @@
 namespace cluster::calls {
 
 using DeployedVersions = std::map<std::string, ServiceVersion>;  // By the names of jobs.
+using JobIdsByName = std::map<std::string, std::string>;
 
 // Returns the present versions of the services with `keeps_image` or `runs_again`.
 Result<DeployedVersions> read_deployed_versions(const ApplicationRun&);
+// Makes the job's spec differ when a secret, or a dependency with `restarts`, has changed.
+JobSpec with_inputs_digest(const ApplicationRun&, const ApplicationJob&,
+                           const JobIdsByName& dependencies);
 // Deploys `spec`, which is the completed spec of the job, and applies `keeps_image`.
 Result<Deployment> deploy_application_service(const ApplicationRun&, const ApplicationJob&,
                                               JobSpec spec, const DeployedVersions&);
+Result<ChangePlan> plan_application_service(const ApplicationRun&, const ApplicationJob&,
+                                            JobSpec spec, const DeployedVersions&);
 // Ends the open deployment as the masters do after `failures_max`.
 Result<void> abandon_deployment(const Client&, const ServiceRecord&, const DeploymentSettings&);
+
+// outdated_services.cpp
+
+// Stops the services with `stops_early` that will be replaced after one of their dependencies.
+Result<void> stop_outdated_services(ApplicationRun&, const DeployedVersions&);
+// Starts those that a failed rollout has left stopped. It reports its own failure as a warning.
+void restore_outdated_services(ApplicationRun&, const DeployedVersions&);
 
 }  // namespace cluster::calls

@@ -3,12 +3,13 @@
 
 #include "api/wire/service_messages.hpp"
 #include "client/jobs/submit.hpp"
+#include "client/services/deployments.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {
-namespace {
 
-Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions options) {
+Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions options,
+                           ImagePins pins) {
   if (!given && options.drain.empty())
     co_return Error{Errc::invalid_argument, "name the agents to drain"};
   wire::PlanRequest request{.drain = std::move(options.drain), .show_values = options.show_values};
@@ -20,25 +21,24 @@ Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions 
     // These say when a batch begins and ends, not where it runs. A schedule's diff includes them.
     if (spec->schedule.times.empty()) spec->settings = {};
     request.deploy = deploy_request_of(*spec);
+    request.deploy->images = std::move(pins);
   }
   // Unlike `ask`, this waits until new masters support the request.
   const ChangeOptions unconditional;
   co_return co_await call.change<ChangePlan>(std::move(request), unconditional);
 }
 
-}  // namespace
-
 }  // namespace cluster::calls
 
 namespace cluster {
 
 Op<ChangePlan> Client::plan(JobSpec spec, PlanOptions options) const {
-  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options));
+  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options), {});
 }
 
 Op<ChangePlan> Client::plan_drain(std::vector<std::string> agents) const {
   return calls::start(*this, calls::plan_change, std::nullopt,
-                      PlanOptions{.drain = std::move(agents)});
+                      PlanOptions{.drain = std::move(agents)}, {});
 }
 
 }  // namespace cluster

@@ -6,26 +6,12 @@
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/stored_specs.hpp"
 #include "client/lookups/feature_objects.hpp"
+#include "client/services/deployments.hpp"
 #include "client/start.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {
 namespace {
-
-Op<JobSpec> get_service_spec(Call call, std::string name) {
-  const auto row = co_await get_service_row(call, name);
-  if (!row) co_return row.error();
-  const ServiceVersion* version = find_version(row->record, intended_version(row->record));
-  if (version == nullptr) co_return Error{Errc::not_found, "service " + name + " has no version"};
-  auto job = co_await find_whole_job(call, version->job);
-  if (!job) co_return job.error();
-  JobSpec spec = without_identity(std::move(job->spec));
-  spec.service_settings = version->settings;
-  for (StageSpec& stage : spec.stages) {
-    if (stage.commands.empty()) stage.instances = row->record.instances;
-  }
-  co_return unqualified(std::move(spec));
-}
 
 Op<VersionDiff> get_version_diff(Call call, std::string name, VersionDiffOptions versions) {
   if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
@@ -37,13 +23,30 @@ Op<VersionDiff> get_version_diff(Call call, std::string name, VersionDiffOptions
 }
 
 }  // namespace
+
+Op<JobSpec> get_service_spec(Call call, std::string name, std::uint32_t number) {
+  const auto row = co_await get_service_row(call, name);
+  if (!row) co_return row.error();
+  const ServiceVersion* version =
+      find_version(row->record, number == 0 ? intended_version(row->record) : number);
+  if (version == nullptr) co_return Error{Errc::not_found, "service " + name + " has no version"};
+  auto job = co_await find_whole_job(call, version->job);
+  if (!job) co_return job.error();
+  JobSpec spec = without_identity(std::move(job->spec));
+  spec.service_settings = version->settings;
+  for (StageSpec& stage : spec.stages) {
+    if (stage.commands.empty()) stage.instances = row->record.instances;
+  }
+  co_return unqualified(std::move(spec));
+}
+
 }  // namespace cluster::calls
 
 namespace cluster {
 
 Op<JobSpec> Client::service_spec(std::string name) const {
   name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_service_spec, std::move(name));
+  return calls::start(*this, calls::get_service_spec, std::move(name), 0U);
 }
 
 Op<VersionDiff> Client::diff_versions(std::string name, VersionDiffOptions versions) const {

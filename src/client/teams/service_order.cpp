@@ -34,27 +34,36 @@ ServiceOrder::ServiceOrder(const std::map<std::string, std::string>& notes,
     if (!key.starts_with(prefix)) continue;
     std::istringstream entries(note);
     for (std::string entry; entries >> entry;) {
+      const bool is_optional = entry.ends_with('?');
+      if (is_optional) entry.pop_back();
       const std::size_t equals = entry.find('=');
       const auto index =
           std::ranges::find(words, std::string_view(entry).substr(equals + 1)) - words.begin();
-      direct_[key.substr(prefix.size())][entry.substr(0, equals)] =
-          index < std::ssize(words) ? static_cast<DependencyCondition>(index)
-                                    : DependencyCondition::started;
+      const std::string name = entry.substr(0, equals);
+      direct_[key.substr(prefix.size())][name] = {
+          .name = name,
+          .condition = index < std::ssize(words) ? static_cast<DependencyCondition>(index)
+                                                 : DependencyCondition::started,
+          .is_required = !is_optional};
     }
   }
   for (const wire::ServiceRow& row : services) {
     if (row.record.versions.empty()) continue;
     for (const std::string& other : row.record.versions.back().settings.depends_on) {
       if (project_of_name(other) != project_of_name(row.record.name)) continue;
-      direct_[plain_service_name(row)].emplace(unqualified_name(other), DependencyCondition::ready);
+      const std::string name(unqualified_name(other));
+      direct_[plain_service_name(row)].emplace(name, ApplicationDependency{.name = name});
     }
   }
 }
 
 std::string ServiceOrder::note_of(const Conditions& conditions) {
   std::string note;
-  for (const auto& [name, condition] : conditions)
-    note.append(name).append("=").append(word_of(condition)).append(" ");
+  for (const auto& [name, one] : conditions)
+    note.append(name)
+        .append("=")
+        .append(word_of(one.condition))
+        .append(one.is_required ? " " : "? ");
   return note;
 }
 
@@ -99,22 +108,28 @@ Result<std::vector<wire::ServiceRow>> services_of_project(const Call& call) {
 Result<std::set<std::string>> StopSequence::needed(const Call& call, const ServiceOrder& order,
                                                    const std::vector<wire::ServiceRow>& remaining) {
   std::set<std::string> all;
-  const Time now = call.host().now();
   for (const wire::ServiceRow& row : remaining) {
     const ServiceRecord& service = row.record;
     std::set<std::string> its = order.all_dependencies(plain_service_name(row));
     if (!its.empty() && (service.is_stopping || service.instances == 0)) {
-      if (!deadlines_.contains(service.name)) {
-        const auto time = time_to_stop(call, service);
-        if (!time) return time.error();
-        deadlines_[service.name] = now + *time;
-      }
+      const auto is_late = is_overdue(call, service);
+      if (!is_late) return is_late.error();
       // Its own dependents hold these services themselves.
-      if (now > deadlines_[service.name]) continue;
+      if (*is_late) continue;
     }
     all.merge(its);
   }
   return all;
+}
+
+Result<bool> StopSequence::is_overdue(const Call& call, const ServiceRecord& service) {
+  const Time now = call.host().now();
+  if (!deadlines_.contains(service.name)) {
+    const auto time = time_to_stop(call, service);
+    if (!time) return time.error();
+    deadlines_[service.name] = now + *time;
+  }
+  return now > deadlines_[service.name];
 }
 
 }  // namespace cluster::calls

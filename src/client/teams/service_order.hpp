@@ -13,13 +13,13 @@
 
 namespace cluster::calls {
 
-// The name of a service follows. The note is "db=healthy cache=started ".
+// The name of a service follows. The note is "db=healthy cache=started? "; "?" means optional.
 inline constexpr const char* dependency_note_prefix = "application.after.";
 
 // All names are without their project.
 class ServiceOrder {
  public:
-  using Conditions = std::map<std::string, DependencyCondition>;
+  using Conditions = std::map<std::string, ApplicationDependency>;
 
   ServiceOrder(const std::map<std::string, std::string>& notes,
                const std::vector<wire::ServiceRow>& services);
@@ -48,6 +48,8 @@ class StopSequence {
   // as on an unreachable agent, needs none. It blocks.
   Result<std::set<std::string>> needed(const Call&, const ServiceOrder&,
                                        const std::vector<wire::ServiceRow>& remaining);
+  // True once its grace period has passed since this object first saw it stop. It blocks.
+  Result<bool> is_overdue(const Call&, const ServiceRecord&);
 
  private:
   std::map<std::string, Time> deadlines_;

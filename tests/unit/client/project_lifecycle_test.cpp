@@ -72,6 +72,16 @@ TEST_CASE_METHOD(LayeredApplication, "a shutdown restores only what it has stopp
   CHECK(error_of(client.stop_project("shop", {.services = {"ghost"}})).code == Errc::not_found);
 }
 
+TEST_CASE_METHOD(LayeredApplication, "a start leaves a service that was scaled to 0", "[client]") {
+  value_of(deploy(client));
+  value_of(client.stop_project("shop", {.services = {"web", "api"}}));
+  value_of(deploy(client, {.only = {"api"}}));
+  value_of(client.scale("web", 2));
+  for (const char* name : {"web", "api"}) value_of(client.scale(name, 0));
+
+  CHECK(value_of(client.start_project("shop")).changed.empty());
+}
+
 TEST_CASE_METHOD(LayeredApplication, "under random faults a start undoes a stop", "[client]") {
   const auto seed = GENERATE(range(1U, 3U));
   CAPTURE(seed);

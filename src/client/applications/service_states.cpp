@@ -1,0 +1,69 @@
+#include "client/applications/service_states.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ranges>
+
+namespace cluster::calls {
+namespace {
+
+// They are in the order of `ServiceStopCause`. Stored records contain them.
+constexpr std::array service_stop_reasons{" until the project starts", " for a shutdown",
+                                          " until its dependencies are updated"};
+
+}  // namespace
+
+VersionCount intended_count(const wire::ServiceRow& row) {
+  const auto found =
+      std::ranges::find(row.counts, intended_version(row.record), &VersionCount::version);
+  return found == row.counts.end() ? VersionCount() : *found;
+}
+
+ServiceSettings intended_settings(const wire::ServiceRow& row) {
+  const ServiceVersion* version = find_version(row.record, intended_version(row.record));
+  return version == nullptr ? ServiceSettings() : version->settings;
+}
+
+// A failed deployment may have left instances of two versions.
+bool have_all_instances_exited(const wire::ServiceRow& row) {
+  std::uint32_t exited = 0;
+  for (const VersionCount& count : row.counts) {
+    if (!is_deploying(row.record) || count.version == intended_version(row.record))
+      exited += count.completed + count.failed;
+  }
+  return row.record.instances > 0 && exited >= row.record.instances;
+}
+
+bool meets_condition(const wire::ServiceRow& row, DependencyCondition condition) {
+  const VersionCount count = intended_count(row);
+  if (count.completed >= row.record.instances) return true;
+  if (condition == DependencyCondition::started)
+    return count.running + count.completed + count.failed > 0;
+  return condition != DependencyCondition::completed &&
+         count.ready + count.completed >= row.record.instances;
+}
+
+wire::ChangeServiceRequest service_stop_request(const ServiceRecord& service,
+                                                ServiceStopCause cause) {
+  return {.name = service.name,
+          .action = wire::ServiceAction::scale,
+          .number = 0,
+          .reason = service_stop_reasons.at(static_cast<std::size_t>(cause))};
+}
+
+std::optional<StoppedService> stop_of_service(const ServiceRecord& service) {
+  if (service.instances != 0) return std::nullopt;
+  for (const ScalingDecision& decision : service.decisions | std::views::reverse) {
+    // A failed deployment returns to the stop that it has interrupted.
+    if (decision.from == 0 || decision.why.ends_with(" is rolled back") || decision.to != 0)
+      continue;
+    for (std::size_t i = 0; i < service_stop_reasons.size(); ++i) {
+      if (decision.why.ends_with(service_stop_reasons[i]))
+        return StoppedService{static_cast<ServiceStopCause>(i), decision.from};
+    }
+    break;
+  }
+  return std::nullopt;
+}
+
+}  // namespace cluster::calls
