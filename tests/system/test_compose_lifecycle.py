@@ -2,6 +2,7 @@
 """A Compose project stops and starts in order, and its services can be deployed or run one by one."""
 import os
 import signal
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from compose_projects import ComposeCase, busybox_image
@@ -113,6 +114,25 @@ class LifecycleTest(ComposeCase):
 
         self.assertIn("web: migrate has failed; exited with code 3", done.stderr)
         self.assertEqual("0\n3\n3\n", (folder / "out/log").read_text())
+
+    def test_a_stopped_migration_has_not_completed(self):
+        def write(line):
+            return self.write("cut", {
+                "migrate": self.script(line, volumes=["./out:/out"]),
+                "web": self.server("sleep 999", environment={"A": line},
+                                   depends_on={"migrate": {"condition": "service_completed_successfully"}})})
+
+        self.deploy(write("true"))
+        folder = write(": > /out/began; sleep 999")
+        for call in lambda: self.cluster("deploy", str(folder)), lambda: self.projects("start", "cut", check=False):
+            with ThreadPoolExecutor() as pool:
+                done = pool.submit(call)
+                until((folder / "out/began").exists, 20, "the migration runs")
+                (folder / "out/began").unlink()
+                self.projects("stop", "cut")
+
+            self.assertIn("somebody has stopped", done.result().stderr)
+            self.assertEqual([0, 0], [one["instances"] for one in self.cluster.json("services", "--project", "cut")])
 
     def test_a_stop_gives_up_on_an_agent_that_hangs(self):
         self.deploy(self.write("hung", {"web": self.server("sleep 999", stop_grace_period="1ms")}))

@@ -27,6 +27,11 @@ constexpr Duration batch_start_time_max = std::chrono::minutes(10);
 constexpr Duration unawaited_batch_time = std::chrono::seconds(30);
 constexpr const char* unhealthy_outcome = "runs, but is not healthy";
 
+bool has_fixed_instances(const JobSpec& spec) {
+  const ServiceSettings& service = spec.service_settings;
+  return spec.stages.front().instances > 0 && !service.every_agent && service.scaling.rules.empty();
+}
+
 class ApplicationRollout {
  public:
   explicit ApplicationRollout(ApplicationRun& run) : run_(run), client_(run.client) {
@@ -225,6 +230,9 @@ class ApplicationRollout {
   Result<void> finish_service(const ApplicationJob& job, const wire::ServiceRow& row,
                               const std::vector<TaskInfo>& tasks) {
     const JobSpec& spec = job.spec;
+    // Without instances, a deployment succeeds although nothing has completed or is ready.
+    if (row.record.instances == 0 && has_fixed_instances(spec))
+      return Error{Errc::failed, "somebody has stopped the service"};
     const bool is_ready = std::ranges::none_of(tasks, is_unready_task);
     if (!is_ready && is_awaited(run_.spec, spec.name, DependencyCondition::healthy)) return {};
     std::uint32_t completed = 0;

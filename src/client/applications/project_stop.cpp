@@ -85,8 +85,19 @@ class ProjectSwitch {
       if (names_.empty()) open_.insert(name);
       if (open_.contains(name) && !(stops ? must_stop(row, order) : must_start(row)))
         open_.erase(name);
+      // Whoever has stopped the project during its update does not want a part of it back.
+      if (!stops && cause_ == ServiceStopCause::update && has_stopped_dependency(name, order))
+        open_.erase(name);
     }
     return {};
+  }
+
+  bool has_stopped_dependency(const std::string& service, const ServiceOrder& order) const {
+    return std::ranges::any_of(order.all_dependencies(service), [&](const std::string& name) {
+      const wire::ServiceRow* row = find(name);
+      const auto stop = row == nullptr ? std::nullopt : stop_of_service(row->record);
+      return stop && stop->cause == ServiceStopCause::request;
+    });
   }
 
   bool must_stop(const wire::ServiceRow& row, const ServiceOrder& order) {
@@ -232,6 +243,11 @@ class ProjectSwitch {
       if (condition == DependencyCondition::started) return true;
       return failure_of(name);
     }
+    const bool was_cut_off = row->record.instances == 0 &&
+                             condition == DependencyCondition::completed &&
+                             std::ranges::count(result_.changed, name) > 0;
+    if (was_cut_off || stop_of_service(row->record))
+      return Error{Errc::failed, "somebody has stopped " + name};
     if (meets_condition(*row, condition)) return true;
     if (intended_count(*row).failed > 0) return failure_of(name);
     if (condition == DependencyCondition::healthy) {
