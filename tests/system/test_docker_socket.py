@@ -24,12 +24,12 @@ needs_curl = unittest.skipUnless(HAS_ADAPTERS and shutil.which("curl") and shuti
                                  "it needs the adapters, curl and busybox")
 
 
-def archive_of(files):
+def archive_of(files, mode=0o755):
     data = io.BytesIO()
     with tarfile.open(fileobj=data, mode="w") as archive:
         for name, content in files.items():
             entry = tarfile.TarInfo(name)
-            entry.size, entry.mode = len(content), 0o755
+            entry.size, entry.mode = len(content), mode
             archive.addfile(entry, io.BytesIO(content))
     return data.getvalue()
 
@@ -79,7 +79,7 @@ class LocalCluster(DockerApiTest):
         super().setUpClass()
 
     def build(self, text, status=200, **query):
-        context = archive_of({"Dockerfile": text.encode(), "word": b"hello\n"})
+        context = archive_of({"Dockerfile": text.encode(), "word": b"hello\n"}, 0o5755)
         return self.transfer("POST", "/build?" + urllib.parse.urlencode(query), context, status).decode()
 
     @needs_curl
@@ -130,15 +130,18 @@ class LocalCluster(DockerApiTest):
         self.call("POST", f"/images/{self.registry.image}/tag?repo=pulled", status=201)
         output = self.build("FROM pulled\nCOPY word /\nENV A=a\n", t="base", labels='{"by": "test"}')
         self.assertIn(" : FROM pulled", output)
+        self.assertIn("without their set-id bits", output)
         self.assertIn("Successfully tagged base:latest", output)
         text = "ARG TAG\nFROM base:$TAG AS pulled\nENV B=b\nFROM pulled\nCOPY --from=base /word /copy\nENV C=c\n"
         self.assertIn("Successfully", self.build(text, t="app:1", buildargs='{"TAG": "latest", "UNSET": null}'))
-        self.assertEqual(self.output_of(self.create("cat /copy; echo $A$B$C", Image="app:1")), "hello\nabc\n")
+        self.assertEqual(self.output_of(self.create("cat /copy; echo $A$B$C; stat -c %a /word", Image="app:1")),
+                         "hello\nabc\n1755\n")
 
         self.assertIn("errorDetail", self.build("FROM scratch\nCOPY missing /\n", t="base"))
         self.assertIn("The command '/bin/sh -c exit 3' returned a non-zero code: 3", self.build("FROM pulled\nRUN exit 3"))
         self.assertEqual(self.call("GET", "/images/base/json")["Config"]["Labels"]["by"], "test")
-        for query in ({"dockerfile": "../Dockerfile"}, {"dockerfile": "Other"}, {"labels": "[1]"}):
+        for query in ({"dockerfile": "../Dockerfile"}, {"dockerfile": "Other"}, {"labels": "[1]"}, {"t": "UP"},
+                      {"t": "a@sha256:" + "0" * 64}):
             self.build("FROM scratch\n", 400, **query)
 
 

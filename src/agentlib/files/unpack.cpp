@@ -355,7 +355,8 @@ class Unpacking {
   mode_t mode_of(const TarEntry& entry) const {
     // Outside of a container, set-id bits would give the rights of the agent's user.
     const mode_t layer_bits = ::geteuid() == 0 ? 07777 : 01777;
-    mode_t mode = entry.mode & (options_.layer_ids ? layer_bits : 0777);
+    const mode_t plain_bits = options_.keeps_special_bits ? 07777 : 0777;
+    mode_t mode = entry.mode & (options_.layer_ids ? layer_bits : plain_bits);
     // Without root, files that their owner may not use could not be copied or removed.
     if (::geteuid() != 0) mode |= entry.kind == TarKind::directory ? 0700 : 0400;
     return mode;

@@ -23,6 +23,8 @@ struct UnpackOptions {
   std::optional<IdRange> layer_ids{};
   // Called after every few megabytes; an error ends the unpacking.
   std::function<Result<void>()> look{};
+  // Keeps the set-id and sticky bits. No other user may be able to enter the directory.
+  bool keeps_special_bits = false;
 };
 
 struct Unpacked {

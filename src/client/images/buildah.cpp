@@ -60,6 +60,7 @@ class Buildah {
   Result<void> run() {
     const auto arguments = build_arguments();
     if (!arguments) return arguments.error();
+    warn_about_set_id_file();
     if (auto built = call(*arguments); !built) return built;
     const std::string& directory = layout_.directory;
     const std::string id = agentlib::read_file(directory + "/id").value_or("");
@@ -122,6 +123,25 @@ class Buildah {
     }
     all.push_back(is_remote ? build_.context : context.string());
     return all;
+  }
+
+  // Docker keeps these bits. The search is limited, because ignored directories may be huge.
+  void warn_about_set_id_file() {
+    namespace fs = std::filesystem;
+    constexpr int entries_max = 20'000;
+    std::error_code error;
+    fs::recursive_directory_iterator entry(build_.context,
+                                           fs::directory_options::skip_permission_denied, error);
+    for (int seen = 0; !error && entry != fs::end(entry) && seen < entries_max; ++seen) {
+      const fs::file_status status = entry->symlink_status(error);
+      if (fs::is_regular_file(status) &&
+          (status.permissions() & (fs::perms::set_uid | fs::perms::set_gid)) != fs::perms::none) {
+        return take_line("[Warning] buildah copies files such as " +
+                         entry->path().filename().string() +
+                         " without their set-id bits; use COPY --chmod");
+      }
+      entry.increment(error);
+    }
   }
 
   // The conversion to OCI drops a HEALTHCHECK, so such an image gets its configuration back.

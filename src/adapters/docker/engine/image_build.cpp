@@ -12,6 +12,7 @@
 #include "agentlib/files/unpack.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "api/images/dockerfile.hpp"
+#include "api/images/image_name.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/text/lower_case.hpp"
@@ -56,6 +57,17 @@ Result<ImageBuild> image_build_of(const Query& query) {
                     .pull = query_flag(query, "pull")};
 }
 
+Result<void> check_build_tags(const Request& request) {
+  for (const std::string& tag : query_values(request, "t")) {
+    if (tag.empty()) continue;
+    const auto name = agentlib::parse_image_name("docker://" + tag, "docker.io");
+    if (!name) return name.error();
+    if (!name->digest.empty())
+      return Error{Errc::invalid_argument, "build tag cannot contain a digest"};
+  }
+  return {};
+}
+
 Result<void> unpack_build_context(Request& request, const std::string& directory) {
   const auto plain = agentlib::Decompressed::open(streamed_body(request), request.stop);
   if (!plain) return plain.error();
@@ -63,8 +75,9 @@ Result<void> unpack_build_context(Request& request, const std::string& directory
       [&](char* to, std::size_t size) { return (*plain)->read(to, size, request.stop); });
   // The build copies these files twice, and the master's log may be on the same disk.
   const auto space = agentlib::read_disk_space(directory);
-  const auto unpacked = agentlib::unpack(archive, directory,
-                                         {.bytes_max = space ? space->free_bytes / 4 : UINT64_MAX});
+  const auto unpacked = agentlib::unpack(
+      archive, directory,
+      {.bytes_max = space ? space->free_bytes / 4 : UINT64_MAX, .keeps_special_bits = true});
   const auto done = unpacked ? (*plain)->finish(request.stop) : unpacked.error();
   if (done) return {};
   return Error{Errc::invalid_argument, "cannot unpack the build context: " + done.error().context};
@@ -100,6 +113,7 @@ class DockerBuild {
                        "elsewhere and use `docker load` or a registry"};
     }
     if (auto allowed = request_.exchange.require(Right::run); !allowed) return allowed;
+    if (auto valid = check_build_tags(request_); !valid) return valid;
     auto build = image_build_of(request_.query);
     if (!build) return build.error();
     auto context = transfers::new_image_layout();
