@@ -111,10 +111,19 @@ std::string checksum_of_application(const ApplicationSpec& spec) {
   return fmt::format("{:.16}", sha256_hex(text));
 }
 
+std::string part_conflict_advice(const ApplicationRun& run, const std::string& part) {
+  for (const auto& [key, place] : run.notes) {
+    if (!key.starts_with(mount_note_prefix)) continue;
+    const std::string path = key.substr(mount_note_prefix.size());
+    if (part == "volume " + volume_named_after(path))
+      return "rename the mounted directory " + path + ", after which that volume is named";
+  }
+  return fmt::format("rename the {}, or {} with --adopt", part.substr(0, part.find(' ')),
+                     is_job_part(part) ? "take it over" : "share it");
+}
+
 Error part_conflict(const ApplicationRun& run, const std::string& part, const std::string& owner) {
-  const std::string rest =
-      fmt::format("rename the {}, or {} with --adopt", part.substr(0, part.find(' ')),
-                  is_job_part(part) ? "take it over" : "share it");
+  const std::string rest = part_conflict_advice(run, part);
   if (owner.empty()) {
     return {Errc::conflict, fmt::format("{} of project {} was deployed from other files; {}", part,
                                         run.spec.project, rest)};

@@ -1,6 +1,7 @@
 // Several applications in one project, from several checkouts.
 #include <set>
 
+#include "api/model/colocation.hpp"
 #include "tests/unit/client/embedded_cluster.hpp"
 
 namespace cluster::test {
@@ -80,6 +81,15 @@ TEST_CASE_METHOD(SharedProject, "an application gets another's parts only on req
   CHECK(deploy(wiki).empty());
   CHECK(deploy(files("/wiki", {"a", "b"}), {.adopt = true}).empty());
   CHECK(deploy(store).starts_with("job a belongs to application wiki"));
+}
+
+TEST_CASE_METHOD(SharedProject, "a conflict about the volume of a directory names the directory",
+                 "[client][applications]") {
+  const std::string mount = "volumes = ['" + volume_named_after("./data") + ":data']";
+  CHECK(deploy(files("/store", {"a"}, mount), {.name = "store"}).empty());
+  value_of(client.change_project("shop", {.notes = {{"application.mount../data", "volume"}}}));
+
+  CHECK_THAT(deploy(files("/wiki", {"b"}, mount)), Catch::Contains("mounted directory ./data"));
 }
 
 TEST_CASE_METHOD(SharedProject, "an application from before its project was shared keeps its parts",
