@@ -166,6 +166,18 @@ class LifecycleTest(ComposeCase):
         self.assertEqual(["once~db", "once~web"], self.services("once"))
         self.assertEqual("unchanged", self.deploy(folder)["web"])
 
+    def test_a_volume_keeps_its_data_under_the_name_that_docker_gives_it(self):
+        db = {"db": self.server("sleep 999", volumes=["a:/a", "b:/b"])}
+        self.deploy(self.write("my_app", db, volumes={"a": {}, "b": {"name": "my_app_b"}}))
+        self.inside("my-app~db", "echo a > /a/f; echo b > /b/f")
+        folder = self.write("my_app", db, volumes={"a": {"name": "my_app_a"}, "b": {}})
+
+        self.assertEqual("unchanged", self.deploy(folder)["db"])
+        self.projects("remove", "my-app")
+        self.deploy(folder)
+
+        self.assertEqual("a\nb\n", self.inside("my-app~db", "cat /a/f /b/f"))
+
     def test_a_volume_of_the_image_below_a_bind_mount_hides_no_files_and_can_be_renewed(self):
         image = busybox_image(f"{self.cluster.base}/nested", Volumes={"/app/modules": {}, "/app/data": {}, "/own": {}})
         folder = self.write("nested-app", {"web": self.server("sleep 999", image=image, volumes=["./src:/app", "/cache"])})

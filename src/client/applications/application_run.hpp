@@ -36,6 +36,7 @@ struct ApplicationRun {
   std::string checksum{};                // It is the same for all checkouts of the same files.
   std::set<std::string> foreign_jobs{};  // These have a note, but belong to other applications.
   std::vector<Error> problems{};         // The checks before the first build collect these.
+  bool is_new_project = false;           // This call has created it, so it has no data.
 
   std::string key(const std::string& name) const { return qualified_name(spec.project, name); }
   Result<void> set_notes(std::map<std::string, std::string> changed);
@@ -151,6 +152,11 @@ Result<void> warn_of_differing_owners(ApplicationRun&);
 Result<void> warn_of_dropped_routes(ApplicationRun&);
 // `job` is the id of the version that serves.
 void report_urls(const ApplicationRun&, const JobSpec& service, const std::string& job);
+
+// volume_spellings.cpp
+
+// Keeps a volume when a Compose file adds or drops the prefix that Docker gives its name.
+Result<void> keep_volume_spellings(ApplicationRun&);
 
 // earlier_deployments.cpp
 

@@ -66,6 +66,7 @@ Result<void> open_application_project(ApplicationRun& run) {
     for (const auto& [key, note] : run.notes) {
       if (key.starts_with(job_note_prefix)) settings.notes[key] = "";
     }
+    run.is_new_project = !project;
     if (!project) warn_about_default_project(run);
     if (!spec.origin.empty()) settings.notes[origin_note] = spec.origin;
     project = run.client.create_project(spec.project, settings).get();
@@ -293,6 +294,7 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 warn_of_dropped_routes,
                                                                 keep_replaced_volumes,
                                                                 keep_separate_volumes,
+                                                                keep_volume_spellings,
                                                                 keep_host_names,
                                                                 keep_file_owners,
                                                                 collect<check_external_secrets>,
