@@ -134,6 +134,20 @@ class LifecycleTest(ComposeCase):
             self.assertIn("somebody has stopped", done.result().stderr)
             self.assertEqual([0, 0], [one["instances"] for one in self.cluster.json("services", "--project", "cut")])
 
+    def test_nothing_stops_for_a_version_that_does_not_fit(self):
+        def write(cpus):
+            return self.write("tight", {"migrate": self.script("true"), "web": self.server(
+                "echo >> /v/starts; sleep 999", volumes=["/v"], depends_on=["migrate"],
+                deploy={"resources": {"reservations": {"cpus": cpus}}})})
+
+        program("quota", "set", "--dir", self.cluster.directory, "tight", "--limit", "cpus:0.1", check=True)
+        self.projects("create", "tight", "--role", "tight")
+        self.deploy(write(0.01))
+
+        for options in (), ("--renew-anon-volumes",):
+            self.assertIn("does not fit", self.cluster("deploy", str(write(0.2)), *options).stderr)
+            self.assertEqual("\n", self.inside("tight~web", "cat /v/starts"))
+
     def test_a_stop_gives_up_on_an_agent_that_hangs(self):
         self.deploy(self.write("hung", {"web": self.server("sleep 999", stop_grace_period="1ms")}))
         agent = self.cluster.daemons()["agent-1"]["pid"]

@@ -7,6 +7,9 @@
 #include "api/model/colocation.hpp"
 #include "api/model/image_volumes.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/applications/rollout_services.hpp"
+#include "client/lookups/feature_objects.hpp"
+#include "client/start.hpp"
 #include "client/teams/mounts/local_paths.hpp"
 #include "client/volumes/volume_finder.hpp"
 
@@ -118,6 +121,16 @@ Result<void> check_renewable(const ApplicationRun& run, const KnownVolumes& know
   return {};
 }
 
+// After the removal, the masters have no running instances to protect from a version that cannot
+// fit.
+Result<void> check_replaceable(const ApplicationRun& run, const ApplicationJob& job) {
+  const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
+  if (!row && row.error().code != Errc::not_found) return row.error();
+  if (!row || row->record.is_stopping || run.options.force) return {};
+  const auto plan = plan_application_service(run, job, job.spec, {});
+  return plan ? Result<void>() : plan.error();
+}
+
 // Scaling down would let a failed deployment return to a version whose data is gone.
 Result<void> remove_for_renewal(const Client& client, const std::string& service) {
   const auto removal = client.remove_service(service).get();
@@ -181,6 +194,7 @@ Result<void> renew_anonymous_volumes(ApplicationRun& run) {
     const auto names = anonymous_volumes_of(run, job.spec);
     if (!names) return names.error();
     if (auto checked = check_renewable(run, *known, service, *names); !checked) return checked;
+    if (auto checked = check_replaceable(run, job); !checked) return checked;
     for (const auto& [agent, volumes] : known->answers) {
       for (const wire::VolumeRow& row : volumes.rows) {
         if (is_volume_of_any_instance(*names, row.name))

@@ -71,9 +71,14 @@ Result<Deployment> deploy_application_service(const ApplicationRun& run, const A
 
 Result<ChangePlan> plan_application_service(const ApplicationRun& run, const ApplicationJob& job,
                                             JobSpec spec, const DeployedVersions& versions) {
-  return start(run.client, plan_change, with_group_sizes(run.spec, std::move(spec)), {},
-               deployed_pins(run, job, versions))
-      .get();
+  auto plan = start(run.client, plan_change, with_group_sizes(run.spec, std::move(spec)), {},
+                    deployed_pins(run, job, versions))
+                  .get();
+  if (!plan || run.options.force) return plan;
+  // Masters of all releases put their refusal before these words.
+  const std::size_t end = plan->summary.find(". If forced, ");
+  if (end == std::string::npos) return plan;
+  return Error{Errc::failed, plan->summary.substr(0, end)};
 }
 
 Result<void> abandon_deployment(const Client& client, const ServiceRecord& service,

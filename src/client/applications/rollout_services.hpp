@@ -20,6 +20,7 @@ JobSpec with_inputs_digest(const ApplicationRun&, const ApplicationJob&,
 // Deploys `spec`, which is the completed spec of the job, and applies `keeps_image`.
 Result<Deployment> deploy_application_service(const ApplicationRun&, const ApplicationJob&,
                                               JobSpec spec, const DeployedVersions&);
+// Plans that deployment. Fails if the masters would refuse it.
 Result<ChangePlan> plan_application_service(const ApplicationRun&, const ApplicationJob&,
                                             JobSpec spec, const DeployedVersions&);
 // Ends the open deployment as the masters do after `failures_max`.
