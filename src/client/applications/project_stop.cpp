@@ -285,9 +285,7 @@ class ProjectSwitch {
     repeated_.insert(service.name);
     const ServiceVersion* last =
         service.deployment ? find_version(service, service.deployment->to) : nullptr;
-    const bool has_crashed = service.current != 0 && intended_count(row).failed > 0;
-    if (last == nullptr || last->number == service.current || has_crashed)
-      return client_.restart(service.name);
+    if (last == nullptr || last->number == service.current) return client_.restart(service.name);
     const auto spec = start(client_, get_service_spec, service.name, last->number).get();
     return spec ? start(client_, deploy_service, *spec, {}, last->images)
                 : Op<Deployment>::ready(spec.error());
