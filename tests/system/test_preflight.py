@@ -55,6 +55,18 @@ class PreflightTest(unittest.TestCase):
         self.assertIn("port 9080/tcp belongs to service site~web",
                       self.deploy("rival", {"web": {"ports": ["9080:80"]}}, check=False).stderr)
 
+    def test_a_read_only_mount_lets_no_job_of_the_project_write(self):
+        bind = f"{self.home}/media:/mnt"
+        self.deploy("reader", {"cat": {"command": "/busybox cat /mnt/text", "volumes": [bind + ":ro"]}})
+
+        def run(volume):
+            return self.cluster("run", "--project", "reader", "--image", self.image, "--volume", volume,
+                                "--", "/busybox", "cat", "/mnt/text")
+
+        read = run(bind + ":ro")
+        self.assertEqual(read.stdout.strip(), "mine", read.stderr)
+        self.assertIn("does not allow", run(bind).stderr)
+
     def test_the_port_of_the_web_ui_and_limits_that_need_root_are_no_obstacle(self):
         highest = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         services = {"web": {"ports": ["5050:80"], "pids_limit": 100, "cpuset": "0", "ulimits": {"nofile": highest + 1}}}

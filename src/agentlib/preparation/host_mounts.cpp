@@ -39,6 +39,13 @@ Result<std::string> find_host_mount(const VolumeMount& mount,
   for (const std::string& path : unmarked_host_paths(host_paths))
     allowed.push_back(real_host_path(path));
   const std::string wanted = real_host_path(mount.source);
+  if (mount.read_only && is_project_name(user.project)) {
+    // A reader may not create directories below its path.
+    const bool exists = ::access(wanted.c_str(), F_OK) == 0;
+    for (const std::string& path : readable_host_paths(directory, user)) {
+      if (exists || path == wanted) allowed.push_back(path);
+    }
+  }
   if (mount.create && is_within_paths(wanted, allowed) && ::access(wanted.c_str(), F_OK) != 0) {
     if (auto created = create_host_directory(wanted); !created) return created.error();
   }

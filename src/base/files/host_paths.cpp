@@ -18,9 +18,22 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr const char* grants_marker = "_agent";
+constexpr const char* read_only_mark = "ro ";
 constexpr std::string_view map_ids_mark = ":map-ids";
 
 std::string grants_directory(const std::string& directory) { return directory + "/host-paths/"; }
+
+std::vector<std::string> paths_of_grant(const std::string& directory, const HostPathUser& user,
+                                        const std::string& mark) {
+  std::istringstream lines(read_file(grants_directory(directory) + user.project).value_or(""));
+  std::vector<std::string> paths;
+  std::string role;
+  if (!std::getline(lines, role) || !(user.role + "/").starts_with(role + "/")) return paths;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(mark + "/")) paths.push_back(line.substr(mark.size()));
+  }
+  return paths;
+}
 
 }  // namespace
 
@@ -61,31 +74,34 @@ std::optional<std::string> grantable_path(const std::string& path, const std::st
 
 std::vector<std::string> granted_host_paths(const std::string& directory,
                                             const HostPathUser& user) {
-  std::istringstream lines(read_file(grants_directory(directory) + user.project).value_or(""));
-  std::vector<std::string> paths;
-  std::string role;
-  if (!std::getline(lines, role) || !(user.role + "/").starts_with(role + "/")) return paths;
-  for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with('/')) paths.push_back(line);
-  }
-  return paths;
+  return paths_of_grant(directory, user, "");
+}
+
+std::vector<std::string> readable_host_paths(const std::string& directory,
+                                             const HostPathUser& user) {
+  return paths_of_grant(directory, user, read_only_mark);
 }
 
 Result<void> grant_host_paths(const std::string& directory, const HostPathUser& user,
-                              const std::vector<std::string>& paths) {
-  const std::vector<std::string> before = granted_host_paths(directory, user);
-  std::set<std::string> all(before.begin(), before.end());
-  all.insert(paths.begin(), paths.end());
-  if (std::ranges::equal(all, before)) return {};
+                              const std::vector<std::string>& paths,
+                              const std::vector<std::string>& readable) {
   std::string text = user.role + "\n";
-  for (const std::string& path : all) {
-    if (!path.starts_with('/') || path.find('\n') != std::string::npos) {
-      return Error{Errc::invalid_argument,
-                   "a path that tasks may mount begins with / and has no line break, unlike \"" +
-                       path + "\""};
+  bool has_grown = false;
+  for (const bool is_writable : {true, false}) {
+    const std::string mark = is_writable ? "" : read_only_mark;
+    const std::vector<std::string> before = paths_of_grant(directory, user, mark);
+    std::set<std::string> all(before.begin(), before.end());
+    for (const std::string& path : is_writable ? paths : readable) {
+      if (!path.starts_with('/') || path.find('\n') != std::string::npos) {
+        return Error{Errc::invalid_argument,
+                     "a path that tasks may mount begins with / and has no line break, unlike \"" +
+                         path + "\""};
+      }
+      has_grown |= all.insert(path).second;
     }
-    text += path + "\n";
+    for (const std::string& path : all) text += mark + path + "\n";
   }
+  if (!has_grown) return {};
   const int code = write_file(grants_directory(directory), user.project, text, {.durable = true});
   if (code != 0) return system_error("write to " + grants_directory(directory), code);
   return {};

@@ -5,6 +5,8 @@
 //   host-paths/PROJECT    the project's role, then one line for each path that its tasks may mount
 //   host-paths/PROJECT.NAME    the same for the jobs whose ids begin with "NAME-", in any role
 //
+// A line that begins with "ro " allows only read-only mounts. Agents of 1.0 ignore it.
+//
 // Granted paths have no symlinks and are compared literally, so a task cannot widen a grant by
 // replacing a directory with a symlink.
 #pragma once
@@ -38,8 +40,11 @@ bool is_on_other_machine(const std::string& directory, const AgentId&);
 // application's directory. A task may have created such a symlink under an earlier grant.
 std::optional<std::string> grantable_path(const std::string& path, const std::string& application);
 std::vector<std::string> granted_host_paths(const std::string& directory, const HostPathUser& user);
+std::vector<std::string> readable_host_paths(const std::string& directory,
+                                             const HostPathUser& user);
 Result<void> grant_host_paths(const std::string& directory, const HostPathUser& user,
-                              const std::vector<std::string>& paths);
+                              const std::vector<std::string>& paths,
+                              const std::vector<std::string>& readable = {});
 void revoke_host_paths(const std::string& directory, const std::string& project);
 
 // Returns the holder of a grant that is only for the jobs whose ids begin with "NAME-".

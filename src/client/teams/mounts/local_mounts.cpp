@@ -64,27 +64,44 @@ Result<void> note_data_places(const LocalAgents& agents, const JobSpec& job,
   return {};
 }
 
-// Returns the paths that the project needs a grant for, without symlinks.
-std::vector<std::string> paths_to_grant(const LocalAgents& agents,
-                                        const std::vector<JobSpec*>& jobs,
-                                        const LocalMounts& mounts,
-                                        const std::vector<std::string>& own) {
-  std::vector<std::string> granted;
+bool is_mounted_writable(const std::vector<JobSpec*>& jobs, const std::string& source) {
+  const auto writes = [&](const VolumeMount& mount) {
+    return mount.source == source && !mount.read_only;
+  };
+  return std::ranges::any_of(jobs, [&](const JobSpec* job) {
+    return std::ranges::any_of(job->stages, [&](const StageSpec& stage) {
+      return std::ranges::any_of(stage.settings.volumes, writes);
+    });
+  });
+}
+
+// The project needs grants for these paths, which have no symlinks.
+struct NeededGrants {
+  std::vector<std::string> writable{};
+  std::vector<std::string> readable{};
+};
+
+NeededGrants paths_to_grant(const LocalAgents& agents, const std::vector<JobSpec*>& jobs,
+                            const LocalMounts& mounts, const std::vector<std::string>& own) {
+  NeededGrants granted;
   if (!is_project_name(mounts.project) || mounts.project == default_project) return granted;
   for (const auto& [source, job] : host_sources_of(jobs)) {
     const std::string real = agentlib::real_host_path(source);
-    const bool needs_grant = agentlib::is_within_paths(source, own)
-                                 ? agentlib::grantable_path(source, mounts.directory).has_value()
-                                 : agents.is_own_rootless &&
-                                       agentlib::has_only_system_links(source) &&
-                                       !agentlib::is_within_paths(real, agents.host_paths);
-    if (needs_grant && !agentlib::is_within_paths(real, granted)) granted.push_back(real);
+    const bool is_own = agentlib::is_within_paths(source, own);
+    const bool needs_grant = is_own ? agentlib::grantable_path(source, mounts.directory).has_value()
+                                    : agents.is_own_rootless &&
+                                          agentlib::has_only_system_links(source) &&
+                                          !agentlib::is_within_paths(real, agents.host_paths);
+    if (!needs_grant || agentlib::is_within_paths(real, granted.writable)) continue;
+    const bool writes = is_own || is_mounted_writable(jobs, source);
+    (writes ? granted.writable : granted.readable).push_back(real);
   }
   return granted;
 }
 
 void add_forbidden_paths(const LocalAgents& agents, const std::vector<JobSpec*>& jobs,
-                         std::vector<std::string> allowed, std::vector<Error>& problems) {
+                         const NeededGrants& granted, std::vector<Error>& problems) {
+  std::vector<std::string> allowed = granted.writable;
   allowed.insert(allowed.end(), agents.host_paths.begin(), agents.host_paths.end());
   std::string options;
   std::set<std::string> advised;
@@ -92,6 +109,8 @@ void add_forbidden_paths(const LocalAgents& agents, const std::vector<JobSpec*>&
   for (const auto& [source, job] : host_sources_of(jobs)) {
     const std::string real = agentlib::real_host_path(source);
     if (agentlib::is_within_paths(real, allowed)) continue;
+    if (agentlib::is_within_paths(real, granted.readable) && !is_mounted_writable(jobs, source))
+      continue;
     problems.push_back(
         {Errc::permission,
          job + " mounts " + source +
@@ -125,8 +144,8 @@ void add_missing_paths(const std::vector<JobSpec*>& jobs, std::vector<Error>& pr
 
 Result<std::vector<std::string>> grant_local_mounts(const Call& call, const LocalAgents& agents,
                                                     const LocalMounts& mounts,
-                                                    const std::vector<std::string>& granted) {
-  if (granted.empty()) return granted;
+                                                    const NeededGrants& granted) {
+  if (granted.writable.empty() && granted.readable.empty()) return std::vector<std::string>();
   const auto projects = call.ask<wire::ProjectRows>(wire::GetProjects()).get();
   if (!projects) return projects.error();
   const auto project = std::ranges::find(projects->rows, mounts.project, &ProjectInfo::name);
@@ -135,11 +154,14 @@ Result<std::vector<std::string>> grant_local_mounts(const Call& call, const Loca
   const agentlib::HostPathUser user{.project = mounts.project,
                                     .role = project->role.empty() ? "*" : project->role};
   for (const std::string& directory : agents.directories) {
-    if (auto done = agentlib::grant_host_paths(directory, user, granted); !done)
+    if (auto done = agentlib::grant_host_paths(directory, user, granted.writable, granted.readable);
+        !done)
       return std::move(done).error();
   }
   std::string list;
-  for (const std::string& path : granted) list += (list.empty() ? "" : ", ") + path;
+  for (const std::string& path : granted.writable) list += (list.empty() ? "" : ", ") + path;
+  for (const std::string& path : granted.readable)
+    list += (list.empty() ? "" : ", ") + path + " (read-only)";
   return std::vector{"project " + mounts.project + " may mount " + list};
 }
 
