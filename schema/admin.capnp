@@ -607,6 +607,7 @@ struct ResolveImage {
   credentials @2 :Data;
   pulls @3 :Bool;
   listsVolumes @4 :Bool;
+  namesUser @5 :Bool;
 }
 
 struct Plan {

@@ -108,6 +108,15 @@ class PreflightTest(unittest.TestCase):
             self.assertIn(text, done.stderr)
         self.assertEqual(self.cluster.json("services", "--project", "wrong"), [])
 
+    def test_a_user_that_only_the_image_names_gets_a_warning_about_shared_files(self):
+        write_image(self.home / "as-7", {"User": "7"})
+        self.user.give(self.home / "as-7")
+        common = {"command": "/busybox true", "volumes": [f"{self.home}/media:/mnt"]}
+
+        said = self.deploy("owners", {"web": common, "cron": common | {"image": f"oci:{self.home}/as-7"}}).stderr
+
+        self.assertEqual(re.findall(r"(\w+): warning: runs as user (\w+)", said), [("cron", "7")])
+
     def test_a_built_image_is_found_under_each_of_its_names(self):
         self.write("made/base", 'FROM scratch\nCOPY text busybox /\nCMD ["/busybox", "sleep", "600"]\nSTOPSIGNAL SIGKILL\n')
         shutil.copy(shutil.which("busybox"), self.home / "made")

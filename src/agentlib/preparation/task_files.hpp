@@ -88,6 +88,8 @@ class TaskFiles {
   // Returns the `image_volumes_text` of an image.
   Result<std::string> list_image_volumes(const std::string& image, std::string_view registry_secret,
                                          const std::stop_token& cancel);
+  Result<std::string> image_user(const std::string& image, std::string_view registry_secret,
+                                 const std::stop_token& cancel);
   // Gets an image before its first task. The result is empty.
   Result<std::string> pull_image(const std::string& image, const std::stop_token& cancel) {
     Images pulled;

@@ -40,6 +40,15 @@ Result<std::string> TaskFiles::list_image_volumes(const std::string& image,
   return image_volumes_text(unmounted_volumes(config->volumes, {}));
 }
 
+Result<std::string> TaskFiles::image_user(const std::string& image,
+                                          std::string_view registry_secret,
+                                          const std::stop_token& cancel) {
+  if (!images_) return missing_module_error(FeatureId::images);
+  const auto config = images_->inspect(image, cancel, registry_secret);
+  if (!config) return config.error();
+  return config->user;
+}
+
 Result<void> TaskFiles::apply_image(const PrepareRequest& request, Images& images,
                                     const PrepareCall& call) {
   const TaskSettings& settings = request.spec.settings;

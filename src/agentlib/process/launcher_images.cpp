@@ -26,6 +26,7 @@ void ProcessLauncher::resolve_image(const wire::ResolveImage& request, OnDigest 
   *lookup = start_worker([this, request, run, finish](const std::stop_token& cancel) {
     const ByteView secret = request.credentials.view();
     auto text = request.pulls           ? files_.pull_image(request.image, cancel)
+                : request.names_user    ? files_.image_user(request.image, secret, cancel)
                 : request.lists_volumes ? files_.list_image_volumes(request.image, secret, cancel)
                                         : files_.resolve_image(request.image, run, secret, cancel);
     host_.post([finish = finish, text = std::move(text)]() mutable { finish(std::move(text)); });

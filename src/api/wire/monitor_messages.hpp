@@ -127,7 +127,8 @@ struct ResolveImage {
   Bytes credentials{};         // The value of `rules::registry_secret`; empty: there is none.
   bool pulls = false;          // Pulls the image into the cache instead, and yields no digest.
   bool lists_volumes = false;  // Yields its VOLUME paths instead: see `image_volumes_text`.
-  CLUSTER_FIELDS(image, task, credentials, pulls, lists_volumes)
+  bool names_user = false;     // Yields its USER instead. Agents of 1.0 yield the digest.
+  CLUSTER_FIELDS(image, task, credentials, pulls, lists_volumes, names_user)
   friend bool operator==(const ResolveImage&, const ResolveImage&) = default;
 };
 struct ImageDigest {
@@ -188,7 +189,7 @@ inline RequestDescriptor descriptor_of(const GetNames&) {
 inline RequestDescriptor descriptor_of(const ResolveImage&) {
   return {.effect = only_reads(),
           .permission = for_object(),
-          .no_route = "only the leader and migrations send it"};
+          .no_route = "only the leader, migrations and local deployments send it"};
 }
 
 inline RequestDescriptor descriptor_of(const ChangeVolume& request) {

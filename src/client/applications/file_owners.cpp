@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/wire/monitor_messages.hpp"
 #include "base/task/file_owner_variable.hpp"
 #include "base/task/shared_files.hpp"
 #include "client/applications/application_run.hpp"
@@ -68,6 +69,14 @@ bool is_own_rootless_cluster(const ApplicationRun& run) {
   return agents && agents->is_own_rootless;
 }
 
+// Returns an empty text for root, and if the agent cannot tell.
+std::string starting_user(const Call& call, const LocalAgents& agents, const TaskSettings& tasks) {
+  if (!tasks.user.empty()) return account_besides_root(tasks.user);
+  const wire::ResolveImage request{.image = tasks.image, .names_user = true};
+  const auto user = call.ask_agent<wire::ImageDigest>(agents.example, request).get();
+  return user && !user->digest.starts_with("sha256:") ? account_besides_root(user->digest) : "";
+}
+
 }  // namespace
 
 Result<void> keep_file_owners(ApplicationRun& run) {
@@ -124,9 +133,15 @@ Result<void> warn_of_differing_owners(ApplicationRun& run) {
         sharers.emplace_back(&one.spec, &other.spec);
     }
   }
-  if (sharers.empty() || !is_own_rootless_cluster(run)) return {};
+  if (sharers.empty()) return {};
+  const auto agents = find_local_agents(run.call);
+  if (!agents || !agents->is_own_rootless) return {};
+  std::map<std::pair<std::string, std::string>, std::string> users;
   const auto user_of = [&](const JobSpec& job) {
-    return account_besides_root(tasks_of_job(job).user);
+    const TaskSettings& tasks = tasks_of_job(job);
+    const auto [known, is_new] = users.try_emplace(std::pair(tasks.image, tasks.user));
+    if (is_new) known->second = starting_user(run.call, *agents, tasks);
+    return known->second;
   };
   const JobSpec* warned = nullptr;
   for (const auto& [one, other] : sharers) {

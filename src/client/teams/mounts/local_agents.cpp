@@ -49,6 +49,7 @@ Result<LocalAgents> find_local_agents(const Call& call) {
       continue;
     }
     local.directories.push_back(its->directory);
+    local.example = {id, row.record.endpoint};
     for (const std::string& path : agentlib::unmarked_host_paths(its->paths))
       local.host_paths.push_back(agentlib::real_host_path(path));
   }

@@ -15,6 +15,7 @@ struct LocalAgents {
   std::string why_remote{};                // Empty: the cluster is local.
   bool has_agent_here = false;             // At least one seems to run on this machine.
   bool is_own_rootless = false;  // It is local, and its agents run as this user, who is not root.
+  admin::AgentTarget example{};  // This one is connected, if the cluster is local.
 };
 
 // Fails instead of guessing, because the answer decides where an application's data is. It blocks.
