@@ -594,6 +594,7 @@ struct Deploy {
   wantsVersion @6 :Bool;
   isForced @7 :Bool;
   imageVolumes @8 :Text;
+  isImageMissing @9 :Bool;
 }
 
 struct ImagePin {

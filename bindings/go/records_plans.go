@@ -29,6 +29,8 @@ type ChangePlan struct {
 	Steps   []PlannedStep `json:"steps"`
 	// How the spec differs from the service or schedule that it would replace.
 	Changes []SpecChange `json:"changes"`
+	// Says which image of a service no agent can get, and why. It is empty if a retry may help.
+	MissingImage string `json:"missing_image"`
 }
 
 type PlanOptions struct {

@@ -66,7 +66,9 @@ struct ChangePlan {
   std::vector<PlannedStep> steps{};
   // How the spec differs from the service or schedule that it would replace.
   std::vector<SpecChange> changes{};
-  CLUSTER_FIELDS(summary, steps, changes)
+  // Says which image of a service no agent can get, and why. It is empty if a retry may help.
+  std::string missing_image{};
+  CLUSTER_FIELDS(summary, steps, changes, missing_image)
   friend bool operator==(const ChangePlan&, const ChangePlan&) = default;
 };
 

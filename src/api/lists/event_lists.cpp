@@ -103,7 +103,8 @@ const FieldTable<ChangePlan>& plan_table() {
       *new FieldTable<Row>("Plan", "What a change would do.",
                            {{"summary", &Row::summary},
                             {"steps", &Row::steps, planned_step_table()},
-                            {"changes", &Row::changes, spec_change_table()}});
+                            {"changes", &Row::changes, spec_change_table()},
+                            {"missing_image", &Row::missing_image, omit_empty}});
   return table;
 }
 

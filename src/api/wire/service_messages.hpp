@@ -57,8 +57,9 @@ struct DeployRequest {
   // For `TaskSettings::image_volumes`: the `image_volumes_text` of the image, or any other text if
   // its volumes are unknown. Empty: the leader looks them up.
   std::string image_volumes{};
+  bool is_image_missing = false;  // No agent can get the image that `image_problem` names.
   CLUSTER_FIELDS(job, settings, schedule, images, image_problem, start_grace, wants_version,
-                 is_forced, image_volumes)
+                 is_forced, image_volumes, is_image_missing)
   friend bool operator==(const DeployRequest&, const DeployRequest&) = default;
 };
 
@@ -332,6 +333,7 @@ inline void normalize_for_receipt(DeployRequest& request) {
   request.job.id = {};
   request.images.clear();
   request.image_problem.clear();
+  request.is_image_missing = false;
   request.image_volumes.clear();
 }
 

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/image_lookup.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/files/free_port.hpp"
 #include "base/reasons/reasons.hpp"
@@ -84,7 +83,7 @@ class PortPreflight {
     for (const ServiceInfo& service : *services) {
       const std::string name(unqualified_name(service.name));
       if (run_.foreign_jobs.contains(name)) continue;
-      const auto spec = run_.client.service_spec(name).get();
+      const auto spec = run_.deployed_spec(name);
       if (!spec && is_failover(spec.error())) return spec.error();
       // During a deployment, the outgoing version may have other ports.
       knows_own_ports_ &= spec.has_value() && service.counts.size() <= 1;
@@ -196,7 +195,7 @@ class PortPreflight {
 };
 
 // A deployed service keeps running without its registry, and a finished batch needs no image.
-std::set<std::string> new_images_of(const ApplicationRun& run, const ApplicationJob& job) {
+std::set<std::string> new_images_of(ApplicationRun& run, const ApplicationJob& job) {
   std::set<std::string> images;
   const bool is_known = run.notes.contains(std::string(job_note_prefix) + job.spec.name);
   if (is_known && job.spec.kind != JobKind::service) return images;
@@ -206,7 +205,7 @@ std::set<std::string> new_images_of(const ApplicationRun& run, const Application
     }
   }
   if (images.empty()) return images;
-  const auto deployed = run.client.service_spec(job.spec.name).get();
+  const auto deployed = run.deployed_spec(job.spec.name);
   if (!deployed) return deployed.error().code == Errc::not_found ? images : std::set<std::string>();
   for (const std::string& image : unpinned_images(deployed->stages.front().settings, {}))
     images.erase(image);
@@ -231,10 +230,8 @@ Result<void> check_pulled_images(ApplicationRun& run) {
   auto asked = run_in_parallel(uses.size(), [&](std::size_t i) -> Result<void> {
     const auto& [image, job] = uses[i];
     const auto plan = plan_probe(run, *job, {.image = image});
-    if (!plan || !plan->summary.ends_with(missing_image_advice)) return {};
-    const std::size_t start = plan->summary.find(image_lookup_failure);
-    if (start != std::string::npos)
-      problems[i].context = job->name + ": " + plan->summary.substr(start);
+    if (plan && !plan->missing_image.empty())
+      problems[i].context = job->name + ": " + plan->missing_image;
     return {};
   });
   std::erase_if(problems, [](const Error& one) { return one.context.empty(); });

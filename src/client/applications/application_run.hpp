@@ -37,7 +37,10 @@ struct ApplicationRun {
   std::set<std::string> foreign_jobs{};  // These have a note, but belong to other applications.
   std::vector<Error> problems{};         // The checks before the first build collect these.
   bool is_new_project = false;           // This call has created it, so it has no data.
+  std::map<std::string, Result<JobSpec>> deployed_specs{};
 
+  // Reads a service only once, so it suits only the steps before any job changes.
+  Result<JobSpec> deployed_spec(const std::string& service);
   std::string key(const std::string& name) const { return qualified_name(spec.project, name); }
   Result<void> set_notes(std::map<std::string, std::string> changed);
   bool has_noted_jobs() const;  // Ignores those of other applications.

@@ -269,6 +269,14 @@ Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> change
   return outcome_only(project);
 }
 
+Result<JobSpec> ApplicationRun::deployed_spec(const std::string& service) {
+  if (const auto known = deployed_specs.find(service); known != deployed_specs.end())
+    return known->second;
+  auto read = client.service_spec(service).get();
+  if (read || read.error().code == Errc::not_found) deployed_specs.emplace(service, read);
+  return read;
+}
+
 bool ApplicationRun::has_noted_jobs() const {
   return std::ranges::any_of(notes, [&](const auto& note) {
     return note.first.starts_with(job_note_prefix) &&

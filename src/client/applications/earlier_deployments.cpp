@@ -62,7 +62,7 @@ class SubPathLayouts {
   explicit SubPathLayouts(ApplicationRun& run) : run_(run) {}
 
   Result<void> adopt(JobSpec& job, VolumeMount& mount) {
-    const auto service = run_.client.service_spec(job.name).get();
+    const auto service = run_.deployed_spec(job.name);
     if (!service && service.error().code != Errc::not_found) return service.error();
     const TaskSettings deployed = service ? service->stages.front().settings : TaskSettings();
     if (!mount.csi.driver.empty()) return adopt_whole_volume(job.name, deployed, mount);
@@ -120,7 +120,7 @@ class ReplacedVolume {
       : run_(run), job_(job), own_(std::move(own)), earlier_(std::move(earlier)) {}
 
   Result<void> settle(StoredVolumes& stored) {
-    const auto service = run_.client.service_spec(job_.name).get();
+    const auto service = run_.deployed_spec(job_.name);
     if (!service && service.error().code != Errc::not_found) return service.error();
     if (service && !is_mounted(service->stages.front().settings)) return {};
     const bool has_own = stored.has_instance_volume(job_.name, own_);
@@ -216,7 +216,7 @@ class ReplacedVolume {
 
 // Earlier versions gave pods the host name of their machine.
 Result<void> note_machine_name(ApplicationRun& run, const std::string& job) {
-  const auto service = run.client.service_spec(job).get();
+  const auto service = run.deployed_spec(job);
   if (!service) return service.error().code == Errc::not_found ? Result<void>() : service.error();
   const TaskSettings& deployed = service->stages.front().settings;
   const bool has_data = std::ranges::any_of(deployed.volumes, [](const VolumeMount& one) {

@@ -12,8 +12,9 @@ namespace cluster::services {
 
 struct VersionImages {
   ImagePins pins{};
-  std::string problem{};  // See `ServiceVersion::image_problem`.
-  std::string volumes{};  // See `wire::DeployRequest::image_volumes`.
+  std::string problem{};    // See `ServiceVersion::image_problem`.
+  std::string volumes{};    // See `wire::DeployRequest::image_volumes`.
+  bool is_missing = false;  // See `wire::DeployRequest::is_image_missing`.
 };
 
 // Returns the images of the version that a request deploys. `running` is the version that the

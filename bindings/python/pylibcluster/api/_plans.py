@@ -36,6 +36,8 @@ class ChangePlan:
     steps: list[PlannedStep] = field(default_factory=list)
     #: How the spec differs from the service or schedule that it would replace.
     changes: list[SpecChange] = field(default_factory=list)
+    #: Says which image of a service no agent can get, and why. It is empty if a retry may help.
+    missing_image: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -28,6 +28,9 @@ static void describe(Type& type, const ChangePlan& plain) {
   add(type, plain.steps, "steps", "");
   add(type, plain.changes, "changes",
       "How the spec differs from the service or schedule that it would replace.");
+  add(type, plain.missing_image, "missing_image",
+      "Says which image of a service no agent can get, and why. It is empty if a retry may "
+      "help.");
 }
 
 static void describe(Type& type, const PlanOptions& plain) {

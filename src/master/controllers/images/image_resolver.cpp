@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/model/format.hpp"
-#include "api/model/image_lookup.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "cluster/project_names.hpp"
@@ -50,6 +49,7 @@ void add_found(const VersionImages& found, wire::AdminBody& body) {
   deploy.images.insert(found.pins.begin(), found.pins.end());
   deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
   deploy.image_problem = found.problem;
+  deploy.is_image_missing = found.is_missing;
   if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
 }
 
@@ -191,12 +191,14 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::strin
     for (const auto& [image, answers] : lookup->answers) {
       const auto digest = agreed_digest(answers);
       if (!digest) {
-        found.problem = image_lookup_failure + image + ": " + digest.error().context;
-        if (is_image_missing(image, answers, asks_all)) found.problem += missing_image_advice;
+        if (found.is_missing) continue;
+        found.problem = "cannot look up the image " + image + ": " + digest.error().context;
+        found.is_missing = is_image_missing(image, answers, asks_all);
+        if (found.is_missing) found.problem += "; check its name and your access to it";
         continue;
       }
       found.pins[image] = *digest;
-      if (*digest == digest_varies) {
+      if (*digest == digest_varies && !found.is_missing) {
         found.problem = "the image " + image + " differs between agents, so it is not pinned";
       }
     }

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "api/model/evacuation.hpp"
-#include "api/model/image_lookup.hpp"
 #include "api/model/importance.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/controllers/services/plans/simulation.hpp"
@@ -371,11 +370,11 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
     answer.summary += "; the first " + std::to_string(steps_max) + " steps are listed";
     answer.steps.resize(steps_max);
   }
-  if (request.deploy && request.deploy->image_problem.ends_with(missing_image_advice)) {
-    answer.summary += "; warning: ";
+  if (request.deploy && request.deploy->is_image_missing) {
     // The text comes from a registry.
     for (const char c : request.deploy->image_problem)
-      answer.summary += c < ' ' || c > '~' ? ' ' : c;
+      answer.missing_image += c < ' ' || c > '~' ? ' ' : c;
+    answer.summary += "; warning: " + answer.missing_image;
   }
   return answer;
 }
