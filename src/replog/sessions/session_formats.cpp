@@ -110,7 +110,7 @@ void SessionTable::write_session(std::uint64_t id, const Session& session, Sessi
   });
   to.write({RecordQueue::Content::session_results, id}, {session.first_kept(), session.next},
            [&](std::uint64_t sequence, ByteWriter& out) {
-             const KeptResult& result = session.results[sequence - session.first_kept()];
+             const KeptResult result = session.results[sequence - session.first_kept()];
              if (result) out.text(*result);
            });
 }
@@ -179,7 +179,8 @@ Bytes SessionTable::encode_plain() const {
     out.number(clock_ms_ - session.used_ms);
     out.number(session.age_ms);
     out.number(session.results.size());
-    for (const KeptResult& result : session.results) {
+    for (std::size_t i = 0; i < session.results.size(); ++i) {
+      const KeptResult result = session.results[i];
       out.byte(result ? 1 : 0);
       if (result) out.text(*result);
     }

@@ -79,7 +79,7 @@ Result<ProposalOutcome> SessionTable::apply_keyed(Session& session, const Entry&
 
 void SessionTable::end_command(Session& session, KeptResult result) {
   session.next += 1;
-  keep(session, std::move(result));
+  keep(session, result);
   if (result_bytes_ > limits_.result_bytes_max) evict_results();
 }
 
@@ -121,9 +121,9 @@ ProposalOutcome SessionTable::repeat(const Session& session, const SessionEntry&
   }
   ProposalOutcome outcome{ProposalStatus::result_lost, proposal.session, proposal.sequence};
   if (proposal.sequence < session.first_kept()) return outcome;
-  if (const KeptResult& kept = session.results[proposal.sequence - session.first_kept()]) {
+  if (const KeptResult kept = session.results[proposal.sequence - session.first_kept()]) {
     outcome.status = ProposalStatus::applied;
-    outcome.result = Bytes(ByteView(*kept));
+    outcome.result = Bytes(*kept);
   }
   return outcome;
 }
@@ -132,11 +132,11 @@ void SessionTable::keep(Session& session, KeptResult result) {
   const std::size_t bytes = kept_result_overhead + (result ? result->size() : 0);
   session.bytes += bytes;
   result_bytes_ += bytes;
-  session.results.push_back(std::move(result));
+  session.results.push_back(result);
 }
 
 void SessionTable::drop_oldest_result(Session& session) {
-  const KeptResult& result = session.results.front();
+  const KeptResult result = session.results[0];
   const std::size_t bytes = kept_result_overhead + (result ? result->size() : 0);
   session.bytes -= bytes;
   result_bytes_ -= bytes;

@@ -6,14 +6,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
 #include <vector>
 
 #include "cluster/log.hpp"
+#include "replog/sessions/kept_results.hpp"
 #include "replog/sessions/key_table.hpp"
 #include "replog/sessions/session_entry.hpp"
 #include "replog/sessions/session_records.hpp"
@@ -54,13 +53,12 @@ class SessionTable {
   WallTime time() const { return WallTime(WallTime::duration(time_ms_)); }
 
  private:
-  using KeptResult = std::optional<std::string>;  // None if it was too large to keep.
   struct Session {
     std::uint64_t next = 0;  // Lower sequence numbers are never applied again.
     Position used_at;
-    std::uint64_t used_ms = 0;       // The table's clock at `used_at`.
-    std::uint64_t age_ms = 0;        // The session's age that corresponds to `used_ms`.
-    std::deque<KeptResult> results;  // Of the sequence numbers just before `next`.
+    std::uint64_t used_ms = 0;  // The table's clock at `used_at`.
+    std::uint64_t age_ms = 0;   // The session's age that corresponds to `used_ms`.
+    KeptResults results;        // Of the sequence numbers just before `next`.
     std::size_t bytes = 0;
 
     std::uint64_t first_kept() const { return next - results.size(); }

@@ -50,15 +50,14 @@ StateCalls::StateCalls(const LogOptions& options, StateOwner owner, SessionLimit
 
 Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> batch,
                                                        const StatePlace& place) {
-  std::vector<ProposalOutcome> outcomes;
   note_call("apply");
   if (machine_ != nullptr) {
     const Position first = batch.front().position;
     auto applied = guarded_call([&] { return apply_to_machine(std::move(batch)); });
-    if (applied) return outcomes;
+    if (applied) return std::vector<ProposalOutcome>();
     return state_error("apply the entries from " + to_field(first), applied.error());
   }
-  outcomes.reserve(batch.size());
+  OutcomeBatch outcomes(batch.size());
   for (LogEntry& entry : batch) {
     const Position at = entry.position;
     const std::size_t cost = entry.value.cost();
@@ -69,7 +68,7 @@ Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> bat
   }
   count_sessions();
   if (auto committed = commit(place); !committed) return std::move(committed).error();
-  return outcomes;
+  return std::move(outcomes).finish();
 }
 
 Result<void> StateCalls::apply_to_machine(std::vector<LogEntry> batch) {
@@ -88,11 +87,11 @@ Result<void> StateCalls::apply_to_machine(std::vector<LogEntry> batch) {
   return {};
 }
 
-Result<void> StateCalls::apply_to_state(LogEntry entry, std::vector<ProposalOutcome>& outcomes) {
+Result<void> StateCalls::apply_to_state(LogEntry entry, OutcomeBatch& outcomes) {
   if (entry.value.kind == Kind::proposal) {
     auto outcome = sessions_.apply(Entry{entry.position, std::move(entry.value.data)}, *state_);
     if (!outcome) return std::move(outcome).error();
-    outcomes.push_back(*std::move(outcome));
+    outcomes.add(*std::move(outcome));
     return {};
   }
   auto data = appended_data(std::move(entry.value));

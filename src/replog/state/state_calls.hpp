@@ -13,6 +13,7 @@
 
 #include "cluster/log.hpp"
 #include "replog/protocol/types.hpp"
+#include "replog/sessions/outcome_batch.hpp"
 #include "replog/sessions/query_answer.hpp"
 #include "replog/sessions/session_table.hpp"
 #include "replog/state/snapshot_streams.hpp"
@@ -98,7 +99,7 @@ class StateCalls {
 
  private:
   Result<void> apply_to_machine(std::vector<LogEntry>);
-  Result<void> apply_to_state(LogEntry, std::vector<ProposalOutcome>&);
+  Result<void> apply_to_state(LogEntry, OutcomeBatch&);
   Result<void> complete_restore(const SnapshotOffered&);
   Result<void> commit(const StatePlace&);
   Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);

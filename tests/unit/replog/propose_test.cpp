@@ -64,6 +64,22 @@ TEST_CASE("members and clients get the result of apply", "[replog][propose]") {
         std::vector<Entry>{{appended, Bytes("plain")}});
 }
 
+TEST_CASE("each command of a batch gets its own result", "[replog][propose]") {
+  TicketCluster tickets;
+  get(tickets.members[0].propose(Bytes()));
+
+  std::vector<Op<Bytes>> open;
+  runtime::run_on_node(tickets.members.runtime.host(), [&] {
+    for (std::size_t i = 0; i < 400; ++i) {
+      open.push_back(tickets.members[0].propose(Bytes(std::string(i * 37 % 400, 'x'))));
+    }
+  });
+
+  for (std::size_t i = 0; i < open.size(); ++i) {
+    CHECK(get(std::move(open[i])).view() == std::to_string(i + 2) + std::string(i * 37 % 400, 'x'));
+  }
+}
+
 TEST_CASE("a command that is too large fails alone", "[replog][propose]") {
   TicketCluster tickets;
   LogClient client = tickets.client();

@@ -1,8 +1,10 @@
 // Tests the rules and the bounds of the session table.
 #include "replog/sessions/session_table.hpp"
 
+#include <deque>
 #include <map>
 
+#include "base/random.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -76,6 +78,27 @@ TEST_CASE("a session applies each command once and in order", "[replog][sessions
   log.run(session, 2, "abandoned");
   log.run(session, 3, "d");
   CHECK(log.applied == "abd");
+}
+
+TEST_CASE("kept results stay the same while their buffer is compacted", "[replog][sessions]") {
+  const std::uint64_t seed = GENERATE(1u, 2u, 3u);
+  CAPTURE(seed);
+  Random random(seed);
+  KeptResults results;
+  std::deque<std::optional<std::string>> expected;
+
+  for (int step = 0; step < 1000; ++step) {
+    if (expected.empty() || random.below(2) == 0) {
+      const std::string text(random.below(1u << random.below(14)), static_cast<char>(step));
+      expected.push_back(random.below(5) == 0 ? std::nullopt : std::optional(text));
+      results.push_back(expected.back());
+    } else {
+      expected.pop_front();
+      results.pop_front();
+    }
+    REQUIRE(results.size() == expected.size());
+    for (std::size_t i = 0; i < expected.size(); ++i) REQUIRE((results[i] == expected[i]));
+  }
 }
 
 TEST_CASE("delayed duplicates do not revive a closed session", "[replog][sessions]") {
