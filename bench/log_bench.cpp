@@ -4,7 +4,10 @@
 //
 //   log_bench [--mode bare,log,etcd] [--callers 1,16,256] [--size 128] [--seconds 3] [--repeats 3]
 //             [--dir DIR] [--store default|lmdb|file|null] [--slow-sync MS] [--remote] [--tls]
-//             [--failover TRIALS] [--idle SECONDS] [--fill ENTRIES] [--large] [--verbose]
+//             [--failover TRIALS] [--idle SECONDS] [--fill ENTRIES] [--large] [--warm] [--verbose]
+//
+// The log is truncated as the default `SnapshotPolicy` would. With `--warm`, the measurement begins
+// after two truncations, when the journal recycles its segments.
 //
 // The mode `propose` is like `log`, with proposals to a counter instead of appends. Workers call
 // the counter; in the mode `inline` the node thread does, which also runs the callers.
@@ -55,11 +58,14 @@ std::vector<std::string> words_of(const std::string& text) {
 bool proposes(const std::string& mode) { return mode == "propose" || mode == "inline"; }
 
 bool take_switch(const std::string& flag, Settings& settings) {
-  if (flag == "--remote") settings.remote = true;
-  if (flag == "--tls") settings.tls = true;
-  if (flag == "--large") settings.large = true;
-  if (flag == "--verbose") settings.verbose = true;
-  return flag == "--remote" || flag == "--tls" || flag == "--large" || flag == "--verbose";
+  const std::map<std::string, bool*> switches = {{"--remote", &settings.remote},
+                                                 {"--tls", &settings.tls},
+                                                 {"--warm", &settings.warm},
+                                                 {"--large", &settings.large},
+                                                 {"--verbose", &settings.verbose}};
+  const auto found = switches.find(flag);
+  if (found != switches.end()) *found->second = true;
+  return found != switches.end();
 }
 
 bool take_value(const std::string& flag, const std::string& value, Settings& settings) {

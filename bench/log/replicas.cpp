@@ -6,11 +6,13 @@
 #include <cstdlib>
 #include <filesystem>
 #include <mutex>
+#include <thread>
 
 #include "bench/log/remote.hpp"
 #include "bench/log/security.hpp"
 #include "bench/log/stores.hpp"
 #include "replog/open.hpp"
+#include "replog/protocol/types.hpp"
 
 namespace bench {
 namespace {
@@ -157,6 +159,30 @@ class Load {
   LoadBook book_;  // Used only by continuations, one at a time.
 };
 
+// A log with a state truncates itself. This does the same for a log of plain appends.
+std::jthread start_truncating(const Settings& settings, cluster::Log& log) {
+  if (settings.propose) return {};
+  const cluster::SnapshotPolicy policy;
+  const std::size_t cost = settings.size + cluster::replog::value_overhead;
+  const std::uint64_t kept = policy.keep_bytes / cost;
+  const std::uint64_t step = policy.after_bytes / cost;
+  return std::jthread([&log, kept, step](const std::stop_token& stop) {
+    for (std::uint64_t due = step; !stop.stop_requested(); ::usleep(20'000)) {
+      const std::uint64_t end = log.range().end.value();
+      if (end >= due && log.truncate(cluster::Position(end - kept)).get()) due = end + step;
+    }
+  });
+}
+
+// The journal has its final size only after the second truncation.
+void load_until_truncated(Settings settings, cluster::Log& log) {
+  settings.seconds = 0.2;
+  for (int truncations = 0; truncations < 2; ++truncations) {
+    const cluster::Position first = log.range().first;
+    while (log.range().first == first) Load(settings, log, 256).wait();
+  }
+}
+
 }  // namespace
 
 std::vector<LoadResult> run_log(const Settings& settings) {
@@ -174,6 +200,9 @@ std::vector<LoadResult> run_log(const Settings& settings) {
   Child leader([&](const std::function<void()>& wait_for_end) {
     Replica replica(settings, 0, ports, state.views[0]);
     replica.lead();
+    const std::jthread truncating = start_truncating(settings, replica.log());
+    if (settings.warm) load_until_truncated(settings, replica.log());
+    state.is_ready = true;
     if (settings.remote) return wait_for_end();
     for (std::size_t i = 0; i < settings.callers.size(); ++i) {
       state.results.loads[i] = Load(settings, replica.log(), settings.callers[i]).wait();
@@ -183,7 +212,7 @@ std::vector<LoadResult> run_log(const Settings& settings) {
   double patience = 40 + settings.seconds * 2 * static_cast<double>(settings.callers.size());
   if (settings.remote) {
     Child callers([&](const std::function<void()>&) {
-      while (!state.views[0].is_leading) ::usleep(1000);
+      while (!state.is_ready) ::usleep(1000);
       for (std::size_t i = 0; i < settings.callers.size(); ++i) {
         state.results.loads[i] =
             run_remote_load(settings, ports[0], settings.callers[i], leader.id());

@@ -30,6 +30,7 @@ struct ReplicaView {
 
 struct SharedState {
   std::array<ReplicaView, replicas> views;
+  std::atomic<bool> is_ready;  // Remote callers may begin.
   RunResults results;
 };
 
