@@ -6,15 +6,17 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools/bench.d"))
+sys.path[:0] = [str(ROOT / "tools/bench.d"), str(ROOT / "tools/acceptance.d")]
 
 import figures  # noqa: E402
+import measuring  # noqa: E402
 import mixed_load  # noqa: E402
 import page  # noqa: E402
-from records import Failure, find, median_run, parse  # noqa: E402
+from records import Failure, find, median_figures, median_run, parse  # noqa: E402
 
 
 def array_records(rate, same_leader=True):
@@ -39,6 +41,17 @@ class Parsing(unittest.TestCase):
     def test_the_median_run_shows_the_range_of_all(self) -> None:
         run = median_run([{"ops_per_s": rate} for rate in (30, 4000, 200)])
         self.assertEqual("200 (30 to 4,000)", page.with_range(run, "ops_per_s"))
+
+    def test_each_figure_has_its_own_median(self) -> None:
+        runs = [{"bench": "nomad", "ms": ms, "idle": {"mib": mib}} for ms, mib in ((9, 20), (1, 30), (2, 10))]
+        self.assertEqual({"bench": "nomad", "ms": 2, "idle": {"mib": 20}, "repeats": 3}, median_figures(runs))
+
+    def test_headlines_are_medians_of_three_alternating_runs(self) -> None:
+        for part in (measuring.launches, measuring.kubernetes):
+            with self.subTest(part.__name__), mock.patch.object(measuring, "programs"):
+                setup = mock.Mock(quick=False)
+                setup.run.side_effect = [[{"projects": 7, "ms": ms}] for ms in (90, 1, 20, 2, 10, 9)]
+                self.assertEqual([20, 2], [record["ms"] for record in part(setup)])
 
     def test_an_array_that_two_leaders_ran_is_not_published(self):
         self.assertRaisesRegex(Failure, "leader changed", page.arrays, array_records(1, same_leader=False))

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import mixed_load
 import programs
-from records import Failure, Record, median_run, parse
+from records import Failure, Record, median_figures, median_run, parse
 
 # A program gets only loopback, no cgroups and no privileges, and all its processes end with it. The
 # shell stays as process 1 to reap orphans.
@@ -19,6 +19,7 @@ ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--m
             'ip link set lo up; mount -t tmpfs -o ro none /sys/fs/cgroup; '
             'unshare --map-user=65534 --map-group=65534 "$@"; exit', "sh"]
 SECONDS_MAX = 900
+HEADLINE_RUNS = 3
 
 
 @dataclasses.dataclass
@@ -45,22 +46,32 @@ class Setup:
         return parse(done.stdout)
 
 
+def log_bench(setup: Setup, seconds: float) -> list[object]:
+    warm = [] if setup.quick else ["--warm"]
+    return [programs.path_of(setup.build, "log_bench"), "--dir", "DIR", "--seconds", seconds, *warm]
+
+
 def log(setup: Setup) -> list[Record]:
-    program = [programs.path_of(setup.build, "log_bench"), "--dir", "DIR", "--seconds", 0.3 if setup.quick else 1]
+    program = log_bench(setup, 0.3 if setup.quick else 2)
     return [*setup.run(*program, "--mode", "bare,log", "--repeats", 1 if setup.quick else 5),
             *setup.run(*program, "--mode", "log", "--tls", "--repeats", 1 if setup.quick else 3),
             *setup.run(*program, "--mode", "log", "--failover", 2 if setup.quick else 20)]
 
 
 def propose(setup: Setup) -> list[Record]:
-    peers = programs.peers(setup.build)
-    seconds, repeats = (0.3, 1) if setup.quick else (0.8, 5)
-    native = [programs.path_of(setup.build, "log_bench"), "--dir", "DIR", "--seconds", seconds]
-    records = setup.run(*native, "--mode", "log,propose,inline", "--repeats", repeats)
+    go_peers = programs.peers(setup.build)
+    seconds, repeats = (0.3, 1) if setup.quick else (2, 5)
+    peers = [[go_peers, "-system", system, "-dir", "DIR", "-duration", f"{seconds}s"]
+             for system in ("go", "hashicorp", "dragonboat")]
+    if libraft := programs.libraft(setup.build):
+        peers.append([libraft, "DIR", str(seconds)])
+    else:
+        print("tools/bench: libraft is left out; install libraft-dev and libuv1-dev", file=sys.stderr)
+    records = setup.run(*log_bench(setup, seconds), "--mode", "log,propose,inline", "--repeats", repeats)
     runs: dict[tuple[str, int], list[Record]] = {}
-    for system in ("go", "hashicorp", "dragonboat") * repeats:
-        for record in setup.run(peers, "-system", system, "-dir", "DIR", "-duration", f"{seconds}s"):
-            runs.setdefault((system, record["callers"]), []).append(record)
+    for command in peers * repeats:
+        for record in setup.run(*command):
+            runs.setdefault((record["bench"], record["callers"]), []).append(record)
     return [*records, *map(median_run, runs.values())]
 
 
@@ -87,9 +98,11 @@ def allocator(setup: Setup) -> list[Record]:
 def launches(setup: Setup) -> list[Record]:
     script = [sys.executable, "-B", Path(__file__).with_name("launches.py")]
     sizes = (2, 3, 1) if setup.quick else (9, 100, 10)
-    [nomad] = setup.run(*script, "nomad", programs.nomad(), *sizes)
-    return [nomad | {"version": programs.NOMAD_VERSION},
-            *setup.run(*script, "cluster", programs.path_of(setup.build, "cluster_program"), *sizes)]
+    nomad, ours = [], []
+    for _ in range(1 if setup.quick else HEADLINE_RUNS):
+        nomad += setup.run(*script, "nomad", programs.nomad(), *sizes)
+        ours += setup.run(*script, "cluster", programs.path_of(setup.build, "cluster_program"), *sizes)
+    return [median_figures(nomad) | {"version": programs.NOMAD_VERSION}, median_figures(ours)]
 
 
 def mixed(setup: Setup) -> list[Record]:
@@ -131,9 +144,13 @@ def shape(setup: Setup) -> list[Record]:
 
 def kubernetes(setup: Setup) -> list[Record]:
     agents, projects, seconds = (10, 1, 1) if setup.quick else (500, 50, 300)
-    [peer] = setup.run(sys.executable, "-B", Path(__file__).with_name("kubernetes_peer.py"), programs.kubernetes(),
-                       programs.etcd(), agents, projects, seconds)
-    return [peer | {"version": programs.KUBERNETES_VERSION}, *shape_bench(setup, "fill", agents, peer["projects"])]
+    script = [sys.executable, "-B", Path(__file__).with_name("kubernetes_peer.py")]
+    peer, ours = [], []
+    for _ in range(1 if setup.quick else HEADLINE_RUNS):
+        peer += setup.run(*script, programs.kubernetes(), programs.etcd(), agents, projects, seconds)
+        projects, seconds = peer[0]["projects"], SECONDS_MAX  # The first run sets the size of all others.
+        ours += shape_bench(setup, "fill", agents, projects)
+    return [median_figures(peer) | {"version": programs.KUBERNETES_VERSION}, median_figures(ours)]
 
 
 def backups(setup: Setup) -> list[Record]:

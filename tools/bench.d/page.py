@@ -28,6 +28,7 @@ class Section:
     others: list[Pair]
     headline: Pair | None = None
     details: str = ""
+    is_single_run: bool = False
 
     @property
     def text(self) -> str:
@@ -76,9 +77,10 @@ def log(records: list[Record]) -> Section:
 
 def propose(records: list[Record]) -> Section:
     section = loads(records, ("propose", "log"), "append", "proposals")
+    native = {"libraft": "libraft"} if any(one["bench"] == "libraft" for one in records) else {}
     section.details = rate_ranges(records, {
         "log": "`append`", "propose": "`propose`", "inline": "`propose`, applied on the node thread",
-        "go": "`Propose` from Go", "hashicorp": "hashicorp/raft", "dragonboat": "dragonboat"})
+        "go": "`Propose` from Go", "hashicorp": "hashicorp/raft", "dragonboat": "dragonboat", **native})
     section.headline = None
     return section
 
@@ -139,7 +141,8 @@ def launches(records: list[Record]) -> Section:
     idle = [pair(f"idle {what} with {label} ({unit})", [one[state] for one in both], key)
             for what, unit, key in (("memory", "MiB", "memory_mib"), ("CPU", "% of a core", "cpu_percent"))
             for state, label in (("empty", "no tasks"), ("loaded", tasks))]
-    return Section(f"Nomad {both[1]['version']}", times + idle[:2], idle[2:], times[1])
+    return Section(f"Nomad {both[1]['version']}", times + idle[:2], idle[2:], times[1],
+                   is_single_run=both[0].get("repeats", 1) == 1)
 
 
 def mixed(records: list[Record]) -> Section:
@@ -222,7 +225,8 @@ def kubernetes(records: list[Record]) -> Section:
     size = f"{both[0]['tasks']:,} tasks on {both[0]['agents']:,} simulated agents"
     rate = pair(f"tasks placed per CPU second of the control plane, {size}", both, "rate")
     return Section(f"Kubernetes {both[1]['version']}", [rate, pair("its memory (MiB)", both, "memory_mb")],
-                   [pair("until all are ready (s)", both, "seconds")], rate)
+                   [pair("until all are ready (s)", both, "seconds")], rate,
+                   is_single_run=both[0].get("repeats", 1) == 1)
 
 
 def backups(records: list[Record]) -> Section:
@@ -264,15 +268,16 @@ def render(root: Path) -> dict[Path, str]:
             continue
         result = json.loads(path.read_text(encoding="utf-8"))
         section = section_of(result["records"])
+        caveat = " (a single run)" if section.is_single_run else ""
         plots = {f"../images/bench-{name}.svg": chart(section.peer, section.plotted)} if section.plotted else {}
         files |= {page.parent / image: text for image, text in plots.items()}
         files[page] = replace_region(files[page], name, "\n\n".join([
             *(f"![The first rows of the table as bars]({image})" for image in plots), section.text,
-            f"`tools/bench --only {name}` took {result['seconds']} s on {result['date']}: {result['machine']}."]))
+            f"`tools/bench --only {name}` took {result['seconds']} s{caveat} on {result['date']}: {result['machine']}."]))
         if section.headline:
             label, ours, theirs = section.headline
             what, peer = (text.format(label=label, peer=section.peer) for text in HEADLINES[name])
-            headlines.append([what, number(ours), f"{peer}: {number(theirs)}"])
+            headlines.append([what + caveat, number(ours), f"{peer}: {number(theirs)}"])
     if headlines:
         files[readme] = replace_region(files[readme], "headlines", table(["", "libcluster", "compared with"], headlines))
     return files

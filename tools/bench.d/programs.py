@@ -66,6 +66,20 @@ def peers(build: Path) -> Path:
     return program
 
 
+def libraft(build: Path) -> Path | None:
+    """Builds the native peer. Returns None if its libraries are not installed."""
+    flags = subprocess.run(["pkg-config", "--cflags", "--libs", "raft", "libuv"], capture_output=True, text=True,
+                           check=False)
+    if flags.returncode != 0:
+        return None
+    program = path_of(build, "libraft_bench")
+    sources = [f"bench/{name}.cpp" for name in ("libraft_bench", "log/measure", "log/processes")]
+    command = ["c++", "-std=c++20", "-O2", "-I.", "-o", str(program), *sources, *flags.stdout.split()]
+    if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
+        raise Failure(f"cannot build {sources[0]}, which is written for libraft 0.15")
+    return program
+
+
 def etcd() -> Path:
     """Unpacks Debian's package, because installing it would start a server."""
     program = Cache(offline=False).path.resolve() / "etcd/etcd"

@@ -1,5 +1,6 @@
 """Reads the output of benchmark programs: one JSON object on each line, named by its key `bench`."""
 import json
+import statistics
 from typing import Any
 
 Record = dict[str, Any]
@@ -29,6 +30,16 @@ def median_run(runs: list[Record]) -> Record:
     ordered = sorted(runs, key=lambda run: run["ops_per_s"])
     return ordered[len(runs) // 2] | {"ops_per_s_min": ordered[0]["ops_per_s"],
                                       "ops_per_s_max": ordered[-1]["ops_per_s"]}
+
+
+def median_figures(runs: list[Record]) -> Record:
+    """Returns the median of each figure, also in nested records, and the number of runs."""
+    def median(values: list[Any]) -> Any:
+        if isinstance(values[0], dict):
+            return {key: median([one[key] for one in values]) for key in values[0]}
+        return statistics.median_low(values)
+
+    return {**median(runs), "repeats": len(runs)}
 
 
 def find(records: list[Record], bench: str, **fields: object) -> Record:
