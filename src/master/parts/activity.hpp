@@ -36,6 +36,10 @@ class Activity {
  public:
   // Called during an input of the core, which must not be changed then. Null: nobody observes.
   void observe(std::function<void(const LiveChange&)> observer) { observer_ = std::move(observer); }
+  // The same for a second observer, which hears only of `on_connection`.
+  void observe_connections(std::function<void(const AgentId&)> observer) {
+    connection_observer_ = std::move(observer);
+  }
 
   // The stages of a launch on the masters' side.
   void on_accepted(Timestamp, const TaskKey&);
@@ -47,7 +51,12 @@ class Activity {
   // The end of a task is committed.
   void on_ended(const ClusterState&, const TaskKey&);
 
-  // It has connected or disconnected, or has other problems than before.
+  // The result of `Core::is_connected` may have changed.
+  void on_connection(const AgentId& agent) {
+    if (connection_observer_) connection_observer_(agent);
+    on_agent(agent);
+  }
+  // It has other problems than before.
   void on_agent(const AgentId& agent) { tell({.agent = agent}); }
   void on_load(const AgentId& agent) { tell({.agent = agent, .is_load = true}); }
   void on_framework(const FrameworkId& framework) { tell({.framework = framework}); }
@@ -79,6 +88,7 @@ class Activity {
   }
 
   std::function<void(const LiveChange&)> observer_;
+  std::function<void(const AgentId&)> connection_observer_;
   std::unordered_map<TaskKey, Launch> launches_;
   std::deque<std::pair<std::uint64_t, TaskKey>> order_;  // Oldest first.
   std::uint64_t last_number_ = 0;

@@ -216,7 +216,7 @@ void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {
   link.session = SessionId();
   link.reconciled = false;
   link.registering.reset();
-  parts_.activity.on_agent(id);
+  parts_.activity.on_connection(id);
   // An agent that was already silent for too long gets no more time because we close its session.
   if (link.heard + parts_.options.agent_timeout > at.now) link.heard = at.now;
   set_active(id, false);

@@ -125,7 +125,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.newest_session = session.number;
   agent.heard = agent.last_message = at.now;
   agent.claimant = std::move(claimant);
-  agent.reconciled = false;
+  if (std::exchange(agent.reconciled, false)) parts_.activity.on_connection(request.agent);
   agent.told_enforced.reset();
   agent.strays.clear();
   agent.registering = request;
@@ -248,7 +248,7 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
   link.reconciled = true;
   events_.on_present(id, at.wall);
   link.is_awaiting = awaits_neighbours(link, at.now);
-  parts_.activity.on_agent(id);
+  parts_.activity.on_connection(id);
   effects.send(link.session, wire::AgentMessage(wire::AgentRegistered{
                                  .cluster = parts_.cluster(),
                                  .term = parts_.term,

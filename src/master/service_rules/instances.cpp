@@ -56,6 +56,7 @@ Instances instances_of(const ClusterState& state, const JobRecord& job, const Ju
                        const FindUnchanged& find_unchanged) {
   Instances result{.job = &job, .all = {}};
   const JobTasks& tasks = job.tasks.front();
+  result.all.reserve(state.launched_tasks(job.spec.id));
   for (std::uint32_t i = 0; i < tasks.size(); ++i) {
     Instance one{.index = i, .is_wanted = is_wanted(tasks[i]), .agent = {}};
     const bool has_task = tasks[i].state == JobTask::State::launched;

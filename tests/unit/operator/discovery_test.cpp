@@ -231,6 +231,29 @@ void check_followers(DiscoveryWorld& world) {
   }
 }
 
+TEST_CASE("rows that change one by one equal those of a new list", "[operator][discovery]") {
+  const std::uint64_t seed = GENERATE(range(1U, 7U));
+  INFO("seed " << seed);
+  DiscoveryWorld world(4, seed);
+  world.start("db", {0, 1, 2, 3, 0, 1, 2, 3, 0, 1}, seed % 2 == 0 ? allow_blog_web : nullptr);
+  world.run(world.limits.return_max);
+  for (int step = 0; step < 40; ++step) {
+    const auto index = static_cast<std::uint32_t>(world.random.below(10));
+    const TaskKey key{jobs_framework(), TaskId("db.main." + std::to_string(index) + ".1")};
+    if (world.state.find(key) == nullptr) continue;
+    switch (world.random.below(6)) {
+      case 0: world.end(key.task.value()); break;
+      case 1: world.apply(KillTask{key}); break;
+      case 2: world.set_connected(index % 4, world.random.chance(1, 2)); break;
+      default:
+        if (world.unready.erase(key.task) == 0) world.unready.insert(key.task);
+        world.waits->on_report(key);
+    }
+    world.run(500ms);
+    check_followers(world);
+  }
+}
+
 void disturb_discovery(DiscoveryWorld& world, int step, bool has_restarts) {
   Random& random = world.random;
   const auto agent = static_cast<std::uint32_t>(random.below(world.agents.size()));

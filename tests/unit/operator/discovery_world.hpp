@@ -187,6 +187,7 @@ struct DiscoveryWorld {
                 [this](const TaskRecord& task) {
                   TaskStatus status = task.status;
                   if (!silent.contains(task.agent)) status.state = TaskState::running;
+                  if (unready.contains(task.key.task)) status.ready = false;
                   return status;
                 },
             .has_reported = [this](const AgentId& agent) { return !silent.contains(agent); },
@@ -257,6 +258,7 @@ struct DiscoveryWorld {
   std::uint64_t term = 0;
   std::optional<InstanceWaits> waits;
   std::set<AgentId> silent;
+  std::set<TaskId> unready;
   bool is_old_leader = false;
   bool has_faults = false;
   std::uint64_t turn_visits_max = 0;

@@ -102,6 +102,7 @@ struct EvacuationWorld : ServiceWorld {
 
   void tick() {
     send_reports();
+    report_connections();
     ServiceEffects effects;
     const auto status = [this](const TaskRecord& task) {
       return is_up(task.agent) ? std::optional(status_of(task)) : std::nullopt;

@@ -148,8 +148,16 @@ struct ServiceWorld {
         running, [&](const auto& one) { return one.second.agent.value() == agent; }));
   }
 
+  void report_connections() {
+    for (const auto& [id, agent] : state.agents()) {
+      if (silent.contains(id) != reported_silent.contains(id)) core->on_connection(id);
+    }
+    reported_silent = silent;
+  }
+
   // Lets the engine act, then the job scheduler and the agents, and passes some time.
   void step(Duration time = std::chrono::milliseconds(100)) {
+    report_connections();
     ServiceEffects effects;
     keys.run_due({now, wall}, [&](const std::string& key) {
       core->reconcile(
@@ -288,6 +296,7 @@ struct ServiceWorld {
   std::map<TaskId, Process> running;
   Duration stop_delay{};
   std::set<AgentId> silent;  // They don't talk to the leader, but their tasks go on.
+  std::set<AgentId> reported_silent;
   std::vector<ApprovalRequest> approvals;
   std::function<void(const std::string& service, const ClusterCommand&)> on_proposal;
   std::function<Result<wire::VolumeProgress>(const VolumeRequest&)> on_volume =

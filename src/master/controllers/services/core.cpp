@@ -13,6 +13,18 @@
 #include "master/state/project_gate.hpp"
 
 namespace cluster::services {
+namespace {
+
+// A new record may have another `healthy_for`.
+void forget_unproven(LiveService& live) {
+  for (auto& [version, instances] : live.readiness) {
+    for (LiveService::Readiness& known : instances) {
+      if (known.proven_at != time_never) known.unchanged.reset();
+    }
+  }
+}
+
+}  // namespace
 
 struct ServiceCore::Part {
   std::uint32_t version = 0;
@@ -48,16 +60,10 @@ void ServiceCore::wake(const std::string& service, Time due) {
 
 void ServiceCore::mark(const JobId& id, Time now, std::optional<std::uint32_t> index,
                        bool is_awaited) {
-  const JobRecord* job = state_.find(id);
-  if (job == nullptr || job->spec.service.empty()) return;
-  const auto service = services_.find(job->spec.service);
-  if (service == services_.end()) return;
-  Live& live = service->second;
-  for (auto& [version, known] : live.readiness) {
-    if (index && *index < known.size()) known[*index].unchanged.reset();
-  }
-  const bool is_last = is_awaited && live.awaited > 0 && --live.awaited == 0;
-  wake(live, is_last ? now : std::max(now + tuning_.settle_interval, live.interval_end));
+  Live* live = forget_instance(id, index);
+  if (live == nullptr) return;
+  const bool is_last = is_awaited && live->awaited > 0 && --live->awaited == 0;
+  wake(*live, is_last ? now : std::max(now + tuning_.settle_interval, live->interval_end));
 }
 
 void ServiceCore::mark_all_on(const AgentId& agent, Time now) {
@@ -187,6 +193,7 @@ bool ServiceCore::read_record(const std::string& name, Live& live) {
   if (document == nullptr) return false;
   const bool is_new = std::exchange(live.revision, document->revision) != document->revision;
   live.size = document->value.size();
+  if (is_new) forget_unproven(live);
   live.stored = documents::services.read(document);
   if (!live.stored.is_foreign()) return true;
   live.stored = {};
@@ -224,85 +231,6 @@ void ServiceCore::examine(Round& round) {
   if (is_active && advance(round)) return;
   if (!is_active && (adopt(round) || plan_moves(round))) return;
   if (!prune(round)) record_homes(round);
-}
-
-void ServiceCore::count_instances(Round& round) {
-  round.live.instances = 0;
-  round.live.awaited = 0;
-  std::vector<wire::VersionCount> counts;
-  for (const ServiceVersion& version : round.service.versions) {
-    const JobRecord* job = state_.find(JobId(version.job));
-    if (job == nullptr || job->state != JobState::active) continue;
-    const TaskSettings& settings = job->spec.stages.front().settings;
-    round.is_ordered = round.is_ordered || settings.ordered;
-    std::vector<Live::Readiness>& readiness = round.live.readiness[version.number];
-    readiness.resize(job->tasks.front().size());
-    const auto judge = [&](const TaskRecord& task, Instance& one) {
-      const std::string& role = role_of(job->spec.stages.front());
-      if (bookings_.that_ends(task.agent, role) != nullptr) one.must_leave = true;
-      const std::optional<TaskStatus> status = round.status_of(task);
-      if (!status) {
-        round.has_silent_agent = true;
-        one.health = Instance::Health::doubtful;
-        return;
-      }
-      one.is_up = status->state == TaskState::running;
-      Live::Readiness& known = readiness[task.job->index];
-      if (!is_ready(*status, settings)) {
-        known.since = time_never;
-        return;
-      }
-      if (known.attempt != task.job->attempt || known.since == time_never) {
-        known = {.attempt = task.job->attempt, .since = round.at.now};
-      }
-      const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
-          is_checked(*status, settings) ? Duration::zero() : tuning_.healthy_for);
-      const bool is_proven = round.at.now >= known.since + healthy_for;
-      one.health = is_proven ? Instance::Health::ready : Instance::Health::doubtful;
-      if (!is_proven) {
-        round.wake(std::max(known.since + healthy_for, round.at.now + tuning_.settle_interval));
-      }
-    };
-    const auto find_unchanged = [&](std::uint32_t index, const JobTask& task) -> const Instance* {
-      const Live::Readiness& known = readiness[index];
-      const bool is_known = known.unchanged && known.attempt == task.attempt &&
-                            round.is_connected(known.unchanged->agent);
-      return is_known ? &*known.unchanged : nullptr;
-    };
-    Instances now = instances_of(state_, *job, judge, find_unchanged);
-    for (const Instance& one : now.all) {
-      std::optional<Instance>& unchanged = readiness[one.index].unchanged;
-      if (one.health != Instance::Health::ready || one.must_leave) {
-        unchanged.reset();
-      } else if (!unchanged) {
-        unchanged = one;
-      }
-    }
-    if (version.number == round.service.current) mark_moves(round, now);
-    round.live.instances += now.wanted + now.stopping;
-    round.live.awaited += now.wanted - now.ready + now.stopping;
-    if (now.wanted > 0) {
-      counts.push_back({.version = version.number,
-                        .wanted = now.wanted,
-                        .running = now.up,
-                        .ready = now.ready - now.completed,
-                        .completed = now.completed,
-                        .failed = now.failed});
-    }
-    round.versions.emplace(version.number, std::move(now));
-  }
-  std::erase_if(round.live.readiness,
-                [&](const auto& entry) { return !round.versions.contains(entry.first); });
-  round.live.desired = round.service.is_stopping ? 0 : round.service.instances;
-  for (const wire::VersionCount& count : counts)
-    round.live.desired -= std::min(round.live.desired, count.completed);
-  if (std::exchange(round.live.counts, counts) != counts) {
-    round.effects.changed_counts.push_back(round.name);
-  }
-  // Without the old version's job, the new one gets all instances.
-  if (round.goals.size() > 1 && round.find(round.goals.back().version) == nullptr) {
-    round.goals = {{round.goals.front().version, round.service.instances}};
-  }
 }
 
 // Chooses one version if two would have instances that write to the same persistent volumes. Until

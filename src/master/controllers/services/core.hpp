@@ -129,6 +129,9 @@ class ServiceCore {
   // Call it once for each request.
   void on_volume_answer(Time now, const VolumeRequest&, const Result<wire::VolumeProgress>&);
 
+  // Call it whenever `IsConnected` has another result for the agent.
+  void on_connection(const AgentId&);
+
   // A key is the document of a service or an evacuation, a draining agent, or `own_key` to look for
   // better places for all services.
   void reconcile(const std::string& key, master::Timestamp, const StatusOf&, const IsConnected&,
@@ -159,7 +162,6 @@ class ServiceCore {
   void on_bookings(Time now);
   bool read_record(const std::string& name, Live&);
   void examine(Round&);
-  void count_instances(Round&);
   void keep_versions_apart(Round&);
   // The following functions return true if they have proposed something.
   bool adjust(Round&);
@@ -167,6 +169,11 @@ class ServiceCore {
   bool stop_leaving(Round&, const std::vector<Part>&, std::uint32_t count, std::uint32_t ready_max);
   void save(Round&, const ServiceRecord&);
   void propose(Round&, ClusterCommand);
+
+  // counting.cpp
+  Live* forget_instance(const JobId&, std::optional<std::uint32_t> index);
+  void count_instances(Round&);
+  Instances count_version(Round&, const ServiceVersion&, const JobRecord&);
 
   // image_mounts.cpp
   bool add_image_mounts(Round&);

@@ -1,8 +1,8 @@
 #include "master/controllers/services/driver.hpp"
 
-#include <unordered_map>
 #include <utility>
 
+#include "master/parts/activity.hpp"
 #include "master/state/host_policy.hpp"
 
 namespace cluster::services {
@@ -15,6 +15,8 @@ ServiceManager::ServiceManager(master::ControllerContext& context)
   context_.master.act(
       context_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
         if (core == nullptr) return;
+        core->activity().observe_connections(
+            context_.guard([this](const AgentId& agent) { core_.on_connection(agent); }));
         core->volume_reports().set_observer(
             context_.guard([this](const AgentId& agent, const std::set<std::string>& volumes) {
               core_.on_volumes(context_.host.now(), agent, volumes);
@@ -32,12 +34,7 @@ void ServiceManager::on_report(const TaskKey& task, const TaskStatus& status) {
 
 void ServiceManager::reconcile(const std::string& key, const master::ControllerTurn& turn) {
   master::Core& master = turn.master;
-  std::unordered_map<AgentId, bool> connected;  // Many instances share an agent.
-  const auto is_connected = [&](const AgentId& agent) {
-    const auto [known, is_new] = connected.try_emplace(agent);
-    if (is_new) known->second = master.is_connected(agent);
-    return known->second;
-  };
+  const auto is_connected = [&](const AgentId& agent) { return master.is_connected(agent); };
   const auto status_of = [&](const TaskRecord& task) -> std::optional<TaskStatus> {
     // After a failover, agents report their tasks when they have found the new leader.
     if (!is_connected(task.agent)) return std::nullopt;

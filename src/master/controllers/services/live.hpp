@@ -41,9 +41,11 @@ struct LiveService {
   struct Readiness {
     std::uint32_t attempt = 0;
     Time since = time_never;
-    // The instance as it was examined last; none if it was not ready, or had to leave, or if
-    // anything has happened to its task or agent since.
+    // The instance as it was examined last; none if it had to leave, or if anything has happened to
+    // its task or agent since.
     std::optional<Instance> unchanged{};
+    Time proven_at = time_never;  // A doubtful instance becomes ready then.
+    bool is_silent = false;       // Its agent is not connected.
   };
   std::map<std::uint32_t, std::vector<Readiness>> readiness;
   // As of the last examination.

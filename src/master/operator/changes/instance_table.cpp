@@ -13,6 +13,7 @@ namespace cluster::operators {
 namespace {
 
 constexpr std::size_t empty_groups_max = 10'000;
+constexpr std::size_t kept_rows_per_visit = 100;
 
 }  // namespace
 
@@ -31,11 +32,31 @@ void InstanceTable::mark(const JobId& id) {
   }
   const auto known = group_of_job_.find(id);
   if (known == group_of_job_.end()) return;
+  listed_.erase(known->second);  // Another job may take the id before the next listing.
   std::set<JobId>& jobs = jobs_[known->second];
   jobs.erase(id);
   if (jobs.empty()) jobs_.erase(known->second);
   marked_.insert(std::move(known->second));
   group_of_job_.erase(known);
+}
+
+void InstanceTable::mark(const JobRef& task) {
+  mark(task.job);
+  ListedJob* job = find_listed(task.job);
+  if (job != nullptr && task.index < job->tasks.size()) job->tasks[task.index] = {};
+}
+
+void InstanceTable::mark_all_of(const JobId& id) {
+  if (ListedJob* job = find_listed(id)) job->tasks.clear();
+  mark(id);
+}
+
+ListedJob* InstanceTable::find_listed(const JobId& id) {
+  const auto group = group_of_job_.find(id);
+  const auto jobs = group == group_of_job_.end() ? listed_.end() : listed_.find(group->second);
+  if (jobs == listed_.end()) return nullptr;
+  const auto job = jobs->second.find(id);
+  return job == jobs->second.end() ? nullptr : &job->second;
 }
 
 void InstanceTable::mark(const AgentId& agent) {
@@ -44,7 +65,7 @@ void InstanceTable::mark(const AgentId& agent) {
   if (tasks == nullptr) return;
   for (const TaskKey& key : tasks->keys) {
     const TaskRecord* task = state_.find(key);
-    if (task != nullptr && task->job) mark(task->job->job);
+    if (task != nullptr && task->job) mark(*task->job);
   }
 }
 
@@ -74,7 +95,12 @@ std::size_t InstanceTable::list(const std::string& group, const InstanceSources&
     }
   }
   note_clients(group, jobs);
-  InstanceList found = list_group(sources, jobs, clients);
+  std::span<const wire::InstanceRow> earlier;
+  if (const auto known = groups_.find(group); known != groups_.end())
+    earlier = known->second.rows->instances;
+  ListedJobs& listed = listed_[group];
+  InstanceList found = list_group(sources, jobs, clients, earlier, listed);
+  if (listed.empty()) listed_.erase(group);
   if (found.is_complete) {
     incomplete_.erase(group);
   } else {
@@ -83,9 +109,10 @@ std::size_t InstanceTable::list(const std::string& group, const InstanceSources&
   awaiting_.erase(group);
   if (found.awaits_agents) awaiting_.insert(group);
   std::vector<wire::InstanceRow>& rows = found.rows.rows;
-  const std::size_t visited = 1 + jobs.size() + rows.size();
-  const auto known = groups_.find(group);
-  if (known == groups_.end() ? rows.empty() : known->second.rows->instances == rows) return visited;
+  const std::size_t visited =
+      1 + jobs.size() +
+      std::max(found.tasks_read + earlier.size() / kept_rows_per_visit, rows.size());
+  if (found.is_unchanged) return visited;
   Group& changed = groups_[group];
   if (changed.revision != 0) {
     changes_.erase(changed.revision);

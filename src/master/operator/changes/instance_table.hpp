@@ -14,6 +14,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -31,7 +32,9 @@ class InstanceTable {
       : state_(state), term_(term), network_(state) {}
 
   // These note what may have changed.
-  void mark(const JobId&);
+  void mark(const JobId&);         // Which of its tasks are launched and wanted.
+  void mark(const JobRef&);        // The record or the status of a task.
+  void mark_all_of(const JobId&);  // Its specification or its network.
   void mark(const AgentId&);
   void mark(const std::string& group) {
     if (is_listed_) marked_.insert(group);
@@ -69,6 +72,7 @@ class InstanceTable {
     std::uint64_t revision = 0;  // It changed last at this one.
     registry::Digest digest{};
   };
+  ListedJob* find_listed(const JobId&);
   bool mark_first_jobs(std::ptrdiff_t& budget);
   std::size_t list(const std::string& group, const InstanceSources&, ClientMachines&);
   void note_clients(const std::string& group, const std::vector<const JobRecord*>&);
@@ -87,6 +91,7 @@ class InstanceTable {
   std::map<std::string, Group> groups_;           // A group that had instances stays, without rows.
   std::map<std::uint64_t, std::string> changes_;  // The groups by their revisions.
   std::size_t empty_ = 0;                         // Groups without rows.
+  std::unordered_map<std::string, ListedJobs> listed_;  // By group.
   std::set<std::string> marked_;
   std::set<std::string> incomplete_;
   std::set<std::string> awaiting_;

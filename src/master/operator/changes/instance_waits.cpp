@@ -81,8 +81,19 @@ void InstanceWaits::on(const std::vector<ClusterEvent>& events) {
       table_.mark(service);
       mark(service);
     } else if (const JobId job = event.job ? event.job : job_of_network_document(event.document)) {
-      table_.mark(job);
+      const bool may_be_listed = table_.is_listed() && (event.kind == Kind::task_launched ||
+                                                        event.kind == Kind::task_kill_requested);
+      const TaskRecord* task = may_be_listed ? state_.find(event.task) : nullptr;
+      if (task != nullptr && task->job) {
+        table_.mark(*task->job);
+      } else if (event.kind == Kind::job_submitted || event.kind == Kind::document_changed) {
+        table_.mark_all_of(job);
+      } else {
+        table_.mark(job);
+      }
       mark(job);
+    } else if (event.kind == Kind::agent_changed) {
+      table_.mark(event.agent);  // Its labels may name another rack or zone.
     }
   }
 }
@@ -91,7 +102,7 @@ void InstanceWaits::on_report(const TaskKey& key) {
   if (key.framework != jobs_framework() || (waits_.empty() && !table_.is_listed())) return;
   const TaskRecord* task = state_.find(key);
   if (task == nullptr || !task->job) return;
-  table_.mark(task->job->job);
+  table_.mark(*task->job);
   mark(task->job->job);
 }
 

@@ -11,13 +11,12 @@
 #include "api/model/project_scope.hpp"
 #include "api/rules/row_digests.hpp"
 #include "base/bytes/row_hash.hpp"
-#include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/hex.hpp"
-#include "base/text/lower_case.hpp"
 #include "master/operator/queries/client_machines.hpp"
 #include "master/operator/queries/failed_orders.hpp"
+#include "master/operator/queries/instance_of_task.hpp"
 #include "master/service_rules/changes.hpp"
 #include "master/service_rules/instances.hpp"
 #include "master/service_rules/record.hpp"
@@ -29,101 +28,10 @@ namespace cluster::operators {
 namespace {
 
 constexpr std::string_view next_suffix = "-next";
-constexpr std::size_t ports_max = 100;  // An instance lists no more; a task may hold thousands.
 
 bool has_wanted_instances(const JobRecord& job) {
   return std::ranges::any_of(job.tasks.front(),
                              [](const JobTask& task) { return is_wanted(task); });
-}
-
-std::vector<wire::InstancePort> ports_of(const Resources& resources,
-                                         const NetworkSettings& network) {
-  std::vector<wire::InstancePort> ports;
-  for (const std::uint64_t port : mapped_ports(resources, network, ports_max)) {
-    wire::InstancePort& one = ports.emplace_back();
-    one.port = static_cast<std::uint16_t>(port);
-    if (ports.size() > network.ports.size()) continue;
-    const PortMapping& mapping = network.ports[ports.size() - 1];
-    one.name = mapping.name;
-    one.protocol = mapping.protocol;
-    one.service_port = service_port_of(mapping);
-  }
-  return ports;
-}
-
-std::string dns_scope_of(const NetworkSettings& network) {
-  std::string words = network.internal ? "internal" : "external";
-  for (const std::string& segment : network.segments) words += " " + segment;
-  for (const auto& [name, target] : network.links) words += " " + name + "=" + target;
-  return lower_case(words);
-}
-
-// Adds what only agents need, to lead connections past the machine's ports.
-void add_details(wire::InstanceRow& row, const ClusterState& state, const JobRecord& job,
-                 const AgentRecord* agent) {
-  const auto changed = changed_network(state, job);
-  const NetworkSettings& network = changed ? *changed : job.spec.stages.front().settings.network;
-  if (changed) row.dns_scope = dns_scope_of(network);
-  if (group_of(job) != row.service) row.group = group_of(job);
-  row.network = word_of(network.mode);
-  if (is_private_network(network.mode)) {
-    for (std::size_t i = 0; i < std::min(row.ports.size(), network.ports.size()); ++i) {
-      row.ports[i].own_port =
-          network.ports[i].port != 0 ? network.ports[i].port : row.ports[i].port;
-    }
-  }
-  row.routes_unready = network.route_unready;
-  // The next version of a blue-green deployment gets no clients yet.
-  if (job.spec.service.empty() || row.service == job.spec.service) {
-    row.aliases = network.aliases;
-    row.publish = published_ports_of(row.service, network);
-  }
-  row.is_near = network.near;
-  if (!network.near || agent == nullptr) return;
-  const auto attribute = [&](const char* name) {
-    const auto found = agent->attributes.find(name);
-    return found == agent->attributes.end() ? std::string() : found->second;
-  };
-  row.rack = attribute("rack");
-  row.zone = attribute("zone");
-}
-
-// A numbered instance is found by its host name "web-0", and as "shop-web-1", which is its name in
-// Docker Compose. Not so in the default project, where it could take the name of another role's
-// job.
-void add_instance_aliases(wire::InstanceRow& row, const JobSpec& job, std::uint32_t index) {
-  constexpr std::uint32_t named_instances_max = 100;  // Each name takes a virtual IP address.
-  const TaskSettings& settings = job.stages.front().settings;
-  const std::string project(project_of_name(row.service));
-  if (settings.hostname_suffix != HostnameSuffix::index || settings.ordered || project.empty() ||
-      row.service != job.service || index >= named_instances_max)
-    return;
-  row.aliases.push_back(
-      {.name = settings.hostname + "-" + std::to_string(index), .headless = true});
-  row.aliases.push_back(
-      {.name = project + "-" + settings.hostname + "-" + std::to_string(index + 1)});
-}
-
-// For the mode `cluster`. With a cluster-wide address, clients connect directly. Without one, they
-// use the ports that its agent has mapped (base/task/extra_ports.hpp).
-void use_task_network(wire::InstanceRow& row, const TaskRecord& task, const TaskStatus& status,
-                      const NetworkSettings& network, const AgentRecord* agent) {
-  const std::size_t declared = std::min(row.ports.size(), network.ports.size());
-  if (agent != nullptr && is_local_network(agent->network)) {
-    row.local_address = task_address_text(task.details->address);
-  } else if (task.details->address != 0) {
-    row.machine = std::exchange(row.address, task_address_text(task.details->address));
-    for (std::size_t i = 0; i < declared; ++i) {
-      if (network.ports[i].port != 0) row.ports[i].port = network.ports[i].port;
-    }
-    return;
-  }
-  const std::vector<PortMapping> extra = parse_extra_ports(status.data.view());
-  row.ports.resize(std::min(row.ports.size(), declared + extra.size()));
-  for (std::size_t i = declared; i < row.ports.size(); ++i) {
-    row.ports[i].protocol = extra[i - declared].protocol;
-    row.ports[i].own_port = row.ports[i].service_port = extra[i - declared].port;
-  }
 }
 
 // Marks the port with this name; empty: the first.
@@ -200,7 +108,8 @@ constexpr TableIndex<JobRecord> jobs_by_discovery_group{"jobs by discovery group
 class Lister {
  public:
   Lister(const InstanceSources& sources, const wire::GetInstances& request,
-         const registry::CallerRights& rights, ClientMachines& clients)
+         const registry::CallerRights& rights, ClientMachines& clients,
+         std::span<const wire::InstanceRow> earlier = {})
       : sources_(sources),
         clients_(clients),
         state_(sources.state),
@@ -209,7 +118,8 @@ class Lister {
         exposed_only_(request.exposed),
         all_routes_(request.routes),
         has_details_(request.changes),
-        rights_(rights) {}
+        rights_(rights),
+        writer_(earlier, list_.rows.rows) {}
 
   InstanceList list() {
     if (exposed_only_) {
@@ -223,12 +133,13 @@ class Lister {
     if (has_details_) list_.rows.cluster = std::to_string(state_.cluster().value());
     return std::move(list_);
   }
-  InstanceList list(const std::vector<const JobRecord*>& jobs) {
-    std::size_t launched = 0;
-    for (const JobRecord* job : jobs) launched += state_.launched_tasks(job->spec.id);
-    list_.rows.rows.reserve(launched);
+  InstanceList list(const std::vector<const JobRecord*>& jobs, ListedJobs& listed) {
+    earlier_jobs_ = std::exchange(listed, {});
+    listed_ = &listed;
     for (const JobRecord* job : jobs) take(*job);
     add_services();
+    list_.is_unchanged = !writer_.finish();
+    list_.rows.rows.shrink_to_fit();
     if (!list_.rows.rows.empty()) list_.digest = digest_of(list_.rows);
     return std::move(list_);
   }
@@ -361,9 +272,7 @@ class Lister {
     if (!has_details_ || !wanted_.empty()) return;
     if (job.spec.stages.front().settings.network.mode != NetworkMode::cluster) return;
     if (!rights_.allows(Right::view, registry::object_of(job.spec))) return;
-    list_.rows.rows.push_back(
-        {.service = name, .version = job.spec.version, .job = job.spec.id.value()});
-    add_details(list_.rows.rows.back(), state_, job, nullptr);
+    writer_.add(row_without_task(state_, name, job));
   }
 
   void add(const std::string& name, const JobRecord& job) {
@@ -375,46 +284,52 @@ class Lister {
         std::ranges::any_of(settings.network.ports,
                             [](const PortMapping& port) { return service_port_of(port) != 0; });
     if (addressed_ && !has_address && settings.allow_from.empty()) return;
-    const std::size_t first = list_.rows.rows.size();
-    for (const JobTask& task : job.tasks.front()) {
-      if (task.state != JobTask::State::launched || !is_wanted(task)) continue;
-      const TaskRecord* record = state_.find(TaskKey{jobs_framework(), task.task});
-      if (record == nullptr || record->kill_requested) continue;
-      const TaskStatus status = sources_.status_of(*record);
-      const AgentRecord* agent = state_.find(record->agent);
-      const bool is_unknown = status.state == TaskState::staging && agent != nullptr;
-      // Nobody waits for an unreachable agent, but those of its tasks that are not lost go on.
-      const bool is_silent = is_unknown && !sources_.has_reported(record->agent);
-      if (is_unknown && agent->state == AgentRecord::State::registered) {
-        list_.is_complete = false;
-        list_.awaits_agents = list_.awaits_agents || is_silent;
-      }
-      if (status.state != TaskState::running && !is_silent) continue;
-      list_.rows.rows.push_back({.service = name,
-                                 .version = job.spec.version,
-                                 .job = job.spec.id.value(),
-                                 .task = task.task.value(),
-                                 .agent = record->agent.value(),
-                                 .hostname = agent == nullptr ? "" : agent->hostname,
-                                 .address = agent == nullptr ? "" : sources_.address_of(*agent),
-                                 .ports = ports_of(record->resources, settings.network),
-                                 .is_ready = is_silent || services::is_ready(status, settings),
-                                 .index = settings.ordered && record->job
-                                              ? std::optional(record->job->index)
-                                              : std::nullopt,
-                                 .allow_from = settings.allow_from});
-      if (has_details_) add_details(list_.rows.rows.back(), state_, job, agent);
-      if (settings.network.mode == NetworkMode::cluster) {
-        use_task_network(list_.rows.rows.back(), *record, status, settings.network, agent);
-        if (has_details_ && record->job)
-          add_instance_aliases(list_.rows.rows.back(), job.spec, record->job->index);
+    const JobTasks& tasks = job.tasks.front();
+    ListedJob known;
+    if (const auto earlier = earlier_jobs_.extract(job.spec.id))
+      known = std::move(earlier.mapped());
+    if (known.name != name) known = {.name = name, .tasks = {}};
+    if (listed_ != nullptr) known.tasks.resize(tasks.size());
+    const bool names_clients = has_details_ && !settings.allow_from.empty();
+    const std::size_t first = writer_.size();
+    for (std::size_t i = 0; i < tasks.size(); ++i) {
+      ListedTask unknown;
+      ListedTask& listed = listed_ != nullptr ? known.tasks[i] : unknown;
+      if (tasks[i].state == JobTask::State::launched && is_wanted(tasks[i])) {
+        add_task(name, job, tasks[i], names_clients && writer_.size() == first, listed);
+      } else {
+        listed = {};
       }
     }
-    if (first == list_.rows.rows.size() && has_wanted_instances(job))
-      return declare_names(name, job);
-    if (!has_details_ || settings.allow_from.empty() || first == list_.rows.rows.size()) return;
+    if (listed_ != nullptr) listed_->emplace(job.spec.id, std::move(known));
+    if (first == writer_.size() && has_wanted_instances(job)) declare_names(name, job);
+  }
+
+  void add_task(const std::string& name, const JobRecord& job, const JobTask& task,
+                bool names_clients, ListedTask& listed) {
+    const auto position = static_cast<std::uint32_t>(writer_.size());
+    const bool has_clients =
+        listed.row && (names_clients || !writer_.earlier(*listed.row).client_machines.empty());
+    if (listed.attempt != task.attempt || has_clients) {
+      InstanceOfTask found = instance_of_task(sources_, name, job, task.task, has_details_);
+      ++list_.tasks_read;
+      listed = {.attempt = task.attempt,
+                .is_complete = found.is_complete,
+                .awaits_agent = found.awaits_agent};
+      if (found.row && names_clients) add_clients(*found.row, job);
+      if (found.row) writer_.add(*std::move(found.row));
+    } else if (listed.row) {
+      writer_.add_earlier(*listed.row);
+    }
+    if (writer_.size() > position) listed.row = position;
+    list_.is_complete = list_.is_complete && listed.is_complete;
+    list_.awaits_agents = list_.awaits_agents || listed.awaits_agent;
+  }
+
+  void add_clients(wire::InstanceRow& row, const JobRecord& job) {
     const ClientMachines::Found machines = clients_.of(job);
-    list_.rows.rows[first].client_machines = {machines.addresses.begin(), machines.addresses.end()};
+    row.client_machines = {machines.addresses.begin(), machines.addresses.end()};
+    list_.tasks_read += machines.addresses.size();
     list_.is_complete = list_.is_complete && machines.is_complete;
     list_.awaits_agents = list_.awaits_agents || !machines.is_complete;
   }
@@ -430,6 +345,9 @@ class Lister {
   std::map<std::string_view, std::vector<const JobRecord*>> services_;
   const registry::CallerRights& rights_;
   InstanceList list_;
+  InstanceRowWriter writer_;
+  ListedJobs earlier_jobs_;
+  ListedJobs* listed_ = nullptr;  // Null: nothing is remembered.
 };
 
 }  // namespace
@@ -452,10 +370,11 @@ std::vector<const JobRecord*> jobs_of_group(const ClusterState& state, std::stri
 }
 
 InstanceList list_group(const InstanceSources& sources, const std::vector<const JobRecord*>& jobs,
-                        ClientMachines& clients) {
+                        ClientMachines& clients, std::span<const wire::InstanceRow> earlier,
+                        ListedJobs& listed) {
   const registry::CallerRights everything = registry::CallerRights::everything();
   const wire::GetInstances request{.addressed = true, .changes = true};
-  return Lister(sources, request, everything, clients).list(jobs);
+  return Lister(sources, request, everything, clients, earlier).list(jobs, listed);
 }
 
 }  // namespace cluster::operators

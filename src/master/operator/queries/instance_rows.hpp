@@ -2,7 +2,9 @@
 // `service` that belong to none. Pure.
 #pragma once
 
+#include <cstddef>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "api/lists/service_lists.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/bytes/row_hash.hpp"
+#include "master/operator/queries/listed_rows.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -39,6 +42,8 @@ struct InstanceList {
   registry::Digest digest{};          // Describes the rows; zeros: a group without instances.
   bool awaits_agents = false;         // It is incomplete because of silent agents.
   std::vector<std::string> routed{};  // For `exposed`: all services that claim routes.
+  bool is_unchanged = false;          // For `list_group`: `rows` and `digest` are left empty.
+  std::size_t tasks_read = 0;
 };
 
 // Returns the text that stands for rows in cursors.
@@ -61,8 +66,10 @@ const std::string& group_of(const JobRecord&);
 // Returns the jobs of a group that may have instances or launched tasks.
 std::vector<const JobRecord*> jobs_of_group(const ClusterState&, std::string_view group);
 // Lists the instances of jobs that are all those of their groups, for requests for `changes`. Only
-// the first instance of each job has its `client_machines`.
+// the first instance of each job has its `client_machines`. `listed` describes the `earlier` rows,
+// and afterwards the present ones.
 InstanceList list_group(const InstanceSources&, const std::vector<const JobRecord*>&,
-                        ClientMachines&);
+                        ClientMachines&, std::span<const wire::InstanceRow> earlier,
+                        ListedJobs& listed);
 
 }  // namespace cluster::operators
