@@ -40,7 +40,11 @@ bool MasterLink::on_open(Time now, LinkId link) {
 void MasterLink::on_close(Time now, LinkId link, const Error& why) {
   if (link != link_ || state_ == State::over) return;
   problem_ = "no session with the master at " + to_string(target_) + ": " + why.message();
-  wait(now, finder_.on_failure(target_));
+  if (state_ != State::dialing || why.code != Errc::overloaded)
+    return wait(now, finder_.on_failure(target_));
+  // A busy leader was reached, and any other master would only name it again.
+  wait(now, options_.retry_min);
+  if (unreached_leader_ == target_) unreached_leader_.reset();
 }
 
 void MasterLink::on_registered(Time now, Duration ping_interval) {

@@ -7,6 +7,7 @@
 
 #include "api/model/caller.hpp"
 #include "cluster/text.hpp"
+#include "master/agent_inbox.hpp"
 #include "master/follower.hpp"
 #include "master/handover.hpp"
 #include "master/history/annotator.hpp"
@@ -26,7 +27,7 @@ namespace {
 const std::size_t entry_size_max = LogOptions().entry_size_max;
 // Delay before a member that still leads starts a new core after a failed append.
 constexpr Duration lead_again_after = std::chrono::milliseconds(200);
-// See `MasterDriver::Impl::arrive`.
+// See `MasterDriver::Impl::on_arrival`.
 constexpr Duration taking_max = std::chrono::milliseconds(5);
 constexpr std::size_t arrived_bytes_max = 256u << 20;
 
@@ -42,19 +43,27 @@ struct MasterDriver::Impl {
   struct LaneHandler final : runtime::SessionHandler {
     LaneHandler(Impl& impl, Lane its_lane) : owner(impl), lane(its_lane) {}
     void on_open(SessionId id, const Endpoint& peer) override {
-      handle([this, id, shown = owner.peer_of(id, peer)]() mutable {
+      Callback input = [this, id, shown = owner.peer_of(id, peer)]() mutable {
         owner.session_opened(id, lane, std::move(shown));
-      });
+      };
+      if (lane != Lane::agent) return owner.run(std::move(input));
+      owner.inbox.on_open(id, std::move(input));
+      owner.on_arrival();
     }
     void on_message(SessionId id, Bytes message) override {
       const std::size_t size = message.size();
-      handle([this, id, message = std::move(message)] { owner.message(id, lane, message); }, size);
+      Callback input = [this, id, message = std::move(message)] {
+        owner.message(id, lane, message);
+      };
+      if (lane != Lane::agent) return owner.run(std::move(input));
+      owner.inbox.on_message(owner.host.now(), id, size, std::move(input));
+      owner.on_arrival();
     }
     void on_close(SessionId id, const Error&) override {
-      handle([this, id] { owner.session_closed(id); });
-    }
-    void handle(Callback input, std::size_t size = 0) {
-      lane == Lane::agent ? owner.arrive(std::move(input), size) : owner.run(std::move(input));
+      Callback input = [this, id] { owner.session_closed(id); };
+      if (lane != Lane::agent) return owner.run(std::move(input));
+      owner.inbox.on_close(owner.host.now(), id, std::move(input));
+      owner.on_arrival();
     }
     Impl& owner;
     const Lane lane;
@@ -134,28 +143,20 @@ struct MasterDriver::Impl {
   // Handles what agents send, in order and a few milliseconds at a time. When thousands of them
   // register at a new leader, that takes seconds, in which this thread must hear the other masters
   // and send its heartbeats.
-  void arrive(Callback input, std::size_t size) {
-    arrived.emplace_back(std::move(input), size);
-    arrived_bytes += size;
+  void on_arrival() {
     // Reading no faster than this makes the agents wait.
-    if (arrived_bytes > arrived_bytes_max) take_one();
+    if (inbox.bytes() > arrived_bytes_max) run(inbox.take());
     if (!std::exchange(is_taking, true)) take_later();
   }
 
   void take_later() {
     host.post(lifeline.guard([this] {
       const Time until = host.now() + taking_max;
-      while (!arrived.empty() && host.now() < until) take_one();
-      is_taking = !arrived.empty();
+      while (!inbox.empty() && host.now() < until) run(inbox.take());
+      if (!inbox.admits_agents()) host.transport().defer_agents(4 * taking_max);
+      is_taking = !inbox.empty();
       if (is_taking) take_later();
     }));
-  }
-
-  void take_one() {
-    auto [input, size] = std::move(arrived.front());
-    arrived.pop_front();
-    arrived_bytes -= size;
-    run(std::move(input));
   }
 
   template <class F>
@@ -217,6 +218,7 @@ struct MasterDriver::Impl {
 
   void end_session(SessionId id) {
     sessions.erase(id);
+    inbox.forget(id);
     if (!is_inner(id)) return host.transport().close(id);
     if (auto session = inner.extract(id)) session.mapped()(nullptr);
   }
@@ -522,8 +524,7 @@ struct MasterDriver::Impl {
   Absences absences;           // As of the last core, and of what was applied since.
   std::vector<std::function<void(bool)>> observers;
 
-  std::deque<std::pair<Callback, std::size_t>> arrived;  // From agents, with the messages' sizes.
-  std::size_t arrived_bytes = 0;
+  AgentInbox inbox;
   bool is_taking = false;  // `take_later` was called.
   std::deque<Callback> inputs;
   bool busy = false;
@@ -540,7 +541,7 @@ MasterDriver::~MasterDriver() = default;
 
 bool MasterDriver::is_leading() const { return impl_->core != nullptr; }
 
-std::size_t MasterDriver::backlog() const { return impl_->arrived.size(); }
+std::size_t MasterDriver::backlog() const { return impl_->inbox.size(); }
 
 void MasterDriver::on_leading(std::function<void(bool leading)> observer) {
   observer(is_leading());

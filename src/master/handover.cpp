@@ -9,6 +9,8 @@ namespace {
 constexpr Duration report_age_max = std::chrono::seconds(60);
 // Counting reads all agents, so a large cluster is counted less often.
 constexpr Duration count_pause_per_agent = std::chrono::microseconds(100);
+// Agents of release 1.0 also report a new leader that is still busy with the others' handshakes.
+constexpr Duration admission_time_per_agent = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -19,7 +21,8 @@ void Handover::reset(Time now) {
 
 bool Handover::on_report(Time now, const ClusterState& state, const AgentId& agent) {
   const AgentRecord* record = state.find(agent);
-  if (now < ignored_until_ || record == nullptr || record->state == AgentRecord::State::gone) {
+  const Time admitted_at = ignored_until_ + admission_time_per_agent * std::ssize(state.agents());
+  if (now < admitted_at || record == nullptr || record->state == AgentRecord::State::gone) {
     return false;
   }
   reports_[agent] = now;

@@ -93,6 +93,13 @@ class Transport {
   // authenticated, the other end must be `member`; with no `member` it must be a master or, on the
   // admin lanes, any process that may serve at the endpoint's host.
   virtual SessionId dial(const Endpoint&, Lane, SessionHandler&, NodeId member = {}) = 0;
+  // Like `dial`, but a busy peer serves all other dialers first. This and a dial on the lane of
+  // agents fail with `overloaded` if the peer is alive but has had no time for the handshake.
+  virtual SessionId dial_in_background(const Endpoint& to, Lane lane, SessionHandler& handler) {
+    return dial(to, lane, handler);
+  }
+  // Begins no handshakes of those two kinds for this long.
+  virtual void defer_agents(Duration) {}
 
   // Returns the peer of an open session; for any other session, an identity without names.
   virtual const PeerIdentity& peer(SessionId) const = 0;

@@ -223,16 +223,21 @@ class Client::Impl final : public runtime::SessionHandler {
     request.check_at = has_others ? host_.now() + silence_of(request.body) : time_never;
     const AgentTarget to = gate_ ? AgentTarget{{}, *gate_} : AgentTarget{request.agent, request.at};
     auto at = links_.find(to);
-    if (at == links_.end()) at = links_.emplace(to, dial(to)).first;
+    if (at == links_.end()) at = links_.emplace(to, dial(to, request.body)).first;
     request.session = at->second.session;
     if (at->second.is_open) send(id, request, at->second);
   }
 
-  Link dial(const AgentTarget& to) {
+  Link dial(const AgentTarget& to, const wire::AdminBody& request) {
     Link link{.session = {}, .awaited_since = host_.now()};
-    if (to.id) link.agent = std::make_unique<relay::AgentConnection>(agents_, to);
-    link.session =
-        to.id ? link.agent->id() : host_.transport().dial(to.endpoint, runtime::Lane::admin, *this);
+    if (to.id) {
+      link.agent = std::make_unique<relay::AgentConnection>(agents_, to);
+      link.session = link.agent->id();
+    } else if (is_agent_discovery(request)) {
+      link.session = host_.transport().dial_in_background(to.endpoint, runtime::Lane::admin, *this);
+    } else {
+      link.session = host_.transport().dial(to.endpoint, runtime::Lane::admin, *this);
+    }
     return link;
   }
 

@@ -126,6 +126,25 @@ TEST_CASE("a master that opens and says nothing is given up", "[agentlib][link]"
   CHECK_FALSE(next_dial(link, now).master == dial.master);
 }
 
+TEST_CASE("a busy leader is dialed again, and not reported as unreached", "[agentlib][link]") {
+  MasterLink link({.masters = three, .seed = 9}, link_ms(0));
+  Time now = link_ms(0);
+  const Endpoint leader{"d", 4};
+  Effects effects;
+  REQUIRE(link.on_open(now, next_dial(link, now).link));
+  link.on_redirect(now, {leader}, effects);
+
+  for (int i = 0; i < 3; ++i) {
+    const Dial dial = next_dial(link, now);
+    CHECK(dial.master == leader);
+    link.on_close(now, dial.link, {Errc::overloaded, "busy"});
+    CHECK_FALSE(link.unreached_leader());
+  }
+  const Dial last = next_dial(link, now);
+  link.on_close(now, last.link, {Errc::unreachable, "no answer"});
+  CHECK(link.unreached_leader() == leader);
+}
+
 TEST_CASE("the end of an earlier link does not end the present one", "[agentlib][link]") {
   MasterLink link({.masters = three, .seed = 9}, link_ms(0));
   Time now = link_ms(0);

@@ -12,7 +12,7 @@ TEST_CASE("handshakes run in short turns, begun ones first and then the newest",
   std::string done;
   const auto add = [&](const std::string& names) {
     for (const char name : names) {
-      queue.add(now, [&, name] {
+      queue.add(now, HandshakePriority::normal, [&, name](bool) {
         now += HandshakeQueue::turn_max / 2;
         done += name;
       });
@@ -37,6 +37,22 @@ TEST_CASE("handshakes run in short turns, begun ones first and then the newest",
   queue.add_continuation([&] { done += '2'; });
   CHECK(turn() == "12ih");
   CHECK(queue.empty());
+}
+
+TEST_CASE("handshakes run by priority, and none starves", "[net][tls]") {
+  HandshakeQueue queue;
+  std::string done;
+  const auto add = [&](HandshakePriority priority, char name) {
+    queue.add(Time(), priority, [&, name](bool) { done += name; });
+  };
+  add(HandshakePriority::member, 'm');
+  add(HandshakePriority::normal, 'n');
+  add(HandshakePriority::background, 'b');
+  for (int i = 0; i < 23; ++i) add(HandshakePriority::agent, 'a');
+
+  queue.run_turn([] { return Time(); });
+
+  CHECK(done == "mn" + std::string(22, 'a') + "ba");
 }
 
 }  // namespace cluster::net

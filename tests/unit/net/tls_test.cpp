@@ -3,7 +3,9 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#include <atomic>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -304,6 +306,84 @@ TEST_CASE("a session is resumed, and one of other certificates is not", "[net][t
   CHECK(resumed() == 2);
   dial_once(NodeId(1));
   CHECK(resumed() == 3);
+}
+
+TEST_CASE("a busy acceptor serves members and operators, and tells agents to return",
+          "[net][tls]") {
+  Authority authority;
+  Pair pair(authority.member(1), authority.member(2), {.dial_timeout = std::chrono::minutes(1)});
+  auto& acceptor = pair.server_world.host.transport();
+  pair.endpoint = pair.server_world.serve(Lane::log, pair.server);
+  pair.server_world.on_node([&] {
+    for (const Lane lane : {Lane::agent, Lane::admin})
+      acceptor.serve(pair.server_world.listener, lane, &pair.server);
+    acceptor.defer_agents(std::chrono::hours(1));
+  });
+
+  pair.dial(Lane::agent);
+  pair.client_world.on_node([&] {
+    pair.client_world.host.transport().dial_in_background(pair.endpoint, Lane::admin, pair.client);
+  });
+  const std::vector<SessionId> served{pair.dial(Lane::log), pair.dial(Lane::admin)};
+
+  REQUIRE(
+      pair.client.wait([&] { return pair.client.opened.size() + pair.client.closed.size() == 4; }));
+  CHECK(std::ranges::is_permutation(pair.client.opened, served));
+  for (const Error& error : pair.client.errors) CHECK(error.code == Errc::overloaded);
+  CHECK(pair.server_world.metric("cluster_net_tls_deferred_total") == 2);
+  CHECK(pair.server_world.metric("cluster_net_tls_failed_total") == 0);
+  CHECK(eventually([&] { return pair.server_world.metric("cluster_net_sessions") == 2; }));
+
+  pair.server_world.on_node([&] { acceptor.defer_agents({}); });
+  pair.dial(Lane::agent);
+  CHECK(pair.client.wait([&] { return pair.client.opened.size() == 3; }));
+}
+
+TEST_CASE("posted work runs between the handshakes of many agents", "[net][tls]") {
+  constexpr std::size_t agents = 200;
+  Authority authority;
+  std::deque<RawPeer> peers;
+  Recorder server;
+  World world({}, with_tls(authority.member(1)));
+  const Endpoint endpoint = world.serve(Lane::agent, server);
+  std::string spare;
+  const cluster::net::TlsStream dialer(
+      cluster::net::TlsContext::make(authority.client()).value(), spare,
+      cluster::net::WantedPeer{.endpoint = endpoint, .lane = Lane::agent});
+  const auto answered = [&] {
+    return static_cast<std::size_t>(std::ranges::count_if(peers, [](const RawPeer& peer) {
+      char byte = 0;
+      return ::recv(peer.get(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0;
+    }));
+  };
+  for (std::size_t i = 0; i < agents; ++i) peers.emplace_back(endpoint);
+  REQUIRE(eventually([&] { return world.metric("cluster_net_sessions") == agents; }));
+  std::atomic<std::size_t> seen = 0;
+  std::size_t leap_max = 0;
+  std::function<void()> observe = [&] {
+    const std::size_t now = answered();
+    leap_max = std::max(leap_max, now - seen);
+    if (now < agents) world.host.post([&] { observe(); });
+    seen = now;
+  };
+
+  world.on_node([&] {
+    for (RawPeer& peer : peers) peer.write(dialer.unsent());
+    observe();
+  });
+
+  REQUIRE(eventually([&] { return seen == agents; }));
+  CHECK(world.on_node([&] { return leap_max; }) < agents / 2);
+}
+
+TEST_CASE("a dialer can do without tickets", "[net][tls]") {
+  Authority authority;
+  Pair pair(authority.member(1), authority.member(2), {.resumes_tls = false});
+  for (std::size_t dials = 1; dials <= 2; ++dials) {
+    pair.dial();
+    REQUIRE(pair.client.wait([&] { return pair.client.opened.size() == dials; }));
+  }
+  CHECK(pair.client_world.metric("cluster_net_tls_resumed_total") == 0);
 }
 
 TEST_CASE("resuming a session is no way round the end of a certificate", "[net][tls]") {

@@ -40,6 +40,10 @@ Metrics TcpCounters::metrics() const {
       counter("cluster_net_tls_failed_total",
               "Sessions that ended because their ends do not trust or understand each other.",
               tls_failed),
+      counter(
+          "cluster_net_tls_deferred_total",
+          "Agents that were told to connect again, because there was no time for their handshake.",
+          tls_deferred),
   };
 }
 
@@ -112,9 +116,13 @@ void SessionContext::flush_now() {
   flushing_.clear();
 }
 
-void SessionContext::shake_hands_later(std::function<void()> step) {
-  handshakes_.add(steady_now(), std::move(step));
+void SessionContext::shake_hands_later(HandshakePriority priority, HandshakeQueue::FirstStep step) {
+  handshakes_.add(steady_now(), priority, std::move(step));
   post_handshakes();
+}
+
+void SessionContext::defer_handshakes(Duration time) {
+  handshakes_.defer_until(steady_now() + time);
 }
 
 void SessionContext::continue_handshake_later(std::function<void()> step) {
@@ -124,11 +132,19 @@ void SessionContext::continue_handshake_later(std::function<void()> step) {
 
 void SessionContext::post_handshakes() {
   if (handshakes_.empty() || std::exchange(are_handshakes_posted_, true)) return;
-  asio::post(io, [this] {
-    are_handshakes_posted_ = false;
-    handshakes_.run_turn(steady_now);
-    post_handshakes();
-  });
+  asio::post(io, [this] { run_handshakes(); });
+}
+
+// The node loop runs posted callbacks and writes the log when Asio has nothing ready. The pause
+// between two turns gives it that moment.
+void SessionContext::run_handshakes() {
+  handshakes_.run_turn(steady_now);
+  are_handshakes_posted_ = !handshakes_.empty();
+  if (!are_handshakes_posted_) return;
+  handshake_timer_.expires_after(HandshakeQueue::turn_max / 10);
+  handshake_timer_.async_wait(lifeline.guard([this](const asio::error_code& failure) {
+    if (!failure) run_handshakes();
+  }));
 }
 
 void SessionContext::watch_acks(std::weak_ptr<TcpSession> session) {

@@ -46,6 +46,7 @@ struct TcpOptions {
   Duration accept_pause = std::chrono::milliseconds(100);
   std::shared_ptr<Resolver> resolver{};  // None: the system's resolver.
   NameLookups::Limits lookups{};
+  bool resumes_tls = true;  // False: each dial makes a full handshake.
 };
 
 // Written only by the node thread; any thread may read it.
@@ -77,6 +78,7 @@ struct TcpCounters {
   Counter tls_handshakes;
   Counter tls_resumed;
   Counter tls_failed;
+  Counter tls_deferred;
 
   Metrics metrics() const;
 };
@@ -104,7 +106,9 @@ class SessionContext {
   void flush_later(std::shared_ptr<TcpSession>);
   void flush_now();
 
-  void shake_hands_later(std::function<void()> step);  // See `HandshakeQueue`.
+  // See `HandshakeQueue`.
+  void shake_hands_later(HandshakePriority, HandshakeQueue::FirstStep);
+  void defer_handshakes(Duration);
   void continue_handshake_later(std::function<void()> step);
 
   // Checks regularly whether the peer's machine still acknowledges sent data, until everything is
@@ -137,11 +141,13 @@ class SessionContext {
  private:
   void look_at_acks();
   void post_handshakes();
+  void run_handshakes();
 
   bool is_chosen_;                    // True if a kind of security was chosen.
   std::unique_ptr<TlsContexts> tls_;  // None: plain text.
   HandshakeQueue handshakes_;
   bool are_handshakes_posted_ = false;
+  asio::steady_timer handshake_timer_{io};
   std::vector<std::shared_ptr<TcpSession>> to_flush_;
   std::vector<std::shared_ptr<TcpSession>> flushing_;
   std::vector<std::weak_ptr<TcpSession>> unacknowledged_;

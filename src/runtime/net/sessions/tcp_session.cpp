@@ -47,11 +47,13 @@ TcpSession::TcpSession(SessionContext& context, runtime::SessionId id, Endpoint 
 
 std::shared_ptr<TcpSession> TcpSession::dial(SessionContext& context, runtime::SessionId id,
                                              const Endpoint& peer, runtime::Lane lane,
-                                             runtime::SessionHandler& handler, NodeId member) {
+                                             runtime::SessionHandler& handler, NodeId member,
+                                             HandshakePriority priority) {
   std::shared_ptr<TcpSession> session(new TcpSession(context, id, peer));
   session->lane_ = lane;
   session->handler_ = &handler;
   session->member_ = member;
+  session->priority_ = priority;
   session->queue_.push_raw(
       ByteView(wire::encode_preamble({.lane = static_cast<std::uint8_t>(lane)}).data(),
                wire::preamble_size));
@@ -180,8 +182,10 @@ void TcpSession::on_socket(Result<WatchedSocket> socket) {
   if (!socket) return fail(std::move(socket).error());
   socket_ = *std::move(socket);
   if (!context_.uses_tls()) return on_connected();
-  context_.shake_hands_later([self] {
-    if (self->state_ == State::connecting) self->on_connected();
+  context_.shake_hands_later(priority_, [self](bool is_late) {
+    if (self->state_ != State::connecting) return;
+    if (!is_late || !is_deferrable(self->priority_)) return self->on_connected();
+    self->fail({Errc::overloaded, "this process is busy with other TLS handshakes"});
   });
 }
 
@@ -207,9 +211,7 @@ void TcpSession::note_address(bool has_worked) {
 void TcpSession::wait_readable() {
   auto read = [self = shared_from_this()](const asio::error_code&) {
     if (self->state_ != State::greeting || !self->tls_) return self->on_readable();
-    const auto step = [self] { self->on_readable(); };
-    if (self->is_dialed() || self->is_opened_) return self->context_.continue_handshake_later(step);
-    self->context_.shake_hands_later(step);
+    self->queue_handshake_step();
   };
   if (!has_received()) return socket_.wait_readable(std::move(read));
   asio::post(context_.io, [read] { read({}); });

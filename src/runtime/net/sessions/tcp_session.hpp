@@ -35,7 +35,8 @@ namespace cluster::net {
 class TcpSession : public std::enable_shared_from_this<TcpSession> {
  public:
   static std::shared_ptr<TcpSession> dial(SessionContext&, runtime::SessionId, const Endpoint&,
-                                          runtime::Lane, runtime::SessionHandler&, NodeId member);
+                                          runtime::Lane, runtime::SessionHandler&, NodeId member,
+                                          HandshakePriority);
   // Returns nullptr if the system can't watch another socket, or there are no certificates.
   static std::shared_ptr<TcpSession> accept(SessionContext&, runtime::SessionId,
                                             runtime::ListenerId, Descriptor);
@@ -95,6 +96,8 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
 
   // TLS, in tcp_session_tls.cpp.
   Result<void> begin_tls();
+  void queue_handshake_step();
+  void turn_away();
   void on_cipher(ByteView);
   void on_secured();
   void on_tls_failed(const Error& why);
@@ -138,6 +141,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   runtime::Lane lane_{};
   runtime::SessionHandler* handler_ = nullptr;
   NodeId member_;  // The member that was dialed; may be none.
+  HandshakePriority priority_ = HandshakePriority::normal;
   Endpoint peer_;
   std::unique_ptr<TlsStream> tls_;  // None for plain text, or before the connection exists.
   std::unique_ptr<Hosted> hosted_;  // None unless the socket comes from the host.

@@ -1,5 +1,7 @@
 // The TLS part of a session: received data passes through the TLS stream before it is read, and
 // queued data before it is sent.
+#include <poll.h>
+
 #include <cerrno>
 #include <utility>
 
@@ -12,6 +14,11 @@ namespace {
 // A fatal alert "unexpected message". A peer that speaks plain text to a TLS port gets it, so that
 // it can inform its user.
 constexpr ByteView tls_alert("\x15\x03\x03\x00\x02\x02\x0a", 7);
+
+bool has_peer_hung_up(int socket) {
+  pollfd watched{.fd = socket, .events = POLLRDHUP, .revents = 0};
+  return ::poll(&watched, 1, 0) > 0;
+}
 
 }  // namespace
 
@@ -30,7 +37,11 @@ Result<void> TcpSession::begin_tls() {
   if (!security) return std::move(security).error();
   if (*security == nullptr) return {};
   if (is_dialed()) {
-    WantedPeer wanted{.endpoint = peer_, .lane = lane_, .member = member_};
+    WantedPeer wanted{.endpoint = peer_,
+                      .lane = lane_,
+                      .member = member_,
+                      .priority = priority_,
+                      .may_resume = context_.options.resumes_tls};
     tls_ =
         std::make_unique<TlsStream>(*std::move(security), context_.cipher_spare, std::move(wanted));
   } else {
@@ -41,9 +52,39 @@ Result<void> TcpSession::begin_tls() {
   return {};
 }
 
+void TcpSession::queue_handshake_step() {
+  const auto self = shared_from_this();
+  if (is_dialed() || is_opened_)
+    return context_.continue_handshake_later([self] { self->on_readable(); });
+  constexpr std::size_t hello_size_max = 4096;
+  char* buffer = context_.read_buffer.data();
+  const ssize_t size = ::recv(socket_.get(), buffer, hello_size_max, MSG_PEEK);
+  const ByteView peeked(buffer, size > 0 ? static_cast<std::size_t>(size) : 0);
+  priority_ = priority_of_client_hello(has_received() ? ByteView(hosted_->received) : peeked);
+  context_.shake_hands_later(priority_, [self](bool is_late) {
+    if (is_late && self->state_ == State::greeting) self->turn_away();
+    self->on_readable();
+  });
+}
+
+// Spends no handshake on a dialer that has given up, or that can be told to come back.
+void TcpSession::turn_away() {
+  if (is_deferrable(priority_)) {
+    context_.counters.tls_deferred.add();
+    tls_->say_raw(busy_alert);
+    part({Errc::overloaded, "there was no time for the handshake"});
+  } else if (has_peer_hung_up(socket_.get())) {
+    fail(reasons::session_closed(to_string(peer_)).as(Errc::closed, Outcome::not_applied));
+  }
+}
+
 void TcpSession::on_cipher(ByteView cipher) {
   if (tls_->is_over() || state_ == State::lingering) return;
   if (!is_opened_ && cipher.front() == 'C') return on_stranger();
+  if (!is_opened_ && is_dialed() && cipher == busy_alert) {
+    note_address(true);
+    return fail({Errc::overloaded, to_string(peer_) + " is busy with other connections"});
+  }
   is_opened_ = true;
   auto& buffer = context_.plain_buffer;
   for (bool has_more = true; has_more;) {

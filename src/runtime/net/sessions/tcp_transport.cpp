@@ -127,8 +127,19 @@ void TcpTransport::stop_listening(runtime::ListenerId id) {
 
 runtime::SessionId TcpTransport::dial(const Endpoint& endpoint, runtime::Lane lane,
                                       runtime::SessionHandler& handler, NodeId member) {
-  auto id = next_session();
-  sessions_.emplace(id, TcpSession::dial(context_, id, endpoint, lane, handler, member));
+  HandshakePriority priority = HandshakePriority::normal;
+  if (lane == runtime::Lane::agent) priority = HandshakePriority::agent;
+  if (member || runtime::is_log_lane(lane)) priority = HandshakePriority::member;
+  const auto id = next_session();
+  sessions_.emplace(id, TcpSession::dial(context_, id, endpoint, lane, handler, member, priority));
+  return id;
+}
+
+runtime::SessionId TcpTransport::dial_in_background(const Endpoint& endpoint, runtime::Lane lane,
+                                                    runtime::SessionHandler& handler) {
+  const auto id = next_session();
+  sessions_.emplace(id, TcpSession::dial(context_, id, endpoint, lane, handler, NodeId(),
+                                         HandshakePriority::background));
   return id;
 }
 

@@ -27,6 +27,9 @@ class TcpTransport final : public runtime::Transport {
   void stop_listening(runtime::ListenerId) override;
   runtime::SessionId dial(const Endpoint&, runtime::Lane, runtime::SessionHandler&,
                           NodeId member) override;
+  runtime::SessionId dial_in_background(const Endpoint&, runtime::Lane,
+                                        runtime::SessionHandler&) override;
+  void defer_agents(Duration time) override { context_.defer_handshakes(time); }
   const runtime::PeerIdentity& peer(runtime::SessionId) const override;
   bool uses_tls() const override { return context_.uses_tls(); }
   std::shared_ptr<CertificateSource> certificate_source() const override;

@@ -53,12 +53,13 @@ bool NodeLoop::run_due() {
   for (int portion = 0; portion < portions_max; ++portion) {
     int handlers = 0;
     while (handlers < handlers_max && io_.poll_one() != 0) {
-      const bool looks = ++handlers % handlers_between_looks == 0 && has_late();
+      const bool looks = ++handlers % handlers_between_looks == 0;
       if (!looks || steady_now() - begin < wait_max) continue;
       queue_->drain();  // Otherwise a flood of messages could delay the posts forever.
       return false;
     }
     if (!queue_->drain() && handlers == 0) return true;
+    if (has_late() && steady_now() - begin >= wait_max) return false;
   }
   return false;
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cluster/types.hpp"
+#include "runtime/net/tls/handshake_priority.hpp"
 #include "runtime/transport.hpp"
 
 namespace cluster::net {
@@ -15,6 +16,8 @@ struct WantedPeer {
   Endpoint endpoint;
   runtime::Lane lane{};
   NodeId member;  // None: see `problem_with`.
+  HandshakePriority priority = HandshakePriority::normal;
+  bool may_resume = true;
 };
 
 // Returns `host` as certificates and handshakes write it: without a final dot. Empty for an

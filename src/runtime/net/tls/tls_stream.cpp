@@ -6,6 +6,7 @@
 #include <array>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 #include "base/check.hpp"
 #include "runtime/net/tls/signing.hpp"
@@ -122,6 +123,10 @@ TlsStream::TlsStream(std::shared_ptr<TlsContext> context, std::string& spare, Wa
       ssl_(SSL_new(context_->get())) {
   begin();
   SSL_set_connect_state(ssl_.get());
+  if (const ByteView list = protocol_list_of(wanted_->priority); !list.empty()) {
+    const std::vector<unsigned char> bytes(list.begin(), list.end());
+    SSL_set_alpn_protos(ssl_.get(), bytes.data(), static_cast<unsigned>(bytes.size()));
+  }
   is_enrollment_ = wanted_->lane == runtime::Lane::enrollment;
   if (is_enrollment_)
     SSL_set_alpn_protos(ssl_.get(), enrollment_protocol, enrollment_protocol_size);
@@ -336,7 +341,7 @@ int TlsStream::on_verify(int is_good, X509_STORE_CTX* check) {
 // Returning 1 takes ownership of the session.
 int TlsStream::on_new_session(SSL* ssl, SSL_SESSION* session) {
   auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
-  if (!stream.wanted_ || stream.is_enrollment_) return 0;
+  if (!stream.wanted_ || !stream.wanted_->may_resume || stream.is_enrollment_) return 0;
   stream.context_->remember_session(stream.place_, SslSessionPointer(session));
   return 1;
 }
