@@ -15,6 +15,7 @@
 #include "api/wire/member_messages.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/state/open_tasks.hpp"
+#include "runtime/net/threads/threads_host.hpp"
 
 namespace bench {
 
@@ -59,8 +60,11 @@ ServedCluster::ServedCluster(const std::string& directory, std::size_t masters,
 
 ServedCluster::ServedCluster(const std::string& directory, std::size_t masters)
     : directory_(directory),
-      runtime_(Runtime::threads({.security = security_for(std::string("cluster:") + principal),
-                                 .deliver_on_node_thread = true})) {
+      runtime_(std::make_unique<net::ThreadsHost>(
+          RuntimeOptions{.security = security_for(std::string("cluster:") + principal),
+                         .deliver_on_node_thread = true},
+          // The agents share this runtime, but real ones cannot use each other's tickets.
+          net::TcpOptions{.resumes_tls = false})) {
   start(masters, std::nullopt);
   wait_until("the state has the newest format", [this] {
     return ask<wire::MasterStatus>(wire::GetStatus{}).format == registry::format_newest();
