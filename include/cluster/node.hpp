@@ -120,6 +120,9 @@ struct NodeOptions {
   // An ended job is kept this long, with its results, its outputs and the logs of its failures. The
   // leader's value becomes that of the cluster. 0 keeps the cluster's value: at first 7 days.
   Duration job_age_max{};
+  // Up to this percentage of the agents is declared unreachable at once, within each
+  // `partition_timeout`. Further ones follow at one per second. Values above 100 mean 100.
+  std::uint32_t agent_loss_burst_percent = 5;
 };
 
 struct LeaveOptions {

@@ -46,7 +46,8 @@ struct MasterOptions {
   Duration agent_timeout = std::chrono::seconds(15);  // Silent or away for longer: unreachable.
   Duration agent_gone_after{};                        // Unreachable for longer: gone; 0: never.
   Duration partition_timeout{};                       // See `NodeOptions`.
-  // Minimum time between two agents that become unreachable; longer after one with many tasks.
+  std::uint32_t agent_loss_burst_percent = 5;         // See `NodeOptions`.
+  // Minimum time between two losses beyond a burst; longer after an agent with many tasks.
   Duration agent_loss_interval = std::chrono::seconds(1);
   Duration scheduler_timeout = std::chrono::seconds(15);  // Silent for longer: disconnected.
   Duration offer_timeout{};  // Offers are rescinded after this time; 0: never.

@@ -94,6 +94,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                             .agent_timeout = options.agent_timeout,
                             .agent_gone_after = options.agent_gone_after,
                             .partition_timeout = options.partition_timeout,
+                            .agent_loss_burst_percent = options.agent_loss_burst_percent,
                             .offer_timeout = options.offer_timeout,
                             .serves_tasks = options.leads_tasks,
                             .secrets = options.secrets,

@@ -41,6 +41,7 @@ struct MasterNodeOptions {
   Duration agent_timeout = std::chrono::seconds(15);
   Duration agent_gone_after{};
   Duration partition_timeout{};
+  std::uint32_t agent_loss_burst_percent = 5;
   Duration ping_interval{};
   Duration digest_interval = std::chrono::seconds(60);
   std::string version;

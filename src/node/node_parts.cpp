@@ -134,6 +134,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
                                  .agent_timeout = options.agent_timeout,
                                  .agent_gone_after = options.agent_gone_after,
                                  .partition_timeout = options.partition_timeout,
+                                 .agent_loss_burst_percent = options.agent_loss_burst_percent,
                                  .ping_interval = options.ping_interval,
                                  .digest_interval = options.digest_interval,
                                  .version = options.version,

@@ -17,7 +17,7 @@ constexpr std::string_view command_options =
     "abort accept-losses access-log acme acme-ca acme-eab acme-server address adopt adopt-copy "
     "advertise after agent agent-cpus agent-gone-after agent-mem agent-port agent-timeout agents "
     "agent-http agent-http-advertise agent-http-optional agent-http-port detect-resources "
-    "allow-empty-for allow-older copy-from not-before outrank-others replicas "
+    "agent-loss-burst allow-empty-for allow-older copy-from not-before outrank-others replicas "
     "all all-roles all-tasks allow allow-empty as at attempts attribute aws backup-every "
     "backup-keep backup-secret backup-to backups blocked-range bridge-range build-arg bytes ca "
     "cached-images-on-auth-error cancel cdi-dir cert certificate-lifetime certs check check-http "

@@ -123,6 +123,7 @@ void TaskCluster::start(SimMaster& master) {
                             .ping_interval = options_.ping_interval * options_.pace,
                             .agent_timeout = options_.agent_timeout * options_.pace,
                             .agent_gone_after = options_.agent_gone_after * options_.pace,
+                            .agent_loss_burst_percent = 50,  // There are few agents.
                             .agent_loss_interval = options_.agent_timeout * options_.pace / 4,
                             .scheduler_timeout = options_.agent_timeout * options_.pace,
                             .offer_timeout = options_.offer_timeout * options_.pace,

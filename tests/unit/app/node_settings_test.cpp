@@ -56,6 +56,7 @@ TEST_CASE("a master and a machine make the same of a setting", "[app][settings]"
     std::vector<std::string> words{"offer-timeout=1m",
                                    "agent-gone-after=2m",
                                    "partition-timeout=3m",
+                                   "agent-loss-burst=20",
                                    "ping-interval=2s",
                                    "election-timeout=100ms",
                                    "job-history=7",
@@ -74,6 +75,7 @@ TEST_CASE("a master and a machine make the same of a setting", "[app][settings]"
     CHECK(made.node.offer_timeout == 1min);
     CHECK(made.node.agent_gone_after == 2min);
     CHECK(made.node.partition_timeout == 3min);
+    CHECK(made.node.agent_loss_burst_percent == 20);
     CHECK(made.node.digest_interval == 4min);
     CHECK(made.node.ping_interval == 2s);
     CHECK(made.node.log.election_timeout == 100ms);

@@ -107,6 +107,68 @@ TEST_CASE("the pause after a loss grows with the tasks to replace", "[master][pa
   CHECK(policy.may_lose(now + pause));
 }
 
+TEST_CASE("a share of the agents is lost at once, and the rest one by one", "[master][partition]") {
+  const auto [percent, dead, at_once] = GENERATE(
+      table<std::uint32_t, int, std::size_t>({{0, 8, 1}, {25, 8, 5}, {100, 8, 8}, {100, 11, 0}}));
+  Fleet world;
+  world.options.agent_loss_burst_percent = percent;
+  world.lead();
+  std::vector<SessionId> living;
+  for (int i = 1; i < 20; ++i) {
+    const SessionId session = world.agent("n" + std::to_string(i));
+    if (i >= dead) living.push_back(session);
+  }
+
+  for (int i = 0; i < 20 && world.unreachable() == 0; ++i) world.pass(1s, living);
+
+  CHECK(world.unreachable() == at_once);
+  world.pass(1s, living);
+  CHECK(world.unreachable() == at_once + (percent < 100 ? 1 : 0));
+}
+
+TEST_CASE("another burst waits for the partition timeout, and while agents return",
+          "[master][partition]") {
+  const MasterOptions options{};
+  LossPolicy policy(options);
+  const auto losses = [&](Duration at, LossPolicy::Census census) {
+    policy.observe(Time(at), census);
+    int count = 0;
+    for (; policy.may_lose(Time(at)); ++count) policy.on_loss(Time(at), 30);
+    return count;
+  };
+  CHECK(losses(0s, {.responsive = 900, .silent = 100}) == 50);
+  CHECK(losses(1min, {.responsive = 900, .silent = 50}) == 1);
+  CHECK(losses(4min, {.responsive = 901, .silent = 48}) == 1);
+  CHECK(losses(5min, {.responsive = 901, .silent = 47}) == 46);
+}
+
+TEST_CASE("no agent is lost while a new leader is still admitting them", "[master][partition]") {
+  const MasterOptions options{};
+  LossPolicy policy(options);
+  Time now(1h);
+  for (std::size_t back = 0; back <= 990; back += 10) {
+    now += 1s;
+    policy.observe(now, {.responsive = back, .silent = 1000 - back});
+    REQUIRE_FALSE(policy.may_lose(now));
+  }
+  CHECK(policy.may_lose(now + options.agent_timeout));
+}
+
+TEST_CASE("a new leader of many agents has more time before a handover", "[master][partition]") {
+  World world;
+  for (int i = 0; i < 200; ++i) world.agent("n" + std::to_string(i));
+  Handover handover(15s);
+  handover.reset(Time(0s));
+  const auto all_report = [&](Time now) {
+    bool takes_over = false;
+    for (const auto& [id, agent] : world.state.agents())
+      takes_over |= handover.on_report(now += 1ms, world.state, id);
+    return takes_over;
+  };
+  CHECK_FALSE(all_report(Time(18s)));
+  CHECK(all_report(Time(19s)));
+}
+
 TEST_CASE("a follower asks to lead only for a recent majority of agents", "[master][partition]") {
   World world;
   for (const char* name : {"a", "b", "c"}) world.agent(name);

@@ -99,6 +99,12 @@ void add_master_rows(SettingTable& table, SettingValues& values) {
   table.add("partition-timeout", &values.node.partition_timeout,
             "How long no tasks are replaced when most agents fall silent together; 0s: "
             "eight agent timeouts");
+  table
+      .add("agent-loss-burst", &values.node.agent_loss_burst_percent,
+           "The percentage of agents that may be declared unreachable at once; further ones follow "
+           "at one per second")
+      .range(0, 100)
+      .shows_default();
   table.add("ping-interval", &values.node.ping_interval,
             "Time between two pings of an agent; 0s: a fifth of the agent timeout, at most 1s");
   table.add("offer-timeout", &values.node.offer_timeout,
