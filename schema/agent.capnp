@@ -160,6 +160,7 @@ struct AccessQuestion {
   change @15 :Text;               # Not empty: a report for the audit trail.
   isReported @16 :Bool;
   onlyReads @17 :Bool;            # The request leaves `storedVolume` as it is.
+  wantsImageAllowance @18 :Bool;
 }
 
 struct AccessVerdict {
@@ -169,6 +170,8 @@ struct AccessVerdict {
   removedMembers @3 :List(UInt64);
   masters @4 :List(Spec.Endpoint);
   isVerified @5 :Bool;
+  imageTeam @6 :Text;             # Not empty: this role may store `imageBytes` of unused images.
+  imageBytes @7 :UInt64;
 }
 
 struct TaskToken {

@@ -64,6 +64,7 @@ struct Request {
   std::vector<std::string> arguments;
   std::string directory = ".";
   std::string user;
+  bool is_privileged = false;
 
   bool is_check() const { return way == exec_tcp || way == exec_http || way == exec_https; }
   bool is_of_volumes() const { return way.ends_with("-volume") || way.ends_with("-copies"); }
@@ -145,7 +146,8 @@ int send_files_of_jobs(std::span<const std::string> words) {
 
 void take_exec_identity(const Request& request, LaunchOrder& order) {
   if (request.way == exec_archive) choose_file_owner(order);
-  const std::string problem = request.user.empty() ? "" : choose_exec_user(request.user, order);
+  std::string problem = request.is_privileged ? grant_all_capabilities(order) : "";
+  if (problem.empty() && !request.user.empty()) problem = choose_exec_user(request.user, order);
   errno = EINVAL;
   if (!problem.empty()) fail(problem);
   if (order.container) {
@@ -403,9 +405,12 @@ bool parse(int count, char** arguments, Request& request) {
   if (variables < 0 || variables >= count - 5) return false;
   request.variables.assign(arguments + 5, arguments + 5 + variables);
   request.arguments.assign(arguments + 5 + variables, arguments + count);
-  if (request.way != exec_command_as && request.way != exec_terminal_as) return true;
+  request.is_privileged =
+      request.way == exec_command_privileged || request.way == exec_terminal_privileged;
+  if (!request.is_privileged && request.way != exec_command_as && request.way != exec_terminal_as)
+    return true;
   if (request.arguments.size() < 3) return false;
-  request.way = request.way == exec_command_as ? exec_command : exec_terminal;
+  request.way = request.way.starts_with(exec_command) ? exec_command : exec_terminal;
   request.directory = request.arguments[0];
   request.user = request.arguments[1];
   request.arguments.erase(request.arguments.begin(), request.arguments.begin() + 2);

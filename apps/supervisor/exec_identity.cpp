@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "agentlib/access/privileged_exec.hpp"
 #include "agentlib/container/users.hpp"
 #include "base/files/whole_file.hpp"
 
@@ -45,14 +44,15 @@ bool has_own_users(const LaunchOrder& order) {
 
 }  // namespace
 
-std::string choose_exec_user(std::string name, LaunchOrder& order) {
+std::string grant_all_capabilities(LaunchOrder& order) {
+  if (!has_own_users(order)) return "only a task with an image can run privileged commands";
+  order.container->capabilities = bounding_capabilities();
+  return {};
+}
+
+std::string choose_exec_user(const std::string& name, LaunchOrder& order) {
   if (!has_own_users(order)) return "only a task with an image has other users";
   ContainerPlan& plan = *order.container;
-  if (name.starts_with(privileged_user_prefix)) {
-    plan.capabilities = bounding_capabilities();
-    name.erase(0, privileged_user_prefix.size());
-    if (name.empty()) return {};
-  }
   const auto user =
       find_user(name, {.users = account_file("/etc/passwd"), .groups = account_file("/etc/group")});
   if (!user) return user.error().context;

@@ -80,14 +80,6 @@ void Member::withhold_others(const SecretTexts& secrets) {
   });
 }
 
-void Member::take_exit_rule(const LaunchOrder& task) {
-  const std::string begin = std::string(cluster::exit_rules_variable) + "=";
-  for (const std::string_view variable : task.environment) {
-    if (variable.starts_with(begin))
-      rule_ = cluster::find_exit_rule(variable.substr(begin.size()), name_);
-  }
-}
-
 std::optional<ExitRecord> Member::start(SharedSpaces& shared) {
   restart_at_ = 0;
   started_at_ = now_ms();
@@ -177,7 +169,7 @@ bool Member::restarts_after(int status) const {
 
 std::int64_t Member::overdue_at() const {
   if (kind_ != Kind::init || process_ <= 0 || rule_.time_max.count() == 0) return 0;
-  return started_at_ + std::chrono::milliseconds(rule_.time_max).count();
+  return started_at_ + rule_.time_max.count();
 }
 
 void Member::plan_restart(std::int64_t now) {

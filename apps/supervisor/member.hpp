@@ -23,12 +23,13 @@ class Member {
 
   // `run` is the directory of its order. The name is empty for the task's own command.
   Member(Kind kind, std::string name, std::string run, cluster::agentlib::LaunchOrder order,
-         bool ignores_exit = false)
+         bool ignores_exit = false, cluster::ExitRule rule = {})
       : kind_(kind),
         ignores_exit_(ignores_exit),
         name_(std::move(name)),
         run_(std::move(run)),
-        order_(std::move(order)) {}
+        order_(std::move(order)),
+        rule_(std::move(rule)) {}
   Member(const Member&) = delete;
 
   Kind kind() const { return kind_; }
@@ -40,8 +41,6 @@ class Member {
 
   // Call it before `start` with all secrets of the task. The program can read only its own.
   void withhold_others(const cluster::agentlib::SecretTexts& secrets);
-  // Call it before `start` with the order of the task's own command.
-  void take_exit_rule(const cluster::agentlib::LaunchOrder& task);
   // Sets the program's input. Call it before `start`; by default it reads nothing.
   void set_input(const InputFiles& input) { input_ = input; }
   // Returns none once the program runs, and otherwise why it does not.
@@ -80,7 +79,7 @@ class Member {
   const std::string run_;
   const cluster::agentlib::LaunchOrder order_;
   InputFiles input_;
-  cluster::ExitRule rule_;
+  const cluster::ExitRule rule_;
   bool hides_memory_ = false;
   std::optional<Container> container_;
   std::optional<OutputCopier> output_;

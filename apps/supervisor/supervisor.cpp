@@ -115,8 +115,7 @@ bool Supervisor::add_members(const SecretTexts& secrets) {
     }
     const Kind sidecar = one.is_essential ? Kind::essential_sidecar : Kind::sidecar;
     members_.emplace_back(one.is_init ? Kind::init : sidecar, one.name, directory,
-                          *std::move(order), one.ignores_exit);
-    members_.back().take_exit_rule(order_);
+                          *std::move(order), one.ignores_exit, one.exit_rule);
   }
   LaunchOrder own = order_;
   is_complete = add_secrets(own, secrets) && is_complete;

@@ -51,6 +51,7 @@ func TestClientSpecsTellZeroFromTheDefault(t *testing.T) {
 
 func TestClientSecretsAndTemplatesAreComparable(t *testing.T) {
 	var _ map[ConfigTemplate]bool
+	var _ map[RestartPolicy]bool
 	secret := SecretUse{Name: "password", Variable: "PASSWORD"}
 	spec := shellJob("true")
 	spec.Stages[0].Settings.Secrets = []SecretUse{secret}

@@ -63,6 +63,8 @@ type StartExecOptions struct {
 	User string `json:"user"`
 	// The working directory. Default: the task's.
 	Directory string `json:"directory"`
+	// The command gets all capabilities. It needs the right `host`, and an image that is not confined.
+	Privileged bool `json:"privileged"`
 }
 
 type AttachOptions struct {

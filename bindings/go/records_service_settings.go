@@ -43,6 +43,8 @@ type DeploymentSettings struct {
 	FailuresMax *int `json:"failures_max"`
 	// A failed deployment goes back to the version before it. Nil: true.
 	Rollback *bool `json:"rollback"`
+	// With `healthy_min` 0: the deployment also counts running instances that fail a readiness check.
+	AcceptUnhealthy bool `json:"accept_unhealthy"`
 }
 
 type ScalingMetric string

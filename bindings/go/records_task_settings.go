@@ -277,6 +277,10 @@ type RestartPolicy struct {
 	Delay *time.Duration `json:"delay"`
 	// Nil: 60 s.
 	DelayMax *time.Duration `json:"delay_max"`
+	// Only a command that has exited by itself after running this long is restarted. 0: any.
+	RunMin time.Duration `json:"run_min"`
+	// With `run_min`: no restart follows these exit codes. Signal 9 counts as 137.
+	FinalCodes *[]int `json:"final_codes"`
 }
 
 // A value that the operator stored with `cluster secrets set`. The cluster keeps it encrypted, and
@@ -353,6 +357,12 @@ type TaskContainer struct {
 	Seccomp *string `json:"seccomp"`
 	// True: it does not inherit the task's `env`.
 	OwnEnvironment bool `json:"own_environment"`
+	// A sidecar restarts exactly if it has run this long, even an essential one. 0: no such rule.
+	RunMin time.Duration `json:"run_min"`
+	// As in `RestartPolicy`.
+	FinalCodes []int `json:"final_codes"`
+	// The task fails if this init container runs longer. 0: no limit.
+	TimeMax time.Duration `json:"time_max"`
 }
 
 type PlacementOperator string
@@ -686,4 +696,7 @@ type TaskSettings struct {
 	// For jobs. Reservations with labels or volumes belong to frameworks, and are never used. Empty:
 	// "never".
 	Reserved ReservedResources `json:"reserved"`
+	// For images on an agent without root: this user, written like `user`, is the agent's own on the
+	// machine. Tasks that share files need the same one. Empty: the agent chooses.
+	FileOwner string `json:"file_owner"`
 }

@@ -44,8 +44,10 @@ struct DeploymentSettings {
   std::uint32_t failures_max =
       3;                 // The deployment fails after this many failures of new instances.
   bool rollback = true;  // A failed deployment goes back to the version before it.
+  // With `healthy_min` 0: the deployment also counts running instances that fail a readiness check.
+  bool accept_unhealthy = false;
   CLUSTER_FIELDS(kind, batches, pause, is_manual | named("manual"), approval_url, healthy_min,
-                 extra_max, healthy_for, deadline, failures_max, rollback)
+                 extra_max, healthy_for, deadline, failures_max, rollback, accept_unhealthy)
   friend bool operator==(const DeploymentSettings&, const DeploymentSettings&) = default;
 };
 

@@ -226,6 +226,10 @@ struct RestartPolicy {
   bool on_success = false;                   // Also restarts after exit code 0.
   Duration delay = std::chrono::seconds(1);  // Doubles with each restart up to `delay_max`.
   Duration delay_max = std::chrono::minutes(1);
+  // Only a command that has exited by itself after running this long is restarted. 0: any.
+  Duration run_min{};
+  // With `run_min`: no restart follows these exit codes. Signal 9 counts as 137.
+  std::vector<std::uint32_t> final_codes{};
   friend bool operator==(const RestartPolicy&, const RestartPolicy&) = default;
 };
 
@@ -283,6 +287,10 @@ struct TaskContainer {
   bool new_privileges = false;
   std::string seccomp = "default";
   bool own_environment = false;  // True: it does not inherit the task's `env`.
+  // A sidecar restarts exactly if it has run this long, even an essential one. 0: no such rule.
+  Duration run_min{};
+  std::vector<std::uint32_t> final_codes{};  // As in `RestartPolicy`.
+  Duration time_max{};  // The task fails if this init container runs longer. 0: no limit.
 
   friend bool operator==(const TaskContainer&, const TaskContainer&) = default;
 };
@@ -538,6 +546,9 @@ struct TaskSettings {
   bool ends_with_rank_0 = false;
   // For jobs. Reservations with labels or volumes belong to frameworks, and are never used.
   ReservedResources reserved = ReservedResources::never;
+  // For images on an agent without root: this user, written like `user`, is the agent's own on the
+  // machine. Tasks that share files need the same one. Empty: the agent chooses.
+  std::string file_owner{};
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

@@ -7,7 +7,6 @@
 #include "agentlib/history/job_owner.hpp"
 #include "agentlib/model.hpp"
 #include "api/model/caller.hpp"
-#include "api/model/image_allowance.hpp"
 #include "api/model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
@@ -27,6 +26,7 @@ std::string key_of(const wire::AccessQuery& question) {
   if (question.enters_task) key += " inside";
   if (question.is_reported) key += " reported";
   if (question.only_reads) key += " reading";
+  if (question.wants_image_allowance) key += " images";
   for (const std::string* part :
        {&question.framework.value(), &question.task.value(), &question.reader.value(),
         &question.volume, &question.job, &question.role, &question.stored_volume,
@@ -59,9 +59,25 @@ bool AccessGate::is_undecided(const std::string& refusal) {
 }
 
 void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
+  decide(std::move(question), [done = std::move(on_verdict)](const wire::AccessVerdict& verdict) {
+    done(verdict.refusal);
+  });
+}
+
+void AccessGate::check_image_upload(const Caller& caller, OnWholeVerdict on_verdict) {
+  wire::AccessQuery question{.right = Right::run,
+                             .caller = caller,
+                             .framework = {},
+                             .task = {},
+                             .is_filter = true,
+                             .wants_image_allowance = true};
+  decide(std::move(question), std::move(on_verdict));
+}
+
+void AccessGate::decide(wire::AccessQuery question, OnWholeVerdict on_verdict) {
   const Caller& caller = question.caller;
   if (std::string why = refusal_of_removed(caller, removed_members_); !why.empty()) {
-    return on_verdict(std::move(why));
+    return on_verdict({.refusal = std::move(why)});
   }
   if (auto user = impersonated_caller(caller)) question.caller = *std::move(user);
   const bool must_verify = needs_verification(caller);
@@ -70,7 +86,7 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
   const bool is_trusted = caller.is_trusted && caller.token.empty();
   const bool needs_no_record = is_open && question.right != Right::exec;
   if (is_trusted || needs_no_record || (!must_verify && master_.has_no_permissions()))
-    return on_verdict("");
+    return on_verdict({.refusal = ""});
   const bool lacks_role = question.right == Right::output && question.role.empty() &&
                           question.framework == jobs_framework();
   if (lacks_role && !directory_.empty() && is_safe({question.framework, question.task}))
@@ -80,7 +96,7 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
 
 // The masters know only who has the task's id now, and its files may be those of an earlier job.
 void AccessGate::ask_with_stored_role(wire::AccessQuery question, bool must_verify,
-                                      OnVerdict on_verdict) {
+                                      OnWholeVerdict on_verdict) {
   auto next =
       lifeline_.guard([this, must_verify, done = std::move(on_verdict)](
                           const wire::AccessQuery& complete) { ask(complete, must_verify, done); });
@@ -92,22 +108,22 @@ void AccessGate::ask_with_stored_role(wire::AccessQuery question, bool must_veri
   });
 }
 
-void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnVerdict on_verdict) {
+void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnWholeVerdict on_verdict) {
   question.id = last_id_ + 1;
   const std::string key = key_of(question);
   // Strangers get this far. They must not fill the cache, or break the session with the leader.
   if (key.size() > access_query_size_max)
-    return on_verdict("the token or a name in the request is too long");
+    return on_verdict({.refusal = "the token or a name in the request is too long"});
   const Time now = host_.now();
   if (const auto known = known_.find(key); known != known_.end() && known->second.until > now) {
-    return on_verdict(known->second.refusal);
+    return on_verdict({.refusal = known->second.refusal});
   }
   if (!master_.ask(question) && !waits_for_next_leader(must_verify))
-    return on_verdict(decide_alone(must_verify));
+    return on_verdict({.refusal = decide_alone(must_verify)});
   if (!must_verify && is_open_to_all()) {
     ++last_id_;
     remember(key, "");
-    return on_verdict("");
+    return on_verdict({.refusal = ""});
   }
   open_[++last_id_] = {.question = std::move(question),
                        .until = now + answer_time_max,
@@ -184,10 +200,10 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
   const std::string refusal =
       is_unverified ? "the leading master cannot verify this token; upgrade it" : verdict.refusal;
   // A limit that was just raised must not cost a team its images.
-  if (open.mapped().question.volume != image_allowance_in_query)
+  if (!open.mapped().question.wants_image_allowance)
     remember(key_of(open.mapped().question), refusal);
   set_alarm();
-  open.mapped().on_verdict(refusal);
+  open.mapped().on_verdict({.refusal = refusal, .image_allowance = verdict.image_allowance});
 }
 
 void AccessGate::remember(const std::string& key, const std::string& refusal) {
@@ -210,7 +226,7 @@ void AccessGate::give_up(Time asked_until) {
     open = open_.erase(open);
   }
   set_alarm();
-  for (const Open& open : waiting) open.on_verdict(decide_alone(open.must_verify));
+  for (const Open& open : waiting) open.on_verdict({.refusal = decide_alone(open.must_verify)});
 }
 
 void AccessGate::set_alarm() {

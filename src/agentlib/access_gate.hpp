@@ -44,6 +44,9 @@ class AccessGate {
   // Calls `on_verdict` once, perhaps inside this call, unless the gate is destroyed first.
   void check(const Caller&, Right, const TaskKey& task, OnVerdict on_verdict);
   void check(wire::AccessQuery, OnVerdict on_verdict);  // The gate sets the id.
+  // Yields a verdict with a refusal or an image allowance. It is never a remembered one.
+  using OnWholeVerdict = std::function<void(const wire::AccessVerdict&)>;
+  void check_image_upload(const Caller&, OnWholeVerdict);
   // Yields a refusal or "" for each query. Fails with `unreachable` if no master decides one.
   using Refusals = std::vector<std::string>;
   void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
@@ -62,7 +65,7 @@ class AccessGate {
   struct Open {
     wire::AccessQuery question;
     Time until{};
-    OnVerdict on_verdict;
+    OnWholeVerdict on_verdict;
     bool must_verify = false;  // The token counts even while there are no permissions.
   };
   struct Known {
@@ -70,8 +73,9 @@ class AccessGate {
     Time until{};
   };
 
-  void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnVerdict);
-  void ask(wire::AccessQuery, bool must_verify, OnVerdict);
+  void decide(wire::AccessQuery, OnWholeVerdict);
+  void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnWholeVerdict);
+  void ask(wire::AccessQuery, bool must_verify, OnWholeVerdict);
   bool is_open_to_all() const { return is_told_ && is_enforced_ == false; }
   bool waits_for_next_leader(bool must_verify) const;
   std::string decide_alone(bool must_verify) const;

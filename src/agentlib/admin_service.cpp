@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "agentlib/access/file_requests.hpp"
-#include "agentlib/access/privileged_exec.hpp"
 #include "agentlib/access/task_log.hpp"
 #include "agentlib/audit_texts.hpp"
 #include "agentlib/container/service_names.hpp"
@@ -15,7 +14,6 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/retention/archive_files.hpp"
 #include "api/model/caller.hpp"
-#include "api/model/image_allowance.hpp"
 #include "api/model/job_file_move.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/wire/image_messages.hpp"
@@ -31,8 +29,8 @@ namespace cluster::agentlib {
 namespace {
 
 bool is_privileged_exec(const wire::StartExec& start) {
-  return (start.kind == wire::ExecKind::command_as || start.kind == wire::ExecKind::terminal_as) &&
-         start.arguments.size() > 1 && start.arguments[1].starts_with(privileged_user_prefix);
+  return start.kind == wire::ExecKind::command_privileged ||
+         start.kind == wire::ExecKind::terminal_privileged;
 }
 
 constexpr std::size_t readers_max = 256;
@@ -164,20 +162,12 @@ void AdminService::serve_admitted(runtime::SessionId session, std::uint64_t id,
   if (images_ == nullptr || !gate_.is_enforced() || !body.is<wire::PutImageBlob, wire::KeepImage>())
     return serve(session, id, body);
   questions_ += 1;
-  wire::AccessQuery query{.right = Right::run,
-                          .caller = caller,
-                          .framework = {},
-                          .task = {},
-                          .volume = image_allowance_in_query,
-                          .is_filter = true};
-  auto upload = [this, session, id, body](const std::string& verdict) {
+  auto upload = [this, session, id, body](const wire::AccessVerdict& verdict) {
     if (!sessions_.contains(session)) return;
-    ImageAllowance allowance;
-    if (!decode_image_allowance(verdict, allowance))
-      return refuse(session, id, Errc::permission, verdict);
-    images_->serve_upload(body, allowance, answerer(session, id));
+    if (!verdict.refusal.empty()) return refuse(session, id, Errc::permission, verdict.refusal);
+    images_->serve_upload(body, verdict.image_allowance, answerer(session, id));
   };
-  gate_.check(std::move(query), lifeline_.guard(std::move(upload)));
+  gate_.check_image_upload(caller, lifeline_.guard(std::move(upload)));
 }
 
 AdminService::Need AdminService::need_of(runtime::SessionId session,
@@ -356,9 +346,17 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
     return refuse(session, id, Errc::permission, "a confined task cannot run privileged commands");
   static constexpr const char* ways[] = {exec_command,     exec_terminal,     exec_read_files,
                                          exec_write_files, exec_read_outputs, exec_input};
-  static constexpr const char* later_ways[] = {exec_connect, exec_command_as, exec_terminal_as,
-                                               exec_archive, exec_signal,     exec_archive,
-                                               exec_pause,   exec_inspect};
+  static constexpr const char* later_ways[] = {exec_connect,
+                                               exec_command_as,
+                                               exec_terminal_as,
+                                               exec_archive,
+                                               exec_signal,
+                                               exec_archive,
+                                               exec_pause,
+                                               exec_inspect,
+                                               exec_read_job_files,
+                                               exec_command_privileged,
+                                               exec_terminal_privileged};
   constexpr auto first_later = static_cast<std::size_t>(wire::ExecKind::connect);
   const auto kind = static_cast<std::size_t>(start.kind);
   const char* way = kind < first_later ? ways[kind] : later_ways[kind - first_later];

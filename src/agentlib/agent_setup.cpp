@@ -86,7 +86,7 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   if (need == "image" || need == need_of_built_images) return why_no_images(options, host);
   if (need == "await_reader" || need == "network.links" || need == "network.mac_address") return "";
   if (need == "network.names") return why_no_service_names(host);
-  if (need == "mem_burst" || need == "mem_max" || need == "volume_group" ||
+  if (need == "mem_burst" || need == "mem_max" || need == "volume_group" || need == "file_owner" ||
       need.ends_with(".containers"))
     return {};
   if (need == need_of_plugins) return "the agent was started without --csi-plugin";
@@ -97,13 +97,14 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   const bool is_of_agent =
       need.starts_with("volumes") || need.starts_with("checks") || need == "cpu_burst" ||
       need == "image_volumes" || need == "image_check" || need == "keep_files" ||
-      need == "restart" || need == "time_max" || need == "is_executor" || need == "executor" ||
-      need == "unreachable_max" || need == "project" || need == need_of_framework_projects ||
-      need == "identity" || need == "stop_signal" || need.starts_with("outputs") ||
-      need == "uploads" || need == "results_from" || need == "files_from" ||
-      need.starts_with("standard_input") || need == "builtin" || need == "templates" ||
-      need == "secrets.mode" || need.starts_with("containers.") || need == "network.service_port" ||
-      need == "network.host_port" || need == "network.near" || is_for_masters(need);
+      need.starts_with("restart") || need == "time_max" || need == "is_executor" ||
+      need == "executor" || need == "unreachable_max" || need == "project" ||
+      need == need_of_framework_projects || need == "identity" || need == "stop_signal" ||
+      need.starts_with("outputs") || need == "uploads" || need == "results_from" ||
+      need == "files_from" || need.starts_with("standard_input") || need == "builtin" ||
+      need == "templates" || need == "secrets.mode" || need.starts_with("containers.") ||
+      need == "network.service_port" || need == "network.host_port" || need == "network.near" ||
+      is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
 }
 

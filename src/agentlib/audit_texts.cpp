@@ -33,6 +33,9 @@ std::vector<std::string> audit_texts_of(const wire::StartExec& start) {
     case Kind::terminal: return {with_arguments("", words)};
     case Kind::command_as:
     case Kind::terminal_as: return {with_arguments("(directory, user, command)", words)};
+    case Kind::command_privileged:
+    case Kind::terminal_privileged:
+      return {with_arguments("(privileged: directory, user, command)", words)};
     case Kind::archive:
     case Kind::archive_as:
       if (words.empty() || words[0] == "read" || words[0] == "stat" || words[0] == "export") break;

@@ -1,28 +1,20 @@
 #include "agentlib/restart_rule.hpp"
 
-#include "api/wire/spec_codec.hpp"
-#include "base/task/container_selection.hpp"
 #include "base/task/exit_rules.hpp"
 
 namespace cluster::agentlib {
-namespace {
-
-ExitRule exit_rule_of_command(const TaskRow& row) {
-  const auto spec = wire::decode_task_spec(row.spec.view());
-  if (!spec || !spec->command.environment.contains(exit_rules_variable)) return {};
-  return find_exit_rule(spec->command.environment.at(exit_rules_variable), main_container);
-}
-
-}  // namespace
 
 void note_run_start(TaskRow& row, const TaskPolicy& policy, WallTime now) {
   // A time limit needs the first start, from which the rule then counts too.
   if (policy.restart.restarts_max == 0 || policy.time_max > Duration()) return;
-  if (exit_rule_of_command(row).decides_restarts()) row.started_at = now;
+  if (policy.restart.run_min > Duration()) row.started_at = now;
 }
 
-bool rule_allows_restart(const TaskRow& row, const TaskEnd& end, WallTime now) {
-  const ExitRule rule = exit_rule_of_command(row);
+bool rule_allows_restart(const TaskRow& row, const TaskPolicy& policy, const TaskEnd& end,
+                         WallTime now) {
+  const ExitRule rule{
+      .run_min = std::chrono::ceil<std::chrono::milliseconds>(policy.restart.run_min),
+      .final_codes = policy.restart.final_codes};
   if (!rule.decides_restarts()) return true;
   const bool has_ended_itself = end.reason != "container_failed" && row.status.reason.empty();
   if (!has_ended_itself || !end.exit || row.started_at == WallTime()) return false;

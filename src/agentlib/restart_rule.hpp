@@ -11,6 +11,6 @@ namespace cluster::agentlib {
 void note_run_start(TaskRow&, const TaskPolicy&, WallTime now);
 
 // False if the rule forbids a restart that the task's policy would make.
-bool rule_allows_restart(const TaskRow&, const TaskEnd&, WallTime now);
+bool rule_allows_restart(const TaskRow&, const TaskPolicy&, const TaskEnd&, WallTime now);
 
 }  // namespace cluster::agentlib

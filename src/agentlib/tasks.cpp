@@ -335,7 +335,7 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
   const bool has_new_files = may_restart && !is_unhealthy && end.reason == reason_new_files;
   if (has_new_files ||
       (may_restart && task.policy.restarts_after(end, is_unhealthy, task.row.restarts) &&
-       rule_allows_restart(task.row, end, at.wall))) {
+       rule_allows_restart(task.row, task.policy, end, at.wall))) {
     await_restart(at, task, end, !has_new_files, effects, told);
     return end_tasks_of(at, task, true, effects, told);
   }

@@ -13,7 +13,6 @@
 #include "adapters/ecs/signature.hpp"
 #include "api/model/aws_access_key.hpp"
 #include "base/check.hpp"
-#include "base/task/exit_rules.hpp"
 #include "runtime/net/tls/secret_keys.hpp"
 
 using namespace cluster;
@@ -24,7 +23,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string first = text.substr(0, text.find('\f'));
   const std::string second = text.substr(text.find('\f') + 1);
   static_cast<void>(parse_expression(first));
-  CLUSTER_CHECK(find_exit_rule(first, ".").run_min.count() >= 0, "no time is negative");
   if (const auto given = parse_authorization(first)) {
     const auto box = net::open_secret_keys("", true).value();
     CLUSTER_CHECK(token_of_aws_key(box.get(), given->key_id).empty(), "the box has no key");

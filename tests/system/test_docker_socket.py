@@ -170,7 +170,7 @@ class SharedCluster(team_cluster.TeamTest):
         self.assertIn("of alice lacks", inside("/projects/blog/containers/json"))
         command = {"Cmd": ["sh", "-c", "cat >/data; cat /data"], "AttachStdin": True, "AttachStdout": True}
         self.assertIn("lacks", inside("/containers/child/exec", command | {"Privileged": True}))
-        run = json.loads(inside("/containers/child/exec", command | {"User": "privileged::"}))["Id"]
+        run = api.request("POST", "/projects/shop/containers/child/exec", command | {"Privileged": True}, admin)[1]["Id"]
         self.assertIn('lacks the right \\"host', inside(f"/exec/{run}/start", {}))
 
         path, = (self.base / "node").rglob("identities/*/docker.sock")

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import pathlib
+import shutil
 import sys
 
 import installation
@@ -22,7 +23,7 @@ def query(laptop: Laptop, database: str, statement: str) -> str:
 def is_ready(laptop: Laptop) -> bool:
     try:
         for service in FILE_KEEPERS:
-            laptop.type(f"cluster exec shop~{service} -- true")
+            laptop.type(f"cluster exec shop~{service} -- id")
         return all(query(laptop, database, "select 1") == "1" for database in DATABASES)
     except local_mesos.Failure:
         return False
@@ -39,8 +40,16 @@ def add_row(laptop: Laptop, expected: int, deployments: int) -> None:
 def add_file(laptop: Laptop, count: int) -> None:
     """Each container gets another file outside its volumes, and still owns the earlier ones."""
     for service, user in FILE_KEEPERS.items():
-        owners = laptop.type(f"cluster exec shop~{service} -- sh -c 'touch /tmp/step{count}; stat -c %u /tmp/step*'")
+        owners = laptop.type(f"cluster exec shop~{service} -- sh -c ': >/tmp/step{count}; busybox stat -c %u /tmp/step*'")
         expect(owners.split(), [user] * count, f"the owners of the files of {service}")
+
+
+def deploy_too_early(laptop: Laptop, build: str) -> None:
+    """The new program must not let the release's master discard files, but can deploy a new project there."""
+    program = shutil.copy(f"{build}/apps/cluster/cluster", laptop.home / "new-cluster")
+    refusal = laptop.type(f"sh -c '! {program} deploy compose.yaml 2>&1'")
+    expect("would lose its files" in refusal, True, "the refusal")
+    laptop.type(f"{program} deploy --project second --service writer compose.yaml")
 
 
 def upgrade(laptop: Laptop, release: str, build: str) -> None:
@@ -49,6 +58,8 @@ def upgrade(laptop: Laptop, release: str, build: str) -> None:
     laptop.type("cluster deploy compose.yaml")
     add_row(laptop, 1, 1)
     add_file(laptop, 1)
+    deploy_too_early(laptop, build)
+    add_file(laptop, 1)
     laptop.type("cluster down --keep")
     laptop.install(build)
     for rows, command in enumerate(("up", "deploy compose.yaml", "deploy compose.yaml"), start=2):
@@ -56,7 +67,7 @@ def upgrade(laptop: Laptop, release: str, build: str) -> None:
         add_row(laptop, rows, rows - 1)
         add_file(laptop, rows)
     for service in FILE_KEEPERS:
-        laptop.type(f"cluster exec shop~{service}.2 -- true")  # The upgrade has made exactly one new version.
+        laptop.type(f"cluster exec shop~{service}.2 -- id")  # The upgrade has made exactly one new version.
     laptop.type("cluster down")
 
 

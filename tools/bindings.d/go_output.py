@@ -17,7 +17,8 @@ IMPORTS = {"context.Context": "context", "time.": "time"}
 RENAMED = {"NodeStatus": "NodeInfo", "Leadership": "LeadershipInfo", "EventBatch": "StateChanges",
            "RowChange": "StateRow", "Error": "ErrorInfo"}
 NUMBERED = ("TaskState", "NodeState")  # The package defines these enums, with the numbers of C++.
-COMPARABLE = ("SecretUse", "ConfigTemplate")  # Programs may compare these with ==, which a slice would forbid.
+# Programs may compare these with ==, which a slice would forbid.
+COMPARABLE = ("SecretUse", "ConfigTemplate", "RestartPolicy")
 
 
 def exported(name: str) -> str:

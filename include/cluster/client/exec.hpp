@@ -44,7 +44,10 @@ struct StartExecOptions {
   std::string container{};  // One of the task's containers. Default: its own command.
   std::string user{};       // "name", "id" or "id:group" of the task's image. Default: the task's.
   std::string directory{};  // The working directory. Default: the task's.
-  CLUSTER_FIELDS(terminal, size, environment, container, user, directory)
+  // The command gets all capabilities. It needs the right `host`, and an image that is not
+  // confined.
+  bool privileged = false;
+  CLUSTER_FIELDS(terminal, size, environment, container, user, directory, privileged)
 };
 
 struct TaskArchiveOptions {

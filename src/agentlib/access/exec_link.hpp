@@ -49,6 +49,9 @@ inline constexpr const char* exec_write_files = "write";
 // These are like the first two: DIRECTORY USER COMMAND... "." and "" mean those of the task.
 inline constexpr const char* exec_command_as = "command-as";
 inline constexpr const char* exec_terminal_as = "terminal-as";
+// These have the same arguments, and give the command all capabilities.
+inline constexpr const char* exec_command_privileged = "command-privileged";
+inline constexpr const char* exec_terminal_privileged = "terminal-privileged";
 inline constexpr const char* exec_archive = "archive";  // read|export|stat|extract[-as-user] PATH
 inline constexpr const char* exec_signal = "signal";    // NUMBER, for the task's own command
 inline constexpr const char* exec_pause = "pause";      // pause|resume

@@ -16,7 +16,6 @@
 #include "agentlib/images/image/kept_layers.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
 #include "base/task/external_volumes.hpp"
-#include "base/task/file_owner_variable.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -114,9 +113,8 @@ Result<KeptIds> KeptIdsChoice::choose(const TaskSpec& container, Image& image,
 }
 
 KeptIds KeptIdsChoice::shared_ids(const TaskSpec& container, const Accounts& accounts) const {
-  const auto named = container.command.environment.find(file_owner_variable);
-  if (named == container.command.environment.end()) return {};
-  const auto owner = find_user(named->second, accounts);
+  if (container.settings.file_owner.empty()) return {};
+  const auto owner = find_user(container.settings.file_owner, accounts);
   if (!owner || owner->user == 0) return {};
   // The user would lose the files that it has written with its subordinate id.
   const std::uint32_t id = rootless_owner(subordinate_ids().users, owner->user);

@@ -17,6 +17,24 @@ const int shutdown_signal = SIGURG;
 
 namespace {
 
+void put_exit_rule(std::string& out, const ExitRule& rule) {
+  if (rule == ExitRule()) return;
+  put_field(out, "ordered.run_min_ms", std::to_string(rule.run_min.count()));
+  put_field(out, "ordered.time_max_ms", std::to_string(rule.time_max.count()));
+  for (const std::uint32_t code : rule.final_codes)
+    put_field(out, "ordered.final_code", std::to_string(code));
+}
+
+// Returns false if the field is malformed.
+bool take_exit_rule_field(ExitRule& rule, std::string_view name, std::string_view value) {
+  if (name == "ordered.final_code") return parse_number(value, rule.final_codes.emplace_back());
+  if (name != "ordered.run_min_ms" && name != "ordered.time_max_ms") return true;
+  std::int64_t count = 0;
+  if (!parse_number(value, count)) return false;
+  (name == "ordered.run_min_ms" ? rule.run_min : rule.time_max) = std::chrono::milliseconds(count);
+  return true;
+}
+
 // Supervisors of earlier versions find no arguments in an order that they would not carry out
 // completely, and refuse it.
 constexpr std::string_view argument_in_container = "container_argument";
@@ -43,6 +61,7 @@ void put_others(std::string& out, const LaunchOrder& order) {
     if (one.is_init) put_field(out, "ordered.init", "1");
     if (one.is_essential) put_field(out, "ordered.essential", "1");
     if (one.ignores_exit) put_field(out, "ordered.ignore_exit", "1");
+    put_exit_rule(out, one.exit_rule);
   }
   if (order.stop_signal != 0) put_field(out, "stop_signal", std::to_string(order.stop_signal));
   if (order.stop_grace_ms != 0) {
@@ -101,7 +120,8 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
   if (name == "ordered.essential") order.containers.back().is_essential = true;
   if (name == "ordered.ignore_exit") order.containers.back().ignores_exit = true;
   if (name == "shared_memory.options") order.shared_memory.back().options = value;
-  return true;
+  return !name.starts_with("ordered.") ||
+         take_exit_rule_field(order.containers.back().exit_rule, name, value);
 }
 
 }  // namespace

@@ -30,6 +30,7 @@
 #include "agentlib/container/plan.hpp"
 #include "agentlib/process/process_mark.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/task/exit_rules.hpp"
 
 namespace cluster::agentlib {
 
@@ -80,6 +81,7 @@ struct OrderedContainer {
   bool is_init = false;  // Must succeed before the next one starts. False: a sidecar.
   bool is_essential = false;
   bool ignores_exit = false;
+  ExitRule exit_rule{};
   friend bool operator==(const OrderedContainer&, const OrderedContainer&) = default;
 };
 

@@ -185,10 +185,14 @@ Result<LaunchOrder> make_order(const TaskKey& key, const AgentId& agent, const T
                              .mode = secret.mode});
   }
   for (const TaskContainer& one : spec.settings.containers) {
+    const ExitRule rule{.run_min = std::chrono::ceil<std::chrono::milliseconds>(one.run_min),
+                        .final_codes = one.final_codes,
+                        .time_max = std::chrono::ceil<std::chrono::milliseconds>(one.time_max)};
     order.containers.push_back({.name = one.name,
                                 .is_init = one.kind == ContainerKind::init,
                                 .is_essential = one.essential,
-                                .ignores_exit = one.ignore_exit});
+                                .ignores_exit = one.ignore_exit,
+                                .exit_rule = rule});
   }
   order.input = input_of(spec.settings.standard_input);
   order.stop_grace_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(

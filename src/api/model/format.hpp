@@ -38,7 +38,7 @@
 //  12  a full audit trail evicts the rows of its most active authors, and marks the gaps
 //      batches can be corrected, retried in part, held and throttled; failures name their input
 //      schedules store their last success, and count skipped times
-//      agents have `fence_after`
+//      agents have `fence_after`; deployments have `accept_unhealthy`
 //      ended jobs expire by age, share their room fairly, and keep the records of their failures
 //      stages and jobs that never began are skipped; a stopped batch runs its clean-up
 //      the document of a removed team ends its grants, tokens, quota and history

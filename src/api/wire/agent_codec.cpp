@@ -157,6 +157,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   if (!message.change.empty()) body.setChange(to_text(message.change));
   body.setIsReported(message.is_reported);
   body.setOnlyReads(message.only_reads);
+  body.setWantsImageAllowance(message.wants_image_allowance);
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
   auto body = out.initAccessVerdict();
@@ -164,6 +165,9 @@ void write_message(agent::AgentMessage::Builder out, const AccessVerdict& messag
   body.setIsEnforced(message.is_enforced);
   body.setIsVerified(message.is_verified);
   body.setRefusal(to_text(message.refusal));
+  if (const std::string& team = message.image_allowance.team; !team.empty())
+    body.setImageTeam(to_text(team));
+  body.setImageBytes(message.image_allowance.bytes);
   auto removed = body.initRemovedMembers(list_size(message.removed_members));
   for (unsigned i = 0; i < removed.size(); ++i) removed.set(i, message.removed_members[i].value());
   auto masters = body.initMasters(list_size(message.masters));
@@ -307,7 +311,8 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .enters_task = in.getEntersTask(),
           .change = from_text(in.getChange()),
           .is_reported = in.getIsReported(),
-          .only_reads = in.getOnlyReads()};
+          .only_reads = in.getOnlyReads(),
+          .wants_image_allowance = in.getWantsImageAllowance()};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,
@@ -346,6 +351,8 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
                             .is_enforced = in.getAccessVerdict().getIsEnforced(),
                             .refusal = from_text(in.getAccessVerdict().getRefusal()),
                             .is_verified = in.getAccessVerdict().getIsVerified()};
+      verdict.image_allowance.team = from_text(in.getAccessVerdict().getImageTeam());
+      verdict.image_allowance.bytes = in.getAccessVerdict().getImageBytes();
       for (const std::uint64_t id : in.getAccessVerdict().getRemovedMembers()) {
         verdict.removed_members.emplace_back(id);
       }

@@ -29,6 +29,7 @@
 
 #include "api/model/access.hpp"
 #include "api/model/agent_network.hpp"
+#include "api/model/image_allowance.hpp"
 #include "api/model/reservations.hpp"
 #include "api/wire/agent_problem.hpp"
 #include "api/wire/disk_messages.hpp"
@@ -187,6 +188,7 @@ struct AccessQuery {
   std::string change{};
   bool is_reported = false;  // Such a report covers this request, so only a refusal is audited.
   bool only_reads = false;   // The request leaves `stored_volume` as it is.
+  bool wants_image_allowance = false;  // Only with the right `run`, and without a task.
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
 inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.
@@ -198,6 +200,7 @@ struct AccessVerdict {
   std::vector<Endpoint> masters{};        // Only without an id: the current ones.
   bool is_verified =
       false;  // The leader has examined the token. Earlier ones do that only with grants.
+  ImageAllowance image_allowance{};  // Only on request. Earlier masters set no limit.
   friend bool operator==(const AccessVerdict&, const AccessVerdict&) = default;
 };
 

@@ -67,8 +67,11 @@ enum class ExecKind : std::uint8_t {
   inspect = 18,  // processes|changes. Each field of the output ends with a NUL byte.
   // Sends the outputs and logs of the tasks in `arguments` (agentlib/access/job_file_stream.hpp).
   read_job_files = 19,
+  // These are like kinds 12 and 13, but the command gets all capabilities.
+  command_privileged = 20,
+  terminal_privileged = 21,
 };
-constexpr ExecKind last_value(ExecKind) { return ExecKind::read_job_files; }
+constexpr ExecKind last_value(ExecKind) { return ExecKind::terminal_privileged; }
 
 using WindowSize = TerminalSize;
 

@@ -51,6 +51,25 @@ std::string problem_of_own_privileges(const std::string& place, const TaskContai
   return has_some ? place + " sets privileges of its own; add own_privileges = true" : "";
 }
 
+// `rule` is a task's restart policy or one of its containers.
+template <class Rule>
+std::string problem_of_final_codes(const std::string& place, const Rule& rule) {
+  if (rule.final_codes.empty()) return {};
+  if (rule.run_min == Duration()) return place + ".final_codes needs run_min, such as \"1s\"";
+  return std::ranges::max(rule.final_codes) > 255
+             ? place + ".final_codes has exit codes from 0 to 255"
+             : "";
+}
+
+std::string problem_of_exit_rule(const std::string& place, const TaskContainer& container) {
+  const bool is_init = container.kind == ContainerKind::init;
+  if (!is_init && container.time_max != Duration())
+    return place + ".time_max is only used with kind \"init\"";
+  if ((is_init || container.ignore_exit) && container.run_min != Duration())
+    return place + ".run_min is only used with kind \"sidecar\", and without ignore_exit";
+  return problem_of_final_codes(place, container);
+}
+
 std::string problem_of_container(const std::string& place, const TaskContainer& container,
                                  const TaskSettings& task) {
   if (!is_container_name(container.name)) {
@@ -80,6 +99,7 @@ std::string problem_of_container(const std::string& place, const TaskContainer& 
   }
   std::string problem = problem_of_image(place + ".image", container.image);
   if (problem.empty()) problem = problem_of_user(place + ".user", container.user);
+  if (problem.empty()) problem = problem_of_exit_rule(place, container);
   if (problem.empty()) problem = problem_of_own_privileges(place, container, task);
   if (problem.empty() && !container.directory.empty()) {
     problem = problem_of_absolute_path(place + ".directory", container.directory);
@@ -151,6 +171,8 @@ std::string problem_of_containers(const TaskSettings& settings) {
     return "containers has " + std::to_string(settings.containers.size()) +
            " entries; the most is " + std::to_string(containers_max);
   }
+  if (auto problem = problem_of_final_codes("restart", settings.restart); !problem.empty())
+    return problem;
   std::set<std::string> names;
   return problem_of_items("containers", settings.containers,
                           [&](const std::string& place, const TaskContainer& container) {

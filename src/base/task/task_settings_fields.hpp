@@ -23,12 +23,13 @@ CLUSTER_FIELDS_OF(HealthCheck, kind, purpose, command, port, port_index, path, d
                   interval, timeout, failures_max, start_interval);
 CLUSTER_FIELDS_OF(ImageCheck, enabled, purpose, grace, interval, timeout, failures_max,
                   start_interval);
-CLUSTER_FIELDS_OF(RestartPolicy, restarts_max, on_success, delay, delay_max);
+CLUSTER_FIELDS_OF(RestartPolicy, restarts_max, on_success, delay, delay_max, run_min, final_codes);
 CLUSTER_FIELDS_OF(SecretUse, name, variable, file, mode, containers);
 CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change, containers);
 CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, environment, user,
                   directory, essential, checks, ignore_exit, own_privileges, read_only,
-                  add_capabilities, drop_capabilities, new_privileges, seccomp, own_environment);
+                  add_capabilities, drop_capabilities, new_privileges, seccomp, own_environment,
+                  run_min, final_codes, time_max);
 CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
 CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);
@@ -49,7 +50,7 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   hostname_suffix, domainname, groups, sysctls, volume_group, cpus_max,
                   image_volumes, image_check, keep_files, restart_when, restart_limit, await_reader,
                   mem_burst, confined, identity, identity_rights, identity_lifetime, submitter,
-                  mem_max, ends_with_rank_0, reserved);
+                  mem_max, ends_with_rank_0, reserved, file_owner);
 
 template <>
 struct Words<LinuxNamespace> {

@@ -113,6 +113,8 @@ std::string problem_of_identity(const TaskSettings& settings) {
     return "image_entrypoint is set without an image; name one or leave it out";
   }
   if (auto problem = problem_of_user("user", settings.user); !problem.empty()) return problem;
+  if (auto problem = problem_of_user("file_owner", settings.file_owner); !problem.empty())
+    return problem;
   if (!settings.directory.empty()) {
     if (auto problem = problem_of_absolute_path("directory", settings.directory);
         !problem.empty()) {

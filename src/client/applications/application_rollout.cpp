@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/unhealthy_instances.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
@@ -179,7 +178,8 @@ class ApplicationRollout {
     if (auto checked = check_health(job.spec, tasks); !checked) return checked;
     if (step.outcome == DeploymentOutcome::reached)
       return finish_service(job, found->rows.front(), tasks);
-    if (!is_deploying && progress.was_unhealthy && accepts_unhealthy(job.spec.service_settings)) {
+    if (!is_deploying && progress.was_unhealthy &&
+        job.spec.service_settings.deployment.accept_unhealthy) {
       finish(name, deployment.is_unchanged ? Kind::unchanged : Kind::deployed, unhealthy_outcome);
       return {};
     }

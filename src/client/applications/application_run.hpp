@@ -109,6 +109,15 @@ Result<BatchStart> start_batch(ApplicationRun&, JobSpec);
 // Returns the id of the batch that has succeeded with this spec, or an empty one.
 Result<std::string> unchanged_batch(const ApplicationRun&, const JobSpec&);
 
+// earlier_nodes.cpp
+
+// While an agent does not support `file_owner`, no job gains it, and a warning says so.
+Result<void> withhold_file_owners(ApplicationRun&);
+// Under masters of release 1.0, leaves out `accept_unhealthy` with a warning.
+Result<void> adapt_to_earlier_masters(ApplicationRun&);
+// Fails if such masters would discard the files of a service that is only converted differently.
+Result<void> check_masters_keep_files(ApplicationRun&);
+
 // earlier_conversions.cpp
 
 // Returns the paths at which a deployment would add volumes of the image.
@@ -142,6 +151,9 @@ Result<void> provide_application_ports(ApplicationRun&);
 Result<void> check_pulled_images(ApplicationRun&);
 
 // file_owners.cpp
+
+// The note names a job's file owner. It outlives the job, as the volumes do.
+inline constexpr const char* file_owner_note_prefix = "application.file-owner.";
 
 // Lets a service keep the id map of its files when those that share them change.
 Result<void> keep_file_owners(ApplicationRun&);

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "api/model/image_volumes.hpp"
-#include "base/task/file_owner_variable.hpp"
 #include "client/applications/application_run.hpp"
 
 namespace cluster::calls {
@@ -18,7 +17,6 @@ StageSpec work_of(const StageSpec& stage) {
   const TaskSettings& all = stage.settings;
   StageSpec work;
   work.command = stage.command;
-  work.command.environment.erase(file_owner_variable);
   work.commands = stage.commands;
   work.instances = stage.instances;
   TaskSettings& some = work.settings;

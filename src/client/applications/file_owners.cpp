@@ -10,16 +10,12 @@
 #include <vector>
 
 #include "api/wire/monitor_messages.hpp"
-#include "base/task/file_owner_variable.hpp"
 #include "base/task/shared_files.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/teams/mounts/local_agents.hpp"
 
 namespace cluster::calls {
 namespace {
-
-// The note names a job's file owner. It outlives the job, as the volumes do.
-constexpr const char* file_owner_note_prefix = "application.file-owner.";
 
 std::string noted_file_owner(const ApplicationRun& run, const JobSpec& job) {
   const auto note = run.notes.find(file_owner_note_prefix + job.name);
@@ -33,14 +29,10 @@ bool was_job_deployed(const ApplicationRun& run, const JobSpec& job) {
 
 const TaskSettings& tasks_of_job(const JobSpec& job) { return job.stages.front().settings; }
 
-std::string named_file_owner(const JobSpec& job) {
-  const auto& variables = job.stages.front().command.environment;
-  const auto owner = variables.find(file_owner_variable);
-  return owner == variables.end() ? "" : owner->second;
-}
+std::string named_file_owner(const JobSpec& job) { return tasks_of_job(job).file_owner; }
 
 void set_file_owner(JobSpec& job, const std::string& owner) {
-  job.stages.front().command.environment[file_owner_variable] = owner;
+  job.stages.front().settings.file_owner = owner;
 }
 
 template <class Predicate>

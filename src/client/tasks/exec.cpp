@@ -47,10 +47,14 @@ Result<wire::StartExec> exec_request_of(std::vector<std::string> command,
       .arguments = std::move(command),
       .size = options.size,
       .container = options.container};
-  if (!options.user.empty() || !options.directory.empty()) {
+  if (!options.user.empty() || !options.directory.empty() || options.privileged) {
     request.kind = options.terminal ? wire::ExecKind::terminal_as : wire::ExecKind::command_as;
     request.arguments.insert(request.arguments.begin(),
                              {options.directory.empty() ? "." : options.directory, options.user});
+  }
+  if (options.privileged) {
+    request.kind =
+        options.terminal ? wire::ExecKind::terminal_privileged : wire::ExecKind::command_privileged;
   }
   for (const auto& [name, value] : options.environment) {
     if (name.empty() || name.find('=') != std::string::npos) {

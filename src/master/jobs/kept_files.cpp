@@ -10,7 +10,6 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/restart_policy.hpp"
 #include "base/task/docker_socket.hpp"
-#include "base/task/file_owner_variable.hpp"
 #include "base/task/task_memory.hpp"
 #include "master/state/task_volumes.hpp"
 
@@ -91,7 +90,7 @@ StageSpec container_of(StageSpec stage) {
   settings.colocate.clear();
   settings.unreachable_max = {};
   settings.submitter.project_rights.clear();
-  stage.command.environment.erase(file_owner_variable);
+  settings.file_owner.clear();
   std::erase_if(settings.volumes, [all = settings.volumes](const VolumeMount& mount) {
     return is_anonymous_inside_bind(mount, all);
   });

@@ -7,7 +7,6 @@
 #include "api/model/caller.hpp"
 #include "api/model/format.hpp"
 #include "api/model/host_privileges.hpp"
-#include "api/model/image_allowance.hpp"
 #include "api/model/job_file_move.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -241,8 +240,8 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   // An upload names no role, so whoever may run anything may store built images.
   const bool is_for_any_job = question.right == Right::run && question.task.empty();
   if (caller && is_for_any_job && access.rights_of(*caller).allows_some(Right::run)) {
-    if (question.volume == image_allowance_in_query)
-      verdict.refusal = encode_image_allowance(parts.disk_quotas.image_allowance(*caller));
+    if (question.wants_image_allowance)
+      verdict.image_allowance = parts.disk_quotas.image_allowance(*caller);
     return verdict;
   }
   if (caller && asks_about_reservations(question)) {

@@ -236,12 +236,4 @@ TEST_CASE("an agent refuses an image above the limit, and takes the next one", "
   CHECK(world.build("de"));
 }
 
-TEST_CASE("a refusal is not taken for an image allowance", "[built]") {
-  ImageAllowance allowance;
-  for (const char* text : {"7 shop", "\n", "\n7", "\n7 ", "\n-7 shop", "\n7shop"})
-    CHECK_FALSE(decode_image_allowance(text, allowance));
-  CHECK(decode_image_allowance("", allowance));
-  CHECK(allowance.team.empty());
-}
-
 }  // namespace cluster::agentlib

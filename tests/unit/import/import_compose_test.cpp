@@ -152,12 +152,14 @@ TEST_CASE("services that share files name one owner of them", "[import][compose]
   backup: {image: x, volumes: ["data:/data:ro"]}
   cron: {image: x, user: app, volumes: ["/srv/a:/a"]}
   other: {image: x, user: "7", volumes: ["/srv/ab:/a", "/srv/a/conf:/conf:ro"]}
+  own: {image: x, volumes: ["data:/data"], x-cluster: {file_owner: 0}}
   web: {image: x, volumes: ["/srv/a/files:/a", "data:/data"]}
 volumes: {data: {}}
 )");
   for (const char* name : {"backup", "cron", "web"})
-    CHECK(shop.stage(name).command.environment.at("CLUSTER_FILE_OWNER") == "app");
-  CHECK_FALSE(shop.stage("other").command.environment.contains("CLUSTER_FILE_OWNER"));
+    CHECK(shop.stage(name).settings.file_owner == "app");
+  CHECK(shop.stage("other").settings.file_owner.empty());
+  CHECK(shop.stage("own").settings.file_owner == "0");
 }
 
 TEST_CASE("empty entrypoints, unlimited limits and anonymous volumes are converted",
@@ -198,7 +200,8 @@ TEST_CASE("a file of Docker Compose can ask for more than Docker's defaults", "[
   const ServiceSettings rolling =
       job("image: x, deploy: {update_config: {order: start-first}}").settings;
   CHECK(rolling.deployment.healthy_min == 100);
-  CHECK(rolling.notes.empty());
+  CHECK_FALSE(rolling.deployment.accept_unhealthy);
+  CHECK(job("image: x").settings.deployment.accept_unhealthy);
   CHECK(job("image: x, mem_limit: 1g, mem_reservation: 8m").job.stages.at(0).resources.mem() ==
         Scalar::whole(8));
   CHECK(job("image: 'oci:/x:1', pull_policy: never").keeps_image);

@@ -61,7 +61,7 @@ const std::vector<SettingRow> contained_settings = {
      "image_entrypoint directory hostname isolate read_only drop_capabilities processes_max "
      "cpuset time_max is_executor executor stop_delay stop_signal unreachable_max role class "
      "priority gang ordered outputs when run_if array inputs running_max keep_going retry_on "
-     "ends_with_rank_0 reserved "
+     "ends_with_rank_0 reserved file_owner "
      "retry_delay retry_delay_max stage_time_max standard_input allow_from project cpu_burst "
      "colocate builtin at_most_once colocate_resources init own_system_files hostname_suffix "
      "domainname cpus_max image_volumes keep_files restart_when restart_limit await_reader "
@@ -84,12 +84,12 @@ const std::vector<SettingRow> contained_settings = {
     {"checks.",
      "kind purpose command port port_index path delay grace interval timeout failures_max "
      "start_interval"},
-    {"restart.", "restarts_max on_success delay delay_max"},
+    {"restart.", "restarts_max on_success delay delay_max run_min final_codes"},
     {"secrets.", "name variable file mode containers"},
     {"templates.", "path text source on_change containers"},
     {"containers.",
      "name kind command image_entrypoint environment directory essential ignore_exit "
-     "own_privileges read_only drop_capabilities own_environment"},
+     "own_privileges read_only drop_capabilities own_environment run_min final_codes time_max"},
     {"containers.checks.",
      "kind purpose command port port_index path delay grace interval timeout failures_max "
      "start_interval"},

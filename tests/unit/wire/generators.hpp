@@ -68,11 +68,13 @@ class Generator : public AdminGenerator {
                               .volume = text(),
                               .change = text(),
                               .is_reported = below(2) == 0,
-                              .only_reads = coin()},
-            wire::AccessVerdict{
-                .id = number(), .is_enforced = coin(), .refusal = text(), .masters = list([&] {
-                                                                            return endpoint();
-                                                                          })},
+                              .only_reads = coin(),
+                              .wants_image_allowance = coin()},
+            wire::AccessVerdict{.id = number(),
+                                .is_enforced = coin(),
+                                .refusal = text(),
+                                .masters = list([&] { return endpoint(); }),
+                                .image_allowance = {text(), number()}},
             wire::RemoveAgentVolume{.volume = text()},
             wire::VolumeRemoval{.volume = text(), .problem = text()},
             wire::OpenRelay{.ticket = number()},

@@ -271,6 +271,7 @@ class TasksCalls(Caller):
         container: str = "",
         user: str = "",
         directory: str = "",
+        privileged: bool = False,
         timeout: Seconds | None = None,
     ) -> api.ExecSession:
         """Starts an interactive command in a running task. The session lasts until its last event
@@ -281,6 +282,8 @@ class TasksCalls(Caller):
         `container`: One of the task's containers. Default: its own command.
         `user`: "name", "id" or "id:group" of the task's image. Default: the task's.
         `directory`: The working directory. Default: the task's.
+        `privileged`: The command gets all capabilities. It needs the right `host`, and an image
+        that is not confined.
         """
         return await self._call(api.ExecSession, "start_exec", timeout, {
             "task": task,
@@ -291,6 +294,7 @@ class TasksCalls(Caller):
             "container": container,
             "user": user,
             "directory": directory,
+            "privileged": privileged,
         })
 
     async def attach(

@@ -256,6 +256,7 @@ class TasksCalls(SyncCaller):
         container: str = "",
         user: str = "",
         directory: str = "",
+        privileged: bool = False,
         timeout: Seconds | None = None,
     ) -> api.ExecSession:
         """Starts an interactive command in a running task. The session lasts until its last event
@@ -266,6 +267,8 @@ class TasksCalls(SyncCaller):
         `container`: One of the task's containers. Default: its own command.
         `user`: "name", "id" or "id:group" of the task's image. Default: the task's.
         `directory`: The working directory. Default: the task's.
+        `privileged`: The command gets all capabilities. It needs the right `host`, and an image
+        that is not confined.
         """
         return self._call(api.ExecSession, "start_exec", timeout, {
             "task": task,
@@ -276,6 +279,7 @@ class TasksCalls(SyncCaller):
             "container": container,
             "user": user,
             "directory": directory,
+            "privileged": privileged,
         })
 
     def attach(

@@ -41,6 +41,9 @@ class DeploymentSettings:
     failures_max: int = 3
     #: A failed deployment goes back to the version before it.
     rollback: bool = True
+    #: With `healthy_min` 0: the deployment also counts running instances that fail a readiness
+    #: check.
+    accept_unhealthy: bool = False
 
 
 class ScalingMetric(OpenEnum):

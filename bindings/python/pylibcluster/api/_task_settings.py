@@ -273,6 +273,10 @@ class RestartPolicy:
     #: Doubles with each restart up to `delay_max`.
     delay: Seconds = 1
     delay_max: Seconds = 60
+    #: Only a command that has exited by itself after running this long is restarted. 0: any.
+    run_min: Seconds = 0
+    #: With `run_min`: no restart follows these exit codes. Signal 9 counts as 137.
+    final_codes: list[int] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -351,6 +355,12 @@ class TaskContainer:
     seccomp: str = "default"
     #: True: it does not inherit the task's `env`.
     own_environment: bool = False
+    #: A sidecar restarts exactly if it has run this long, even an essential one. 0: no such rule.
+    run_min: Seconds = 0
+    #: As in `RestartPolicy`.
+    final_codes: list[int] = field(default_factory=list)
+    #: The task fails if this init container runs longer. 0: no limit.
+    time_max: Seconds = 0
 
 
 class PlacementOperator(OpenEnum):
@@ -684,3 +694,6 @@ class TaskSettings:
     ends_with_rank_0: bool = False
     #: For jobs. Reservations with labels or volumes belong to frameworks, and are never used.
     reserved: ReservedResources = ReservedResources.NEVER
+    #: For images on an agent without root: this user, written like `user`, is the agent's own on
+    #: the machine. Tasks that share files need the same one. Empty: the agent chooses.
+    file_owner: str = ""

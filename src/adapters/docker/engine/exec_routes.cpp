@@ -11,7 +11,6 @@
 #include "adapters/docker/engine/exec_requests.hpp"
 #include "adapters/docker/engine/output_stream.hpp"
 #include "adapters/docker/engine/routes.hpp"
-#include "agentlib/access/privileged_exec.hpp"
 #include "base/reasons/reasons.hpp"
 
 namespace cluster::docker {
@@ -58,7 +57,7 @@ Result<StartExecOptions> exec_options_of(const Json& body) {
   if (options.terminal) options.environment.emplace("TERM", "xterm");
   if (in.texts("Cmd").empty() || texts_at(body, "Cmd").empty()) in.fatal("Cmd", "is missing");
   if (const auto keys = DetachKeys::parse(in.text("DetachKeys")); !keys) return keys.error();
-  if (in.truth("Privileged", false)) options.user.insert(0, agentlib::privileged_user_prefix);
+  options.privileged = in.truth("Privileged", false);
   if (const auto valid = warnings_of(body, findings); !valid) return valid.error();
   return options;
 }

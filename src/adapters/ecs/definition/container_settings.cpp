@@ -81,15 +81,17 @@ container::ContainerOptions read_container_options(ContainerFields& in) {
 }
 
 ExitRule read_exit_rule(ContainerFields& defined) {
-  ExitRule rule{.time_max = std::chrono::seconds(defined.whole("startTimeout", 0, INT32_MAX))};
+  const auto within_a_year = [](std::uint32_t seconds) {
+    return std::chrono::seconds(std::min(seconds, 365u * 24 * 3600));
+  };
+  ExitRule rule{.time_max = within_a_year(defined.whole("startTimeout", 0, INT32_MAX))};
   ObjectReader in(defined, "restartPolicy");
   if (!in.truth("enabled", false)) return rule;
-  rule.run_min =
-      std::chrono::seconds(std::max(in.whole("restartAttemptPeriod", 300, INT32_MAX), 1u));
+  rule.run_min = within_a_year(std::max(in.whole("restartAttemptPeriod", 300, INT32_MAX), 1u));
   in.each("ignoredExitCodes", [&](const Json& code, const std::string&) {
     if (!code.is_number_integer() || code < 0 || code > 255)
       return in.fatal("ignoredExitCodes", "has numbers from 0 to 255");
-    rule.final_codes.push_back(code.get<int>());
+    rule.final_codes.push_back(code.get<std::uint32_t>());
   });
   in.finish();
   return rule;

@@ -243,7 +243,6 @@ class DefinitionReader {
     add_startable(*main, started);
     if (may_start(*main, started)) started.insert(main->name);
     add_startable(*main, started);
-    if (!exit_rules_.empty()) stage_.command.environment[exit_rules_variable] = exit_rules_;
     for (const DefinedContainer& one : containers_) {
       if (!started.contains(one.name))
         reject(one, "dependsOn", "has a cycle or an unknown container");
@@ -270,14 +269,18 @@ class DefinitionReader {
     const TaskContainer checked = native;
     // Only essential containers decide about a task's health.
     if (!native.essential) native.checks.clear();
-    native.ignore_exit = !native.essential && !one.own.exit_rule.decides_restarts();
-    append_exit_rule(exit_rules_, native.name, one.own.exit_rule);
+    const ExitRule& rule = one.own.exit_rule;
+    native.ignore_exit = !native.essential && !rule.decides_restarts();
     if (conditions.contains("SUCCESS") || conditions.contains("COMPLETE")) {
       if (one.native.essential)
         return reject(one, "essential",
                       "must be false, because another container waits for its end");
       native.kind = ContainerKind::init;
       native.ignore_exit = !conditions.contains("SUCCESS");
+      native.time_max = rule.time_max;
+    } else {
+      native.run_min = rule.run_min;
+      native.final_codes = rule.final_codes;
     }
     stage_.settings.containers.push_back(std::move(native));
     if (!conditions.contains("HEALTHY")) return;
@@ -285,8 +288,7 @@ class DefinitionReader {
       return reject(one, "healthCheck", "is missing, but another container waits for it");
     stage_.settings.containers.push_back(health_gate(checked));
     give_mounts_and_secrets(one.own, stage_.settings.containers.back().name);
-    append_exit_rule(exit_rules_, stage_.settings.containers.back().name,
-                     {.time_max = one.own.exit_rule.time_max});
+    stage_.settings.containers.back().time_max = rule.time_max;
   }
 
   void set_command(const DefinedContainer& main) {
@@ -305,8 +307,10 @@ class DefinitionReader {
     }
     give_mounts_and_secrets(main.own, main_container);
     if (!main.own.exit_rule.decides_restarts()) return;
-    append_exit_rule(exit_rules_, main_container, main.own.exit_rule);
-    settings.restart = {.restarts_max = 1000, .on_success = true};
+    settings.restart = {.restarts_max = 1000,
+                        .on_success = true,
+                        .run_min = main.own.exit_rule.run_min,
+                        .final_codes = main.own.exit_rule.final_codes};
   }
 
   void reject(const DefinedContainer& one, std::string_view field, std::string what) {
@@ -319,7 +323,6 @@ class DefinitionReader {
   SharedSettings shared_;
   ConvertedDefinition result_;
   std::vector<DefinedContainer> containers_;
-  std::string exit_rules_;
   double cpu_ = 0;
   double memory_request_ = 0;
   double memory_ = 0;

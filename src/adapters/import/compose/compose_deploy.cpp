@@ -4,7 +4,6 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "api/model/image_pins.hpp"
-#include "api/model/unhealthy_instances.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_memory.hpp"
 #include "cluster/text.hpp"
@@ -100,7 +99,7 @@ class DeploymentReader {
     DeploymentSettings& deployment = job_.settings.deployment;
     if (update.is_missing()) {
       deployment.healthy_min = deployment.extra_max = 0;
-      if (project_.is_application) job_.settings.notes[accept_unhealthy_note] = "true";
+      deployment.accept_unhealthy = project_.is_application;
       return;
     }
     const std::uint32_t parallel = update.whole("parallelism", 1, rules::instances_max);

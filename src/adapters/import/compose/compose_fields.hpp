@@ -39,7 +39,7 @@ inline constexpr FieldTable service_fields{
        "post_start external_links credential_spec device_cgroup_rules gpus "
        "provider models use_api_socket",
        "", true}}}};
-inline constexpr FieldTable extension_fields{"x-cluster", {{{converted, "expose"}}}};
+inline constexpr FieldTable extension_fields{"x-cluster", {{{converted, "expose file_owner"}}}};
 inline constexpr FieldTable build_fields{
     "build",
     {{{converted,

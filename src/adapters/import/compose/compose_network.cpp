@@ -87,6 +87,7 @@ class ComposeNetworkReader {
   void read_routes(ServiceFields& in) {
     const marathon::DeclaredRoutes routes{settings_, network_, project_.findings};
     FieldReader<extension_fields> extension(in, "x-cluster");
+    extension.text("file_owner");  // It is read with the user.
     if (const Json* listed = extension.take("expose"))
       routes.read(*listed, extension.place_of("expose"));
     if (routes.read_labels(field_of(service_, "labels"), in.place_of("labels")))

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "adapters/import/compose/compose_parts.hpp"
-#include "base/task/file_owner_variable.hpp"
 #include "base/task/shared_files.hpp"
 
 namespace cluster::importing::compose {
@@ -51,7 +50,9 @@ void name_file_owners(const std::vector<JobSpec*>& jobs) {
     const std::string owner = file_owner_of(group);
     const auto is_owner = [&](const StageSpec* one) { return one->settings.user == owner; };
     if (owner.empty() || std::ranges::all_of(group, is_owner)) continue;
-    for (StageSpec* stage : group) stage->command.environment.emplace(file_owner_variable, owner);
+    for (StageSpec* stage : group) {
+      if (stage->settings.file_owner.empty()) stage->settings.file_owner = owner;
+    }
   }
 }
 

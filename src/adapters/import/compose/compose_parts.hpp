@@ -69,7 +69,7 @@ void read_deployment(ServiceFields&, const std::string& name, Project&, Imported
 // compose_names.cpp. `jobs` has all services, by their names in the file.
 void scope_aliases(const Json& model, std::map<std::string, ImportedJob>& jobs);
 
-// compose_owners.cpp. Sets `file_owner_variable`, unless the file does.
+// compose_owners.cpp. Sets `file_owner`, unless the file does.
 void name_file_owners(const std::vector<JobSpec*>&);
 
 // compose_options.cpp. The image, the network and the other mounts have been read.

@@ -81,6 +81,8 @@ class ServiceReader {
     job_.entrypoint = entrypoint;
     stage().command.argv = std::move(entrypoint);
     for (const std::string& one : command) stage().command.argv.push_back(one);
+    if (const Json* extension = in.take("x-cluster"))
+      settings().file_owner = scalar_text(field_of(*extension, "file_owner"));
     settings().user = in.text("user");
     settings().directory = in.text("working_dir");
     settings().cpuset = in.text("cpuset");

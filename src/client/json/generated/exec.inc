@@ -57,6 +57,9 @@ static void describe(Type& type, const StartExecOptions& plain) {
   add(type, plain.user, "user",
       "\"name\", \"id\" or \"id:group\" of the task's image. Default: the task's.");
   add(type, plain.directory, "directory", "The working directory. Default: the task's.");
+  add(type, plain.privileged, "privileged",
+      "The command gets all capabilities. It needs the right `host`, and an image that is not"
+      " confined.");
 }
 
 static void describe(Type& type, const AttachOptions& plain) {

@@ -32,6 +32,9 @@ static void describe(Type& type, const DeploymentSettings& plain) {
   add(type, plain.failures_max, "failures_max",
       "The deployment fails after this many failures of new instances.");
   add(type, plain.rollback, "rollback", "A failed deployment goes back to the version before it.");
+  add(type, plain.accept_unhealthy, "accept_unhealthy",
+      "With `healthy_min` 0: the deployment also counts running instances that fail a "
+      "readiness check.");
 }
 
 static void describe(Type& type, const ScalingMetric&) {

@@ -226,6 +226,10 @@ static void describe(Type& type, const RestartPolicy& plain) {
   add(type, plain.on_success, "on_success", "Also restarts after exit code 0.");
   add(type, plain.delay, "delay", "Doubles with each restart up to `delay_max`.");
   add(type, plain.delay_max, "delay_max", "");
+  add(type, plain.run_min, "run_min",
+      "Only a command that has exited by itself after running this long is restarted. 0: any.");
+  add(type, plain.final_codes, "final_codes",
+      "With `run_min`: no restart follows these exit codes. Signal 9 counts as 137.");
 }
 
 static void describe(Type& type, const SecretUse& plain) {
@@ -288,6 +292,12 @@ static void describe(Type& type, const TaskContainer& plain) {
   add(type, plain.seccomp, "seccomp", "");
   add(type, plain.own_environment, "own_environment",
       "True: it does not inherit the task's `env`.");
+  add(type, plain.run_min, "run_min",
+      "A sidecar restarts exactly if it has run this long, even an essential one. 0: no such "
+      "rule.");
+  add(type, plain.final_codes, "final_codes", "As in `RestartPolicy`.");
+  add(type, plain.time_max, "time_max",
+      "The task fails if this init container runs longer. 0: no limit.");
 }
 
 static void describe(Type& type, const PlacementOperator&) {
@@ -604,4 +614,8 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.reserved, "reserved",
       "For jobs. Reservations with labels or volumes belong to frameworks, and are never "
       "used.");
+  add(type, plain.file_owner, "file_owner",
+      "For images on an agent without root: this user, written like `user`, is the agent's "
+      "own on the machine. Tasks that share files need the same one. Empty: the agent "
+      "chooses.");
 }

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/unhealthy_instances.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/reasons/sentences.hpp"
 #include "cluster/text.hpp"
@@ -32,7 +31,7 @@ bool ends_a_server(const Instances& fresh, const Instances* old) {
 bool ServiceCore::Round::tolerates(const ClusterState& state, const Instances& version,
                                    const Instance& one) const {
   if (!one.is_wanted || !one.is_up || one.health != Instance::Health::down ||
-      !accepts_unhealthy(settings()))
+      !settings().deployment.accept_unhealthy)
     return false;
   const TaskRecord* task =
       state.find(TaskKey{jobs_framework(), version.job->tasks.front()[one.index].task});
@@ -137,7 +136,7 @@ bool ServiceCore::check_progress(Round& round, const Instances& fresh) {
                           version_text(round.goals.front().version) +
                           " are ready, and no further one has become ready in " + to_text(deadline);
   const std::uint32_t accepted =
-      accepts_unhealthy(round.settings()) ? fresh.up + fresh.completed : fresh.ready;
+      round.settings().deployment.accept_unhealthy ? fresh.up + fresh.completed : fresh.ready;
   if (deployment.state == DeploymentState::rolling_back) {
     // The service keeps trying, but the deployment is over.
     end(round, DeploymentState::rolled_back, deployment.message + "; " + why);
