@@ -68,8 +68,8 @@ bool may_cover_with_volume(ApplicationRun& run, const JobSpec& job, const std::s
 }
 
 // A deployed service stays outside the project's group, whose agent may lack its other files.
-Result<void> pin_to_agent(const ApplicationRun& run, JobSpec& job) {
-  const auto deployed = run.client.service_spec(job.name).get();
+Result<void> pin_to_agent(ApplicationRun& run, JobSpec& job) {
+  const auto deployed = run.deployed_spec(job.name);
   if (!deployed && deployed.error().code != Errc::not_found) return deployed.error();
   const bool stays_outside = deployed && deployed->stages.front().settings.colocate.empty();
   join_colocation_group(job.stages.front().settings, stays_outside ? "" : application_group);

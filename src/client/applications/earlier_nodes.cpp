@@ -87,7 +87,7 @@ Result<void> check_masters_keep_files(ApplicationRun& run) {
     const auto is_current = has_current_masters(run);
     if (!is_current) return is_current.error();
     if (*is_current) break;
-    const auto service = run.client.service_spec(job.spec.name).get();
+    const auto service = run.deployed_spec(job.spec.name);
     if (!service && service.error().code != Errc::not_found) return service.error();
     if (!service || !service->stages.front().settings.keep_files) continue;
     auto plan = run.client.plan(job.spec).get();
