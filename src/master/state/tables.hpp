@@ -17,6 +17,7 @@
 #include "api/model/receipt_record.hpp"
 #include "api/model/records.hpp"
 #include "cluster/types.hpp"
+#include "master/state/shared_deque.hpp"
 #include "master/state/table.hpp"
 
 namespace cluster {
@@ -72,20 +73,21 @@ class RowHistory {
   std::reverse_iterator<Iterator> rend() const { return std::reverse_iterator(begin()); }
   std::size_t size() const { return older_.size() + rows_.size(); }
   bool empty() const { return size() == 0; }
-  const Row& operator[](std::size_t i) const { return *slot(*this, i); }
+  const Row& operator[](std::size_t i) const {
+    return i < older_.size() ? *older_[i] : *rows_[i - older_.size()];
+  }
   const Row& front() const { return (*this)[0]; }
 
   void push_back(Row row) { rows_.push_back(std::make_shared<const Row>(std::move(row))); }
   void pop_front() { erase(0); }
   // It takes constant time at the front, and just behind the latest row that was ever erased.
   void erase(std::size_t i) {
-    for (; older_.size() < i; rows_.pop_front()) older_.push_back(std::move(rows_.front()));
-    if (i == older_.size()) return rows_.pop_front();
-    older_.erase(older_.begin() + static_cast<std::ptrdiff_t>(i));
+    while (older_.size() < i) older_.push_back(rows_.take_front());
+    i == older_.size() ? rows_.erase(0) : older_.erase(i);
   }
-  void replace_front(Row row) { slot(*this, 0) = std::make_shared<const Row>(std::move(row)); }
+  void replace_front(Row row) { slot(0) = std::make_shared<const Row>(std::move(row)); }
   void move_front_to(RowHistory& other) {
-    other.rows_.push_back(std::move(slot(*this, 0)));
+    other.rows_.push_back(std::move(slot(0)));
     pop_front();
   }
   // Moves the first `count` chosen rows from `first` on to that place. There must be so many.
@@ -93,16 +95,16 @@ class RowHistory {
     std::vector<std::shared_ptr<const Row>> passed;
     std::size_t to = first;
     for (std::size_t i = first; to < first + count; ++i) {
-      auto row = std::move(slot(*this, i));
-      (is_chosen(*row) ? slot(*this, to++) : passed.emplace_back()).swap(row);
+      auto row = std::move(slot(i));
+      (is_chosen(*row) ? slot(to++) : passed.emplace_back()).swap(row);
     }
-    for (auto& row : passed) slot(*this, to++) = std::move(row);
+    for (auto& row : passed) slot(to++) = std::move(row);
   }
   // `old` must be one of the rows. Copies of the history keep it.
   void replace(const Row* old, Row row) {
     std::size_t i = size() - 1;
-    while (slot(*this, i).get() != old) --i;
-    slot(*this, i) = std::make_shared<const Row>(std::move(row));
+    while (&(*this)[i] != old) --i;
+    slot(i) = std::make_shared<const Row>(std::move(row));
   }
   RowHistory view() const { return *this; }
 
@@ -111,13 +113,12 @@ class RowHistory {
   }
 
  private:
-  template <class Self>
-  static auto& slot(Self& self, std::size_t i) {
-    return i < self.older_.size() ? self.older_[i] : self.rows_[i - self.older_.size()];
+  std::shared_ptr<const Row>& slot(std::size_t i) {
+    return i < older_.size() ? older_.change(i) : rows_.change(i - older_.size());
   }
 
-  std::deque<std::shared_ptr<const Row>> older_;  // These come before `rows_`.
-  std::deque<std::shared_ptr<const Row>> rows_;
+  SharedDeque<std::shared_ptr<const Row>> older_;  // These come before `rows_`.
+  SharedDeque<std::shared_ptr<const Row>> rows_;
 };
 
 using TaskHistory = RowHistory<TaskRecord>;  // Tasks that have ended and were acknowledged.
