@@ -17,6 +17,44 @@ struct GetTasks {
 struct FoundJobs {
   jobs @0 :List(Registry.JobRecord);
   omitted @1 :UInt64;
+  next @2 :Text;
+}
+
+struct SearchTasks {
+  job @0 :Text;
+  ended @1 :Bool;
+  limit @2 :UInt32;
+  project @3 :Text;
+  running @4 :Bool;
+  after @5 :Registry.TaskKey;
+}
+
+struct TaskPage {
+  rows @0 :List(TaskRow);
+  last @1 :Registry.TaskKey;
+}
+
+struct ResolveTask {
+  name @0 :Text;
+  mayHaveEnded @1 :Bool;
+}
+
+struct GetSummary {
+  project @0 :Text;
+}
+
+struct StateCount {
+  state @0 :Text;
+  count @1 :UInt64;
+}
+
+struct SummaryAnswer {
+  agents @0 :List(StateCount);
+  total @1 :List(Spec.Resource);
+  used @2 :List(Spec.Resource);
+  tasks @3 :List(StateCount);
+  jobs @4 :List(StateCount);
+  utilization @5 :ResourceUtilization;
 }
 
 struct GetJob {
@@ -848,6 +886,11 @@ struct AdminMessage {
     getLimits @198 :Text;
     setShares @199 :Text;
     limitList @200 :Text;
+    searchTasks @201 :SearchTasks;
+    resolveTask @202 :ResolveTask;
+    getSummary @203 :GetSummary;
+    taskPage @204 :TaskPage;
+    summary @205 :SummaryAnswer;
   }
 }
 

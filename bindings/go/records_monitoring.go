@@ -17,7 +17,7 @@ type ClusterStatus struct {
 	Total Resources `json:"total"`
 	// Tasks have reserved this.
 	Used Resources `json:"used"`
-	// By state, or "waiting"; at most 100,000.
+	// By state, or "waiting".
 	Tasks map[string]uint64 `json:"tasks"`
 	// By state.
 	Jobs        map[string]uint64   `json:"jobs"`

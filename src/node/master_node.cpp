@@ -17,7 +17,6 @@
 namespace cluster::node {
 namespace {
 
-constexpr std::size_t pending_rows_max = 10'000;
 constexpr Duration look_interval = std::chrono::seconds(1);
 
 Duration ping_interval_of(const MasterNodeOptions& options) {
@@ -124,12 +123,12 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                 digests_->watch().read_state(request, std::move(done));
               },
           .waiting_tasks =
-              [this](const master::LiveView& live, const std::set<std::string>& named) {
+              [this](const master::LiveView& live, const operators::WaitingScope& scope) {
                 const auto* jobs = controller<jobs::JobScheduler>();
                 if (jobs == nullptr) return std::vector<wire::TaskRow>();
                 return jobs
-                    ->pending({}, pending_rows_max, master_->held_back_agents(), live.features,
-                              named)
+                    ->pending({}, operators::waiting_rows_max, master_->held_back_agents(),
+                              live.features, scope.names, scope.has_others)
                     .rows;
               },
           .count_service =

@@ -78,9 +78,8 @@ bool needs_search(const Client& client, const ReadLogsOptions& options) {
     return true;
   if (options.all_tasks || options.needs_running) return false;
   // Asking for a service that the caller may not see would be audited as a refusal.
-  const auto services = client.services().get();
-  const auto is_named = [&](const ServiceInfo& one) { return one.name == options.task; };
-  if (!services || std::ranges::none_of(*services, is_named)) return false;
+  const auto found = client.search_jobs({.name = options.task, .ended_max = 0}).get();
+  if (!found || std::ranges::count(found->jobs, options.task, &JobInfo::service) == 0) return false;
   const auto tasks = client.tasks({.job = options.task}).get();
   if (!tasks) return false;
   const auto count = std::ranges::count_if(

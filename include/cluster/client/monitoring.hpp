@@ -30,7 +30,7 @@ struct ClusterStatus {
   std::map<std::string, std::uint64_t> agents{};
   Resources total{};                             // Unreachable agents do not count.
   Resources used{};                              // Tasks have reserved this.
-  std::map<std::string, std::uint64_t> tasks{};  // By state, or "waiting"; at most 100,000.
+  std::map<std::string, std::uint64_t> tasks{};  // By state, or "waiting".
   std::map<std::string, std::uint64_t> jobs{};   // By state.
   ResourceUtilization utilization{};
   CLUSTER_FIELDS(leader, masters, masters_up, agents, total, used, tasks, jobs, utilization)

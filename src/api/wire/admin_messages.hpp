@@ -25,6 +25,7 @@
 #include "api/wire/receipt_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/schedule_messages.hpp"
+#include "api/wire/search_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "api/wire/team_messages.hpp"
@@ -40,13 +41,14 @@ using MasterRequests =
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests,
                 ProtectionRequests, ProjectRequests, PoolRequests, MigrationRequests, ImageQueries,
                 EventRequests, ReceiptRequests, MaintenanceRequests, JobFileQueries, TeamRequests,
-                LimitRequests>::List;
+                LimitRequests, SearchRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
                 ScheduleAnswers, IdentityAnswers, BackupAnswers, ProtectionAnswers, ProjectAnswers,
                 PoolAnswers, MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
-                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers, TeamAnswers, LimitAnswers>::List;
+                ReceiptAnswers, DiscoveryAnswers, JobFileAnswers, TeamAnswers, LimitAnswers,
+                SearchAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -35,7 +35,11 @@ struct GetServices {
   std::uint64_t after = 0;  // With a name: responds once the service's revision exceeds this.
   Duration wait{};          // ... or after this time.
   bool volumes = false;     // Also says where their volumes are, and those of removed services.
-  CLUSTER_FIELDS(name, after, wait, volumes)
+  // Masters of version 1.0 ignore the rest, and send all rows.
+  std::string project{};  // Only its rows. Empty: all projects.
+  bool paged = false;
+  std::string first{};  // It is `next` of the page before.
+  CLUSTER_FIELDS(name, after, wait, volumes, project, paged, first)
   friend bool operator==(const GetServices&, const GetServices&) = default;
 };
 
@@ -127,7 +131,8 @@ struct ServiceRows {
   std::vector<VolumeHome> unassigned{};   // With them: the first volumes that belong to no role.
   // With them: says for evacuated agents, by id, which volumes have yet to leave.
   std::map<std::string, std::string> leaving{};
-  CLUSTER_FIELDS(rows, volumes, unassigned, leaving)
+  std::string next{};  // The next page begins with this service. Empty: none follows.
+  CLUSTER_FIELDS(rows, volumes, unassigned, leaving, next)
   friend bool operator==(const ServiceRows&, const ServiceRows&) = default;
 };
 
@@ -162,8 +167,12 @@ struct GetInstances {
   bool urgent = false;  // The response does not wait for a change.
   // With `routes`: the leader only notes this, and responds with an empty list.
   std::optional<IngressReport> ingress{};
+  // Since format 12: divides the list of all services by the hashes of their names, and asks for
+  // one part. 0 parts: the whole list.
+  std::uint32_t part = 0;
+  std::uint32_t parts = 0;
   CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes, agent, known, urgent,
-                 ingress)
+                 ingress, part, parts)
   friend bool operator==(const GetInstances&, const GetInstances&) = default;
 };
 struct InstancePort {

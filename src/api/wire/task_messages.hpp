@@ -36,7 +36,8 @@ struct GetJobs {
 struct SearchJobs {
   JobSearchOptions filter{};
   std::string project{};  // Empty: all projects.
-  CLUSTER_FIELDS(filter, project)
+  std::string first{};    // It is `next` of the page before.
+  CLUSTER_FIELDS(filter, project, first)
   friend bool operator==(const SearchJobs&, const SearchJobs&) = default;
 };
 // The response is JobAnswer, sent once the job's revision exceeds `after`, or after `wait`.
@@ -159,9 +160,10 @@ struct JobRows {
   friend bool operator==(const JobRows&, const JobRows&) = default;
 };
 struct FoundJobs {
-  std::vector<JobRecord> jobs{};  // They are abridged as in `JobRows`, and the oldest is first.
+  std::vector<JobRecord> jobs{};  // They are abridged as in `JobRows`, and ordered by id.
   std::uint64_t omitted = 0;
-  CLUSTER_FIELDS(jobs, omitted)
+  std::string next{};  // The next page begins with this id. Empty: none follows.
+  CLUSTER_FIELDS(jobs, omitted, next)
   friend bool operator==(const FoundJobs&, const FoundJobs&) = default;
 };
 struct TaskAnswer {

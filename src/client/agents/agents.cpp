@@ -16,6 +16,7 @@
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/lookups/missing_feature.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
@@ -187,7 +188,7 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
 
   // The last difference of a volume is copied when its instance has ended.
   const wire::GetServices query{.volumes = true};
-  const auto services = co_await call.ask<wire::ServiceRows>(query);
+  const auto services = co_await select_services(call, query);
   // Not every operator of machines may see services.
   if (!services &&
       ((services.error().code != Errc::permission && !is_feature_unused(services.error())) ||

@@ -25,6 +25,7 @@
 #include "client/doctor/trouble_findings.hpp"
 #include "client/history/size_advice.hpp"
 #include "client/jobs/outputs.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/lookups/missing_feature.hpp"
 #include "client/masters/reports.hpp"
 #include "client/recovery/machine_finder.hpp"
@@ -199,7 +200,7 @@ Op<void> examine_workloads(Call call, Evidence* seen) {
   if (!backups && backups.error().code != Errc::not_found)
     note_failed_check("the backups of the masters", backups.error(), *seen);
   const wire::GetServices query{.volumes = true};
-  const auto services = co_await call.ask<wire::ServiceRows>(query);
+  const auto services = co_await select_services(call, query);
   if (services) add_answer(*seen, *services);
   if (!services) note_failed_check("the services", services.error(), *seen);
   // Only masters that know projects understand the next request.

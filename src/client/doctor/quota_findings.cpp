@@ -15,6 +15,7 @@
 #include "api/wire/team_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
+#include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -126,8 +127,8 @@ Op<std::vector<Finding>> check_team_ports(Call call) {
     return team.state != TeamState::active || !may_exceed_default_ports(team, *roles, *agents);
   });
   if (teams->rows.empty()) co_return findings;
-  const wire::GetTasks living{.job = {}, .ended = false, .limit = 100'000};
-  const auto tasks = co_await call.ask<wire::TaskRows>(living);
+  const wire::SearchTasks living{.job = {}, .ended = false, .limit = 100'000};
+  const auto tasks = co_await select_tasks(call, living);
   if (!tasks) co_return tasks.error();
   for (const wire::TeamRow& team : teams->rows) {
     const std::string excess = excess_of_team_ports(team.role, *agents, *tasks);

@@ -113,7 +113,7 @@ Op<std::vector<Finding>> check_failing_schedules(Call call) {
   if (!schedules) co_return schedules.error();
   std::vector<Finding> findings;
   if (schedules->rows.empty()) co_return findings;
-  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  const auto jobs = co_await jobs_in_scope(call);
   if (!jobs) co_return jobs.error();
   std::map<std::string, std::vector<const JobRecord*>> runs;
   for (const JobRecord& job : jobs->jobs) {

@@ -48,13 +48,10 @@ Op<LogTasks> next_searched_tasks(Call call, std::shared_ptr<SearchState> state) 
   if (state->target) co_return co_await state->target->next_tasks(call);
   const auto slept = co_await call.sleep(std::exchange(state->pause, all_tasks_interval));
   if (!slept) co_return slept.error();
-  const wire::GetTasks list{.job = {}, .limit = all_ended_tasks};
-  auto tasks = co_await call.ask<wire::TaskRows>(list);
+  const wire::SearchTasks list{.limit = all_ended_tasks, .project = call.project()};
+  auto tasks = co_await select_tasks(call, list);
   if (!tasks) co_return tasks.error();
   state->pause += all_tasks_pause_per_task * std::ssize(tasks->rows);
-  std::erase_if(tasks->rows, [&](const wire::TaskRow& row) {
-    return !call.shows(name_in_framework(row.key.framework.value(), row.key.task.value()));
-  });
   co_return LogTasks{.rows = std::move(tasks->rows)};
 }
 

@@ -100,8 +100,8 @@ Op<FailedRows> find_failed_attempts(Call call, std::string name) {
   for (auto job = jobs->rbegin(); job != jobs->rend(); ++job) {
     if (job != jobs->rbegin() && !is_serving_version(*job)) continue;
     if (job->state == JobState::succeeded) continue;
-    const wire::GetTasks list{.job = job->spec.id, .limit = all_ended_tasks};
-    const auto tasks = co_await call.ask<wire::TaskRows>(list);
+    const wire::SearchTasks list{.job = job->spec.id, .limit = all_ended_tasks};
+    const auto tasks = co_await select_tasks(call, list);
     if (!tasks) co_return tasks.error();
     for (wire::TaskRow& row : failed_attempts_of(*job, tasks->rows, call.host().wall_now()))
       failed.push_back(std::move(row));

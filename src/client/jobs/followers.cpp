@@ -58,7 +58,8 @@ std::vector<JobHandle> revivable_after(const Call& call, const std::vector<JobRe
 Op<std::vector<JobHandle>> list_skipped_followers(Call call, std::string name) {
   const auto named = co_await find_jobs(call, name);
   if (!named) co_return named.error();
-  const auto all = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  const wire::SearchJobs every;
+  const auto all = co_await select_jobs(call, every);
   if (!all) co_return all.error();
   co_return revivable_after(call, all->jobs, named->back().spec.id);
 }

@@ -1,6 +1,7 @@
 #include "client/jobs/job_finder.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "api/lists/job_lists.hpp"
@@ -38,12 +39,26 @@ Error unknown_job_error(const std::vector<JobRecord>& jobs, const std::string& w
           (meant.empty() ? "; `cluster jobs` lists them" : "; did you mean '" + meant + "'?"));
 }
 
+Op<wire::FoundJobs> read_job_pages(Call call, wire::SearchJobs request) {
+  wire::FoundJobs all;
+  for (;;) {
+    auto page = co_await call.ask<wire::FoundJobs>(request);
+    if (!page) co_return page;
+    std::ranges::move(page->jobs, std::back_inserter(all.jobs));
+    all.omitted = page->omitted;
+    if (page->next.empty()) break;
+    request.first = page->next;
+  }
+  std::ranges::stable_sort(all.jobs, {}, &JobRecord::submitted_at);
+  co_return all;
+}
+
 }  // namespace
 
 Op<wire::FoundJobs> select_jobs(Call call, wire::SearchJobs request) {
   const auto is_known = co_await masters_know(call, request);
   if (!is_known) co_return is_known.error();
-  if (*is_known) co_return co_await call.ask<wire::FoundJobs>(request);
+  if (*is_known) co_return co_await read_job_pages(call, request);
   const auto all = co_await call.ask<wire::JobRows>(wire::GetJobs());
   if (!all) co_return all.error();
   std::vector<const JobRecord*> jobs;
@@ -51,6 +66,10 @@ Op<wire::FoundJobs> select_jobs(Call call, wire::SearchJobs request) {
   wire::FoundJobs found{.omitted = operators::keep_matching_jobs(jobs, request)};
   for (const JobRecord* job : jobs) found.jobs.push_back(*job);
   co_return found;
+}
+
+Op<wire::FoundJobs> jobs_in_scope(const Call& call) {
+  return select_jobs(call, {.project = call.project()});
 }
 
 Op<wire::FoundJobs> open_jobs(const Call& call) {
@@ -68,7 +87,7 @@ Op<std::vector<JobRecord>> find_jobs(Call call, std::string wanted, std::uint32_
   auto named = co_await select_jobs(call, by_name);
   if (!named) co_return named.error();
   if (!wanted.empty() && !named->jobs.empty()) co_return std::move(named->jobs);
-  const wire::SearchJobs recent{.filter = {.ended_max = 200}};
+  const wire::SearchJobs recent{.filter = {.limit = 1000, .ended_max = 200}};
   const auto others = co_await select_jobs(call, recent);
   if (!others) co_return others.error();
   co_return unknown_job_error(others->jobs, wanted);
@@ -88,8 +107,8 @@ Op<JobInfo> describe_job(Call call, JobRecord job, JobOptions options) {
   JobInfo info = operators::details_of(job, options);
   std::vector<wire::TaskRow> history;
   if (info.counts.failed > 0 || (is_terminal(job.state) && job.state != JobState::succeeded)) {
-    const wire::GetTasks get{.job = job.spec.id, .limit = all_ended_tasks};
-    auto tasks = co_await call.ask<wire::TaskRows>(get);
+    const wire::SearchTasks get{.job = job.spec.id, .limit = all_ended_tasks};
+    auto tasks = co_await select_tasks(call, get);
     if (tasks) history = std::move(tasks->rows);
     if (auto ended = call.ended()) co_return *ended;
   }

@@ -13,8 +13,10 @@
 
 namespace cluster::calls {
 
-// Filters here if the masters are too old for the request.
+// Yields the oldest job first. Filters here if the masters are too old for the request.
 Op<wire::FoundJobs> select_jobs(Call, wire::SearchJobs);
+// Yields all jobs that the call shows.
+Op<wire::FoundJobs> jobs_in_scope(const Call&);
 // Yields the jobs of all projects that have not ended.
 Op<wire::FoundJobs> open_jobs(const Call&);
 

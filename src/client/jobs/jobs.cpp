@@ -15,6 +15,7 @@
 #include "client/jobs/waiting.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
+#include "client/tasks/task_finder.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -31,9 +32,8 @@ std::vector<JobInfo> job_infos(const std::vector<JobRecord>& records) {
 }
 
 Op<std::vector<JobInfo>> list_jobs(Call call) {
-  auto rows = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  auto rows = co_await jobs_in_scope(call);
   if (!rows) co_return rows.error();
-  std::erase_if(rows->jobs, [&](const JobRecord& job) { return !call.shows(job.spec.id.value()); });
   co_return job_infos(rows->jobs);
 }
 
@@ -68,8 +68,8 @@ bool is_job_settled(const JobRecord& job) {
 
 // Yields an empty text if tasks wait only for the job's other stages.
 Op<std::string> ask_why_job_waits(Call call, JobId job) {
-  const wire::GetTasks get{.job = job, .ended = false};
-  const auto tasks = co_await call.ask<wire::TaskRows>(get);
+  const wire::SearchTasks get{.job = job, .ended = false};
+  const auto tasks = co_await select_tasks(call, get);
   if (!tasks) co_return tasks.error();
   for (const wire::TaskRow& row : tasks->rows) {
     if (!row.agent.empty() || row.why.empty()) continue;

@@ -16,6 +16,7 @@
 #include "base/reasons/sentences.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
+#include "client/tasks/task_finder.hpp"
 #include "client/transfers/outputs.hpp"
 #include "cluster/text.hpp"
 
@@ -215,7 +216,7 @@ std::set<std::string> awaited_stages(const JobRecord& job,
 }  // namespace
 
 Op<std::map<AgentId, std::string>> needed_outputs(Call call) {
-  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  const auto jobs = co_await open_jobs(call);
   if (!jobs) co_return jobs.error();
   const auto has_begun = [](const StageRecord& stage) { return stage.began_at != WallTime{}; };
   std::map<AgentId, std::set<std::string>> stages;
@@ -228,8 +229,8 @@ Op<std::map<AgentId, std::string>> needed_outputs(Call call) {
     const auto whole = co_await call.ask<wire::JobAnswer>(get_whole);
     if (!whole && whole.error().code == Errc::not_found) continue;
     if (!whole) co_return whole.error();
-    const wire::GetTasks get_open{.job = id, .ended = false};
-    const auto tasks = co_await call.ask<wire::TaskRows>(get_open);
+    const wire::SearchTasks get_open{.job = id, .ended = false};
+    const auto tasks = co_await select_tasks(call, get_open);
     if (!tasks) co_return tasks.error();
     const JobRecord& job = whole->job;
     const std::set<std::string> awaited = awaited_stages(job, tasks->rows);

@@ -1,5 +1,6 @@
 #include "client/lookups/feature_objects.hpp"
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include "api/lists/job_lists.hpp"
 #include "api/model/project_scope.hpp"
@@ -10,6 +11,20 @@
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {
+
+Op<wire::ServiceRows> select_services(Call call, wire::GetServices request) {
+  request.paged = true;
+  auto all = co_await call.ask<wire::ServiceRows>(request);
+  request.volumes = false;  // The first page has all of them.
+  while (all && !all->next.empty()) {
+    request.first = all->next;
+    auto page = co_await call.ask<wire::ServiceRows>(request);
+    if (!page) co_return page;
+    std::ranges::move(page->rows, std::back_inserter(all->rows));
+    all->next = page->next;
+  }
+  co_return all;
+}
 
 Op<wire::ServiceRow> get_service_row(Call call, std::string name) {
   if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};

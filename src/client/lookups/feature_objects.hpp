@@ -14,6 +14,8 @@
 
 namespace cluster::calls {
 
+Op<wire::ServiceRows> select_services(Call, wire::GetServices);  // Reads all pages.
+
 // These fail with `not_found` if the caller sees no such object.
 Op<wire::ServiceRow> get_service_row(Call, std::string name);
 Op<ScheduleInfo> get_schedule(Call, std::string name);

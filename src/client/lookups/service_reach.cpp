@@ -37,22 +37,23 @@ std::string client_name_of(const JobSpec& job) {
 }
 
 Op<ServiceClient> find_service_client(Call call, std::string name) {
-  const wire::GetTasks tasks_request{.ended = false, .limit = 100'000};
-  auto tasks = co_await call.ask<wire::TaskRows>(tasks_request);
-  if (!tasks) co_return std::move(tasks).error();
   ServiceClient found;
   const auto whole = co_await find_whole_job(call, name);
   if (whole) {
     const JobSpec& job = whole->spec;
     found.name = client_name_of(job);
     found.settings = job.stages.front().settings;
+    const wire::SearchTasks tasks_request{.job = job.id, .ended = false};
+    const auto tasks = co_await select_tasks(call, tasks_request);
+    if (!tasks) co_return tasks.error();
     for (const wire::TaskRow& row : tasks->rows) {
-      if (!row.job || row.job->job != job.id || row.agent.empty()) continue;
+      if (row.agent.empty()) continue;
       found.agents.insert(row.agent);
       found.tasks.push_back(row);
     }
     co_return found;
   }
+  if (whole.error().code != Errc::not_found) co_return whole.error();
   const auto task = co_await find_task(call, name);
   if (!task && !is_lookup_miss(task.error())) co_return task.error();
   if (!task || !task->job) {

@@ -21,6 +21,7 @@
 #include "base/reasons/statement.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/images/build.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/migration/api_records.hpp"
 #include "client/steps/in_parallel.hpp"
 #include "client/volumes/volume_work.hpp"
@@ -223,7 +224,7 @@ Result<void> ClusterSite::in_parallel(std::size_t count,
 }
 
 Result<std::string> ClusterSite::find_unready_service() {
-  const auto services = own_.ask<wire::ServiceRows>(wire::GetServices()).get();
+  const auto services = select_services(own_, wire::GetServices()).get();
   if (!services) return services.error();
   for (const wire::ServiceRow& row : services->rows) {
     std::uint32_t ready = 0;

@@ -18,11 +18,13 @@
 #include "base/reasons/sentences.hpp"
 #include "client/advice/lost_volumes.hpp"
 #include "client/advice/replacement_rules.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/lookups/missing_feature.hpp"
 #include "client/masters/reports.hpp"
 #include "client/recovery/machine_finder.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/steps/on_thread.hpp"
+#include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -179,7 +181,7 @@ class MachineReplacer {
 
   // Lost tasks still name the services after an earlier call has restored their volumes.
   Result<void> list_services() {
-    const auto tasks = call_.ask<wire::TaskRows>(wire::GetTasks()).get();
+    const auto tasks = select_tasks(call_, wire::SearchTasks()).get();
     if (!tasks) return tasks.error();
     const auto services = client_.services().get();
     if (!services) return services.error();
@@ -214,7 +216,7 @@ class MachineReplacer {
   // Restored masters wait for every agent, because a volume may have moved to it.
   Result<void> note_unconfirmed_volumes(const wire::AgentRows& agents) {
     if (plan_.agent.empty()) return {};
-    const auto known = call_.ask<wire::ServiceRows>(wire::GetServices{.volumes = true}).get();
+    const auto known = select_services(call_, wire::GetServices{.volumes = true}).get();
     if (!known) return known.error();
     const auto other = std::ranges::find_if(agents.rows, [&](const wire::AgentRow& row) {
       return !row.connected && row.record.id.value() != plan_.agent &&

@@ -66,8 +66,8 @@ Op<Demand> get_demand(Call call) {
   const wire::GetAgents agents_request{};
   const auto agents = co_await call.ask<wire::AgentRows>(agents_request);
   if (!agents) co_return agents.error();
-  const wire::GetTasks tasks_request{.limit = all_ended_tasks};
-  const auto tasks = co_await call.ask<wire::TaskRows>(tasks_request);
+  const wire::SearchTasks tasks_request{.limit = all_ended_tasks, .running = false};
+  const auto tasks = co_await select_tasks(call, tasks_request);
   if (!tasks) co_return tasks.error();
   std::vector<wire::TaskRow> waiting;
   operators::LatestEnds ends;

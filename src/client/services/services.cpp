@@ -1,8 +1,12 @@
 // The calls that list services and their instances.
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "api/lists/service_lists.hpp"
+#include "api/wire/member_messages.hpp"
+#include "api/wire/search_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/lookups/feature_objects.hpp"
@@ -12,8 +16,8 @@ namespace cluster::calls {
 namespace {
 
 Op<std::vector<ServiceInfo>> list_services(Call call) {
-  const wire::GetServices get;
-  auto found = co_await call.ask<wire::ServiceRows>(get);
+  const wire::GetServices get{.project = call.project()};
+  auto found = co_await select_services(call, get);
   if (!found) co_return found.error();
   std::vector<ServiceInfo> all;
   all.reserve(found->rows.size());
@@ -64,10 +68,24 @@ class InstanceWatch final : public Source<std::vector<InstanceInfo>> {
 };
 
 Op<std::vector<InstanceInfo>> list_instances(Call call, InstancesOptions options) {
-  const wire::GetInstances get{.service = std::move(options.service)};
-  const auto rows = co_await call.ask<wire::InstanceRows>(get);
-  if (!rows) co_return rows.error();
-  co_return shown_instances(call, get, *rows);
+  wire::GetInstances get{.service = std::move(options.service)};
+  if (get.service.empty()) {
+    constexpr std::uint32_t tasks_per_part = 5000;
+    const wire::SearchTasks of_same_format;
+    const auto has_parts = co_await masters_know(call, of_same_format);
+    if (!has_parts) co_return has_parts.error();
+    const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+    if (!status) co_return status.error();
+    if (*has_parts) get.parts = status->tasks / tasks_per_part;
+  }
+  std::vector<InstanceInfo> all;
+  for (; get.part < std::max(get.parts, 1U); ++get.part) {
+    const auto rows = co_await call.ask<wire::InstanceRows>(get);
+    if (!rows) co_return rows.error();
+    std::ranges::move(shown_instances(call, get, *rows), std::back_inserter(all));
+  }
+  if (get.parts > 1) std::ranges::stable_sort(all, {}, &InstanceInfo::service);
+  co_return all;
 }
 
 }  // namespace

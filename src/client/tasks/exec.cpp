@@ -102,8 +102,8 @@ Result<void> check_attachable(const wire::TaskAnswer& task) {
 Op<ExecSession> attach_call(Call call, std::string name, AttachOptions options) {
   wire::GetTask get;
   // The only task of a job that was just submitted may still wait.
-  const wire::GetTasks list{.job = JobId(name), .ended = false};
-  const auto of_job = co_await call.ask<wire::TaskRows>(list);
+  const wire::SearchTasks list{.job = JobId(name), .ended = false};
+  const auto of_job = co_await select_tasks(call, list);
   if (of_job && of_job->rows.size() == 1 && !name.empty()) {
     get.task = of_job->rows.front().key;
   } else {

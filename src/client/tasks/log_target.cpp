@@ -135,8 +135,8 @@ Op<LogTasks> LogTarget::tasks_of_job(Call call) {
   const wire::GetJob get{.job = job_, .after = revision_, .wait = log_job_wait};
   const auto job = co_await call.ask<wire::JobAnswer>(get);
   if (!job) co_return job.error();
-  const wire::GetTasks list{.job = job_, .limit = all_ended_tasks};
-  auto rows = co_await call.ask<wire::TaskRows>(list);
+  const wire::SearchTasks list{.job = job_, .limit = all_ended_tasks};
+  auto rows = co_await select_tasks(call, list);
   if (!rows) co_return rows.error();
   revision_ = job->job.revision;
   pause_ = log_pause_per_task * std::ssize(rows->rows);
@@ -154,8 +154,8 @@ Op<LogTasks> LogTarget::tasks_of_service(Call call) {
   if (service.revision == revision_) idle = idle_jobs_;
   for (const ServiceVersion& version : service.record.versions) {
     if (version.job.empty() || idle.contains(version.job)) continue;
-    const wire::GetTasks list{.job = JobId(version.job), .limit = all_ended_tasks};
-    auto rows = co_await call.ask<wire::TaskRows>(list);
+    const wire::SearchTasks list{.job = JobId(version.job), .limit = all_ended_tasks};
+    auto rows = co_await select_tasks(call, list);
     if (!rows) co_return rows.error();
     bool is_idle = version.number != service.record.current && !is_deploying(service.record);
     for (wire::TaskRow& row : rows->rows) {

@@ -1,9 +1,11 @@
-// Finds a task by the name that a user gives.
+// Lists tasks, and finds one by the name that a user gives.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
+#include "api/lists/task_names.hpp"
+#include "api/wire/search_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "client/call.hpp"
 #include "client/tasks/log_agent.hpp"
@@ -15,8 +17,11 @@ inline constexpr std::uint32_t all_ended_tasks = 100'000;  // For `GetTasks::lim
 // Whether the name of a job may stand for a task that has ended.
 enum class EndedTask : std::uint8_t { refused, allowed };
 
-// Parses "FRAMEWORK/TASK" or "TASK". No task's id has a slash.
-TaskKey task_key_of(const std::string& text);
+// Reads all pages. With older masters it filters here, and may yield more than `limit` ended tasks
+// of a project.
+Op<wire::TaskRows> select_tasks(Call, wire::SearchTasks);
+
+using operators::task_key_of;
 // Like `qualified_name`, but also for "FRAMEWORK/ID".
 std::string qualified_task(const std::string& project, const std::string& text);
 inline admin::AgentTarget agent_of(const wire::TaskRow& row) {
@@ -26,10 +31,8 @@ inline admin::AgentTarget agent_of(const wire::TaskRow& row) {
 // feature for such objects.
 bool is_lookup_miss(const Error&);
 
-// Returns the task with this id, which may still wait for its launch. If several frameworks or
-// attempts have the same id, it returns the task that was launched last. The name of a job or
-// service stands for its only running task, or if none runs and `ended` allows it, for the latest
-// one. The error names similar ids, or the tasks of the job.
+// Returns the task that `choose_named_task` chooses, which may still wait for its launch, or that
+// of an instance such as "db.0".
 Op<wire::TaskRow> look_up_task(Call, std::string name, EndedTask ended);
 // The same, but fails unless the task has an agent.
 Op<wire::TaskRow> find_task(Call, std::string name, EndedTask ended = EndedTask::refused);

@@ -22,12 +22,7 @@ constexpr Duration task_poll_interval_max = std::chrono::seconds(1);
 // This leaves time to fall back from a direct connection to the relay.
 constexpr Duration usage_timeout_max = std::chrono::seconds(6);
 
-// Keeps the tasks of the call's project, with the latest `ended_max` of those that have ended.
-void keep_tasks_of_project(const Call& call, std::vector<wire::TaskRow>& rows,
-                           std::size_t ended_max) {
-  std::erase_if(rows, [&](const wire::TaskRow& row) {
-    return !call.shows(name_in_framework(row.key.framework.value(), row.key.task.value()));
-  });
+void keep_latest_ended(std::vector<wire::TaskRow>& rows, std::size_t ended_max) {
   std::set<std::pair<WallTime, TaskKey>> latest;
   for (const wire::TaskRow& row : rows) {
     if (is_terminal(row.status.state)) latest.emplace(row.status.at, row.key);
@@ -39,7 +34,7 @@ void keep_tasks_of_project(const Call& call, std::vector<wire::TaskRow>& rows,
 }
 
 Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
-  wire::GetTasks request{
+  wire::SearchTasks request{
       .job = JobId(options.job), .ended = !options.open_only, .limit = options.ended_max};
   std::vector<TaskInfo> tasks;
   const auto add = [&tasks](const wire::TaskRows& found) {
@@ -47,10 +42,10 @@ Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
     for (const wire::TaskRow& row : found.rows) tasks.push_back(operators::info_of(row));
   };
   const bool is_scoped = options.job.empty() && !call.project().empty();
-  if (is_scoped) request.limit = all_ended_tasks;
-  auto by_id = co_await call.ask<wire::TaskRows>(request);
+  if (is_scoped) request.project = call.project();
+  auto by_id = co_await select_tasks(call, request);
   if (!by_id) co_return by_id.error();
-  if (is_scoped) keep_tasks_of_project(call, by_id->rows, options.ended_max);
+  if (is_scoped) keep_latest_ended(by_id->rows, options.ended_max);
   add(*by_id);
   if (!tasks.empty() || options.job.empty()) co_return tasks;
   const std::uint32_t jobs_max = options.open_only ? 1 : std::max(options.ended_max, 1000U);
@@ -59,7 +54,7 @@ Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
   if (!jobs) co_return jobs.error();
   for (const JobRecord& job : *jobs) {
     request.job = job.spec.id;
-    const auto found = co_await call.ask<wire::TaskRows>(request);
+    const auto found = co_await select_tasks(call, request);
     if (!found) co_return found.error();
     add(*found);
   }

@@ -22,6 +22,7 @@
 #include "client/receipts.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/steps/on_thread.hpp"
+#include "client/tasks/task_finder.hpp"
 #include "client/teams/kept_volumes.hpp"
 #include "client/teams/mounts/local_mounts.hpp"
 #include "client/teams/project_backups.hpp"
@@ -101,7 +102,7 @@ Result<void> stop_project_work(const Call& call, const ProjectClosure& closure,
 
 // Covers jobs that were deployed without an application. The latest job of each name decides.
 Result<void> remember_kept_volumes(const Call& call) {
-  const auto jobs = call.ask<wire::JobRows>(wire::GetJobs()).get();
+  const auto jobs = jobs_in_scope(call).get();
   if (!jobs) return jobs.error();
   std::map<std::string, const JobRecord*> latest;
   for (const JobRecord& job : jobs->jobs) {
@@ -137,7 +138,7 @@ Result<std::set<std::string>> agents_with_project_data(const Call& call,
   for (const VolumeUser& user : known.users) {
     if (call.shows(user.service)) agents.insert(user.home.agent);
   }
-  const auto jobs = call.ask<wire::JobRows>(wire::GetJobs()).get();
+  const auto jobs = jobs_in_scope(call).get();
   if (!jobs) return jobs.error();
   const auto has_volumes = [](const auto& stage) {
     return std::ranges::count(stage.settings.volumes, VolumeKind::persistent, &VolumeMount::kind) >
@@ -148,7 +149,7 @@ Result<std::set<std::string>> agents_with_project_data(const Call& call,
     const auto whole = call.ask<wire::JobAnswer>(wire::GetJob{.job = job.spec.id}).get();
     if (!whole && whole.error().code != Errc::not_found) return whole.error();
     if (!whole || std::ranges::none_of(whole->job.spec.stages, has_volumes)) continue;
-    const auto tasks = call.ask<wire::TaskRows>(wire::GetTasks{.job = job.spec.id}).get();
+    const auto tasks = select_tasks(call, wire::SearchTasks{.job = job.spec.id}).get();
     if (!tasks) return tasks.error();
     for (const wire::TaskRow& task : tasks->rows) agents.insert(task.agent.value());
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/wire/task_messages.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::calls {
@@ -99,7 +100,7 @@ std::string plain_service_name(const wire::ServiceRow& row) {
 }
 
 Result<std::vector<wire::ServiceRow>> services_of_project(const Call& call) {
-  auto all = call.ask<wire::ServiceRows>(wire::GetServices()).get();
+  auto all = select_services(call, wire::GetServices()).get();
   if (!all) return all.error();
   std::erase_if(all->rows, [&](const auto& row) { return !call.shows(row.record.name); });
   return std::move(all->rows);

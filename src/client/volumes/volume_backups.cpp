@@ -24,7 +24,11 @@ using BackupParts = std::vector<backups::Part>;
 // Returns the running instances that `name` means. Those of a service that is not ordered are
 // alike, so one of them is enough.
 Result<BackupParts> find_instances_to_save(const Call& call, const std::string& name) {
-  const auto instances = call.ask<wire::InstanceRows>(wire::GetInstances{}).get();
+  auto instances = call.ask<wire::InstanceRows>(wire::GetInstances{.service = name}).get();
+  if (instances && instances->rows.empty()) {
+    const wire::GetInstances of_service{.service = name.substr(0, name.rfind('.'))};
+    instances = call.ask<wire::InstanceRows>(of_service).get();
+  }
   if (!instances) return instances.error();
   std::map<std::string, const wire::InstanceRow*> tasks;
   for (const wire::InstanceRow& row : instances->rows) {

@@ -9,6 +9,7 @@
 #include "api/wire/service_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "client/agents/agent_finder.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/lookups/missing_feature.hpp"
 
 namespace cluster::calls {
@@ -34,7 +35,7 @@ std::vector<VolumePlace> places_named(const KnownVolumes& known, const std::stri
 }  // namespace
 
 Result<std::vector<VolumeUser>> find_users(const Call& call) {
-  const auto services = call.ask<wire::ServiceRows>(wire::GetServices{.volumes = true}).get();
+  const auto services = select_services(call, wire::GetServices{.volumes = true}).get();
   if (!services) return services.error();
   std::vector<VolumeUser> users;
   for (const ServiceVolumes& volumes : services->volumes) {

@@ -126,7 +126,7 @@ class JobCore {
   PendingInstances pending(Time now, const JobId& only = {}, std::size_t limit = 1000,
                            const HeldBackAgents& held_back = {},
                            const FeaturesOfAgents& features = {},
-                           const std::set<std::string>& named = {}) const;
+                           const std::set<std::string>& named = {}, bool with_others = true) const;
 
   Metrics metrics() const;
   std::uint64_t visited_jobs() const { return counts_.visited; }  // Measures the work of rounds.

@@ -270,8 +270,8 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
 PendingInstances JobScheduler::pending(const JobId& only, std::size_t limit,
                                        const HeldBackAgents& held_back,
                                        const FeaturesOfAgents& features,
-                                       const std::set<std::string>& named) const {
-  return core_.pending(host_.now(), only, limit, held_back, features, named);
+                                       const std::set<std::string>& named, bool with_others) const {
+  return core_.pending(host_.now(), only, limit, held_back, features, named, with_others);
 }
 
 Metrics JobScheduler::metrics() const {

@@ -111,7 +111,7 @@ struct JobCore::Listing {
 
 PendingInstances JobCore::pending(Time now, const JobId& only, std::size_t limit,
                                   const HeldBackAgents& held_back, const FeaturesOfAgents& features,
-                                  const std::set<std::string>& named) const {
+                                  const std::set<std::string>& named, bool with_others) const {
   Listing listing{.limit = limit, .held_back = held_back, .features = features};
   const std::set<JobQueueKey> first = jobs_named(instances_.names(), named);
   const auto list = [&](const JobQueueKey& order) {
@@ -125,6 +125,7 @@ PendingInstances JobCore::pending(Time now, const JobId& only, std::size_t limit
     }
   };
   std::ranges::for_each(first, list);
+  if (!with_others) return std::move(listing.result);
   std::size_t counted = 0;
   for (const JobQueueKey& order :
        only ? instances_.names().called(only.value()) : instances_.unplaced()) {

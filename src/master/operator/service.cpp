@@ -27,18 +27,6 @@
 namespace cluster::operators {
 namespace {
 
-// Returns the jobs, services and tasks that the queries ask about.
-std::set<std::string> names_in(const std::vector<Query>& queries) {
-  std::set<std::string> names;
-  for (const Query& query : queries) {
-    if (const auto* get = query.body.get_if<wire::GetTasks>()) names.insert(get->job.value());
-    if (const auto* get = query.body.get_if<wire::GetTask>()) names.insert(get->task.task.value());
-    if (const auto* get = query.body.get_if<wire::GetExplanation>()) names.insert(get->name);
-  }
-  names.erase("");
-  return names;
-}
-
 // Returns the services whose instances must be counted.
 std::vector<std::string> services_in(const std::vector<Query>& queries, ViewDetail detail,
                                      const ClusterState& state) {
@@ -172,8 +160,10 @@ void Service::lead(bool leading) {
   }
 }
 
-void Service::read(std::function<void(const View*)> read, ViewDetail detail) {
+void Service::read(std::function<void(const View*)> read, ViewDetail detail,
+                   const std::vector<std::string>& jobs) {
   if (!requests_) return read(nullptr);
+  for (const std::string& job : jobs) readers_scope_.add_name(job);
   detail_ = std::max(detail_, detail);
   readers_.push_back(std::move(read));
   answer_queries();
@@ -378,6 +368,7 @@ void Service::answer_queries() {
         std::vector<Query> queries = requests_->take_queries();
         View view = view_for(queries, at, *core);
         detail_ = ViewDetail::basic;
+        readers_scope_ = {};
         auto done = lifeline_.guard([this] {
           is_answering_ = false;
           answer_queries();
@@ -385,8 +376,7 @@ void Service::answer_queries() {
         thread_.run([&host = host_, &table = table_, queries = std::move(queries),
                      readers = std::exchange(readers_, {}), view = std::move(view),
                      done = std::move(done)]() mutable {
-          for (const Query& query : queries)
-            query.reply(answer(query.body, view, query.rights, table));
+          for (const Query& query : queries) respond_to_query(query, view, table);
           for (const auto& read : readers) read(&view);
           // This may free much memory, for which the node thread need not wait.
           queries.clear();
@@ -400,12 +390,15 @@ void Service::answer_queries() {
 View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
                        master::Core& core) const {
   View view{.state = parts_.registry.view(), .live = core.view(at)};
-  const bool is_about_tasks =
-      detail_ == ViewDetail::waiting_tasks || std::ranges::any_of(queries, [](const Query& query) {
-        return query.body.is<wire::GetTasks, wire::GetTask, wire::GetExplanation>();
-      });
-  if (is_about_tasks && parts_.waiting_tasks)
-    view.waiting = parts_.waiting_tasks(view.live, names_in(queries));
+  WaitingScope scope = readers_scope_;
+  scope.has_others = detail_ == ViewDetail::waiting_tasks;
+  for (const Query& query : queries) {
+    if (!query.cancel.stop_requested())
+      scope.add(query.body, query.rights, parts_.registry.state());
+  }
+  const bool is_about_tasks = !scope.empty();
+  view.has_only_named_waiting = !scope.has_others;
+  if (is_about_tasks && parts_.waiting_tasks) view.waiting = parts_.waiting_tasks(view.live, scope);
   if (parts_.count_service) {
     for (const std::string& service : services_in(queries, detail_, parts_.registry.state()))
       view.services.emplace_hint(view.services.end(), service, parts_.count_service(service));

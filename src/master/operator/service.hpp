@@ -32,6 +32,7 @@
 #include "master/operator/peer_watch.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/operator/queries/query_thread.hpp"
+#include "master/operator/queries/waiting_scope.hpp"
 #include "master/operator/request.hpp"
 #include "master/operator/request_listener.hpp"
 #include "master/replica/driver.hpp"
@@ -62,8 +63,7 @@ struct ServiceParts {
   // See `LogRequests`.
   LogRequests::ReadState read_state = {};
   // Returns the tasks of jobs that are not launched, with the reason in `why`.
-  std::function<std::vector<wire::TaskRow>(const master::LiveView&,
-                                           const std::set<std::string>& named)>
+  std::function<std::vector<wire::TaskRow>(const master::LiveView&, const WaitingScope&)>
       waiting_tasks = {};
   CountService count_service = {};               // None: the numbers of instances are not known.
   std::function<Metrics()> metrics = {};         // Returns the metrics of the process.
@@ -102,8 +102,9 @@ class Service {
   // that wait at that time get the same view; it has the outstanding offers. It has the tasks that
   // wait, and the numbers of services' instances, only if one of the readers wants them. Null: this
   // master does not lead; then `read` may be called at once. If this object is destroyed first,
-  // `read` is not called.
-  void read(std::function<void(const View*)> read, ViewDetail = ViewDetail::basic);
+  // `read` is not called. The view has the waiting tasks of `jobs` at any detail.
+  void read(std::function<void(const View*)> read, ViewDetail = ViewDetail::basic,
+            const std::vector<std::string>& jobs = {});
 
   // A part that examines rights itself waits for this first: see `CatchUpGate::after_start`.
   void after_start(std::function<void()> then) { gate_.after_start(std::move(then)); }
@@ -186,7 +187,8 @@ class Service {
   std::unique_ptr<Requests> requests_;  // Set while this master leads.
   std::vector<std::function<void(const View*)>> readers_;
   ViewDetail detail_ = ViewDetail::basic;  // The most that one of the readers wants.
-  std::uint64_t refused_ = 0;              // The count of earlier terms.
+  WaitingScope readers_scope_;
+  std::uint64_t refused_ = 0;  // The count of earlier terms.
   std::unique_ptr<runtime::Alarm> alarm_;
   bool is_answering_ = false;  // The query thread is busy.
   runtime::Lifeline lifeline_;

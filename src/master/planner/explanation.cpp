@@ -145,7 +145,7 @@ class Explainer {
   const JobRecord* find_job(const std::string& name) const {
     const JobRecord* found = nullptr;
     for (const auto& [id, job] : facts_.state.jobs) {
-      if (!may_view(id.value())) continue;
+      if ((id.value() != name && job.spec.name != name) || !may_view(id.value())) continue;
       if (id.value() == name) return &job;
       const bool is_later = found == nullptr || found->submitted_at < job.submitted_at;
       if (lookup_name_of(job.spec) == name && is_later) found = &job;

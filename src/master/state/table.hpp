@@ -57,6 +57,7 @@ class Table {
     std::vector<std::shared_ptr<Cell>> cells;  // Ordered by key; never empty.
     // A byte of each key's hash. A search for one key compares only the rows whose byte matches.
     std::string marks;
+    SharedMemo summaries{};  // Only views fill it, and their chunks never change.
   };
   using Chunks = std::vector<std::shared_ptr<Chunk>>;
   struct FirstKey {
@@ -143,6 +144,14 @@ class Table {
     }
     const auto& terms(const Index& index) const { return entries_of(index).keys(); }
 
+    // Calls `use(summary)` for each chunk in order, after `summary.add(row)` for its rows. Later
+    // views share the summaries of unchanged chunks. A summary may point to its rows, must depend
+    // on nothing else, and lives at least as long as this view.
+    template <class Summary, class Use>
+    void for_each_summary(Use use) const {
+      for (const auto& chunk : chunks_) use(summary_of<Summary>(*chunk));
+    }
+
    private:
     friend class Table;
     View(Chunks chunks, std::size_t size) : chunks_(std::move(chunks)), size_(size) {}
@@ -150,6 +159,18 @@ class Table {
       const auto is_any = [](const IndexEntries&) { return true; };
       return *indexes_.get<IndexEntries>(&index, is_any,
                                          [&] { return IndexEntries(index, *this); });
+    }
+
+    template <class Summary>
+    static const Summary& summary_of(const Chunk& chunk) {
+      static char tag = 0;  // A linker could merge constants.
+      const auto is_any = [](const Summary&) { return true; };
+      return *chunk.summaries.template get<Summary>(&tag, is_any, [&] {
+        Summary summary;
+        for (const auto& cell : chunk.cells) summary.add(cell->row);
+        StateReadCounts::of_this_thread().rows += chunk.cells.size();
+        return summary;
+      });
     }
 
     SharedMemo indexes_;
@@ -357,7 +378,7 @@ class Table {
   Place find_row(const Key& key) const {
     const auto chunk = chunk_for(key);
     if (!chunk) return {};
-    const auto& [made, cells, marks] = *chunks_[*chunk];
+    const auto& [made, cells, marks, summaries] = *chunks_[*chunk];
     const char mark = mark_of(key);
     for (std::size_t i = marks.find(mark); i != std::string::npos; i = marks.find(mark, i + 1)) {
       if (KeyOf{}(cells[i]->row) == key) return {*chunk, i, true};
@@ -391,7 +412,7 @@ class Table {
   // Splits a full chunk and returns the new position of the key. At the end of the table it starts
   // a new chunk instead, so that rows inserted in order leave full chunks behind.
   Place split(const Place& place) {
-    auto& [made, cells, marks] = *chunks_[place.chunk];
+    auto& [made, cells, marks, summaries] = *chunks_[place.chunk];
     const bool is_at_end = place.chunk + 1 == chunks_.size() && place.index == cells.size();
     const std::size_t left = is_at_end ? cells.size() : cells.size() / 2;
     auto from = cells.begin() + static_cast<std::ptrdiff_t>(left);
@@ -412,7 +433,7 @@ class Table {
 
   // Merges a small chunk into its neighbour if there is room, or removes it if it is empty.
   void merge(std::size_t index) {
-    auto& [made, cells, marks] = *chunks_[index];
+    auto& [made, cells, marks, summaries] = *chunks_[index];
     if (cells.empty()) return drop_chunk(index);
     const bool has_next = index + 1 < chunks_.size();
     if (!has_next || chunks_[index + 1]->cells.size() + cells.size() > chunk_max / 2) return;

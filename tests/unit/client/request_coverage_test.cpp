@@ -56,6 +56,8 @@ void call_for_services(const Client& client, const std::string& folder) {
   value_of(client.scale("web", 1));
   const std::string task = value_of(client.tasks()).at(0).id;
   call_for_tasks(client, task);
+  value_of(client.task("web"));
+  value_of(client.status());
   const std::string volume = value_of(client.volumes()).volumes.at(0).name;
   value_of(client.back_up_volumes("web", folder + "/dump", {.command = {"echo", "data"}}));
   value_of(client.volume_backups());
@@ -239,6 +241,16 @@ void call_for_restores(EmbeddedCluster& cluster, const Interceptor& record) {
   CHECK(error_of(client.replace_machine("lost")).code == Errc::not_found);
 }
 
+void call_for_older_masters(EmbeddedCluster& cluster, const Interceptor& record) {
+  const Client client =
+      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+        if (!request.body.is<wire::GetStatus>()) return record(std::move(request), network);
+        return Op<wire::AdminBody>::ready(wire::AdminBody(wire::MasterStatus{.format = 11}));
+      });
+  value_of(client.tasks());
+  value_of(client.jobs());
+}
+
 TEST_CASE("every operator request is sent by a public call", "[client][coverage]") {
   RequestNames sent;  // The node threads write these.
   RequestNames sent_to_target;
@@ -271,6 +283,7 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
     call_for_identities(client);
     call_for_services(client, cluster.folder);
     call_for_restores(cluster, record);
+    call_for_older_masters(cluster, record);
     call_for_jobs(client, cluster.folder);
     call_for_images(client, cluster.folder);
     value_of(found_team(cluster, "crew"));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/model/job_network.hpp"
+#include "api/wire/search_messages.hpp"
 #include "base/bytes/sha256.hpp"
 #include "tests/unit/operator/request_table.hpp"
 
@@ -77,6 +78,8 @@ inline MemberRows member_lists() {
   return {{listed, wire::GetJobs{}},
           {listed, wire::SearchJobs{}},
           {listed, wire::GetTasks{}},
+          {listed, wire::SearchTasks{}},
+          {common, wire::GetSummary{}},
           {listed, wire::GetServices{.volumes = true}},
           {listed, wire::GetInstances{}},
           {listed, wire::GetSchedules{}},
@@ -185,6 +188,8 @@ inline MemberRows member_requests_to_masters(const MatrixTeam& team) {
       {own, wire::GetJob{.job = JobId(team("none"))}, Errc::not_found},
       {own, wire::GetTask{{jobs_framework(), team.task()}}},
       {own, wire::GetTasks{.job = job}},
+      {own, wire::SearchTasks{.job = job}},
+      {own, wire::ResolveTask{.name = team("web")}},
       {own, wire::GetServices{.name = team("web")}},
       {own, wire::GetSchedules{team("yearly")}},
       {own, wire::GetExplanation{team("web")}},

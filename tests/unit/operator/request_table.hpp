@@ -9,6 +9,7 @@
 #include "api/model/access.hpp"
 #include "api/wire/admin_messages.hpp"
 #include "api/wire/maintenance_messages.hpp"
+#include "api/wire/search_messages.hpp"
 
 namespace cluster::operators::test {
 
@@ -79,6 +80,9 @@ inline std::vector<TableRow> request_table() {
       {"tasks", wire::GetTasks{}, viewers},
       {"task", wire::GetTask{.task = {FrameworkId("f"), TaskId("t")}}, viewers},
       {"jobs", wire::GetJobs{}, viewers},
+      {"task search", wire::SearchTasks{}, viewers},
+      {"task name", wire::ResolveTask{}, viewers},
+      {"summary", wire::GetSummary{}, viewers},
       {"job search", wire::SearchJobs{}, viewers},
       {"roles", wire::GetRoles{}, viewers},
       {"changes", wire::GetChanges{}, viewers},

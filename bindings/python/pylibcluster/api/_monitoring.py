@@ -22,7 +22,7 @@ class ClusterStatus:
     total: Resources = field(default_factory=dict)
     #: Tasks have reserved this.
     used: Resources = field(default_factory=dict)
-    #: By state, or "waiting"; at most 100,000.
+    #: By state, or "waiting".
     tasks: dict[str, int] = field(default_factory=dict)
     #: By state.
     jobs: dict[str, int] = field(default_factory=dict)

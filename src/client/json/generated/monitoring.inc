@@ -9,7 +9,7 @@ static void describe(Type& type, const ClusterStatus& plain) {
       "The numbers of agents that are \"registered\", \"disconnected\" and \"unreachable\".");
   add(type, plain.total, "total", "Unreachable agents do not count.");
   add(type, plain.used, "used", "Tasks have reserved this.");
-  add(type, plain.tasks, "tasks", "By state, or \"waiting\"; at most 100,000.");
+  add(type, plain.tasks, "tasks", "By state, or \"waiting\".");
   add(type, plain.jobs, "jobs", "By state.");
   add(type, plain.utilization, "utilization", "");
 }

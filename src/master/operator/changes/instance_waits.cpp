@@ -171,7 +171,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
         is_for_agent(wait.caller, wait.request) || is_for_ingress(state_, wait.caller, wait.request)
             ? registry::CallerRights::everything()
             : access.rights_of(wait.caller);
-    const bool is_shared = rights.allows(Right::view, {});
+    const bool is_shared = rights.allows(Right::view, {}) && wait.request.parts == 0;
     if (is_shared && has_changes(wait.request)) {
       table_.refresh(sources);
       if (is_round) next_round_ = now + limits_.pause;

@@ -37,16 +37,33 @@ class HoldingsById {
   Holdings* last_ = nullptr;
 };
 
+// Summarizes a chunk of tasks. Reading these copies is far faster than visiting each record.
+struct TaskHolders {
+  void add(const TaskRecord& task) {
+    if (!is_terminal(task.status.state))
+      all.push_back({task.key.framework, task.agent, task.resources});
+  }
+  void add(const master::LivingTask& task) {
+    if (!task.committed) all.push_back({task.key.framework, task.agent, task.resources});
+  }
+
+  struct One {
+    FrameworkId framework;
+    AgentId agent;
+    Shared<Resources> resources;
+  };
+  std::vector<One> all;
+};
+
 // Calls `f(framework, agent, resources)` for each task that holds resources, including launches
 // that are being committed.
 template <class F>
 void for_each_holder(const View& view, F f) {
-  for (const auto& [key, task] : view.state.tasks) {
-    if (!is_terminal(task.status.state)) f(key.framework, task.agent, task.resources);
-  }
-  for (const auto& [key, task] : view.live.tasks) {
-    if (!task.committed) f(key.framework, task.agent, task.resources);
-  }
+  const auto visit = [&](const TaskHolders& holders) {
+    for (const TaskHolders::One& one : holders.all) f(one.framework, one.agent, one.resources);
+  };
+  view.state.tasks.for_each_summary<TaskHolders>(visit);
+  view.live.tasks.for_each_summary<TaskHolders>(visit);
 }
 
 struct AgentOfView {

@@ -10,6 +10,7 @@
 #include "api/model/job_network.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/rules/row_digests.hpp"
+#include "base/bytes/crc32c.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
@@ -114,6 +115,8 @@ class Lister {
         clients_(clients),
         state_(sources.state),
         wanted_(request.service),
+        part_(request.part),
+        parts_(request.parts),
         addressed_(request.addressed),
         exposed_only_(request.exposed),
         all_routes_(request.routes),
@@ -147,7 +150,9 @@ class Lister {
  private:
   void take_wanted() {
     if (wanted_.empty()) {
-      for (const auto& [id, job] : state_.jobs()) take(job);
+      for (const auto& [id, job] : state_.jobs()) {
+        if (parts_ == 0 || crc32c(group_of(job)) % parts_ == part_) take(job);
+      }
       return;
     }
     std::map<JobId, const JobRecord*> jobs;
@@ -338,6 +343,8 @@ class Lister {
   ClientMachines& clients_;
   const ClusterState& state_;
   const std::string& wanted_;
+  const std::uint32_t part_;
+  const std::uint32_t parts_;
   const bool addressed_;
   const bool exposed_only_;
   const bool all_routes_;

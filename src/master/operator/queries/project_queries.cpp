@@ -40,6 +40,12 @@ bool may_view_schedule(const View& view, const std::string& name,
 
 // True if the plain name means the job, its service, one of its instances or one of its tasks.
 bool answers_to(const JobSpec& job, const std::string& name) {
+  // This rules out most jobs without an allocation.
+  const auto begins_name = [own = unqualified_name(name)](const std::string& part) {
+    return !part.empty() && own.starts_with(unqualified_name(part));
+  };
+  if (!begins_name(job.id.value()) && !begins_name(job.name) && !begins_name(job.service))
+    return false;
   const std::string key = qualified_name(project_of_name(job.id.value()), name);
   const std::size_t dot = key.find_last_not_of("0123456789");
   const bool is_instance =

@@ -13,7 +13,9 @@
 #include "master/operator/queries/offer_holders.hpp"
 #include "master/operator/queries/role_queries.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
+#include "master/operator/queries/view_counts.hpp"
 #include "master/operator/request.hpp"
+#include "master/operator/requests/backlog.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/planner/explanation.hpp"
 #include "master/state/access_objects.hpp"
@@ -53,15 +55,7 @@ wire::FrameworkRows framework_rows(const View& view, const CallerRights& rights)
   return response;
 }
 
-std::vector<const JobRecord*> jobs_visible_in(const View& view, const CallerRights& rights) {
-  std::vector<const JobRecord*> jobs;
-  for (const auto& [id, record] : view.state.jobs) {
-    if (rights.allows(Right::view, object_of(record.spec))) jobs.push_back(&record);
-  }
-  return jobs;
-}
-
-// Omits commands and the ids of tasks, so that all stored jobs fit into one message.
+// Omits commands and the ids of tasks, which lists do not show.
 wire::JobRows abridged_jobs(const std::vector<const JobRecord*>& jobs) {
   wire::JobRows response;
   for (const JobRecord* job : jobs) {
@@ -118,11 +112,32 @@ wire::JobRows job_rows(const View& view, const CallerRights& rights) {
   return abridged_jobs(jobs_visible_in(view, rights));
 }
 
+std::size_t estimated_abridged_size(const JobRecord& job) {
+  constexpr std::size_t part_size = 400;  // The job takes this, and so does each stage.
+  constexpr std::size_t run_size = 20;
+  std::size_t size = part_size * (1 + job.tasks.size()) + job.message.size();
+  for (const auto& tasks : job.tasks)
+    tasks.for_each_run([&](std::size_t, std::size_t, const JobTask&) { size += run_size; });
+  return size;
+}
+
 wire::FoundJobs found_jobs(const View& view, const wire::SearchJobs& request,
                            const CallerRights& rights) {
-  std::vector<const JobRecord*> jobs = jobs_visible_in(view, rights);
-  const std::uint64_t omitted = keep_matching_jobs(jobs, request);
-  return {.jobs = abridged_jobs(jobs).jobs, .omitted = omitted};
+  const std::string of_name(project_of_name(request.filter.name));
+  auto jobs = jobs_visible_in(view, rights, of_name.empty() ? request.project : of_name);
+  std::vector<const JobRecord*> matching = jobs;
+  wire::FoundJobs page{.omitted = keep_matching_jobs(matching, request)};
+  std::ranges::sort(matching);
+  std::size_t size = 0;
+  std::erase_if(jobs, [&](const JobRecord* job) {
+    if (!page.next.empty() || !std::ranges::binary_search(matching, job)) return true;
+    if (job->spec.id.value() < request.first) return true;
+    if (size >= wire::list_page_size) page.next = job->spec.id.value();
+    size += estimated_abridged_size(*job);
+    return !page.next.empty();
+  });
+  page.jobs = abridged_jobs(jobs).jobs;
+  return page;
 }
 
 wire::TaskRows task_rows(const View& view, const wire::GetTasks& request,
@@ -199,6 +214,11 @@ wire::AdminBody answer(const wire::AdminBody& query, const View& view, const Cal
   return rows(query, view, rights);
 }
 
+void respond_to_query(const Query& query, const View& view, const RequestTable& table) {
+  query.reply(query.cancel.stop_requested() ? failure(Errc::cancelled, "the query was abandoned")
+                                            : answer(query.body, view, query.rights, table));
+}
+
 RequestKind handle_with(Handler<wire::GetAgents> handler) { return handler.answers<agent_rows>(); }
 RequestKind handle_with(Handler<wire::GetFrameworks> handler) {
   return handler.answers<framework_rows>();
@@ -206,6 +226,9 @@ RequestKind handle_with(Handler<wire::GetFrameworks> handler) {
 RequestKind handle_with(Handler<wire::GetTasks> handler) { return handler.answers<task_rows>(); }
 RequestKind handle_with(Handler<wire::GetJobs> handler) { return handler.answers<job_rows>(); }
 RequestKind handle_with(Handler<wire::SearchJobs> handler) { return handler.answers<found_jobs>(); }
+RequestKind handle_with(Handler<wire::GetSummary> handler) {
+  return handler.answers<cluster_summary>();
+}
 RequestKind handle_with(Handler<wire::GetRoles> handler) { return handler.answers<role_rows>(); }
 RequestKind handle_with(Handler<wire::GetBookings> handler) {
   return handler.answers<booking_rows>();

@@ -31,6 +31,7 @@ struct View {
   std::map<std::string, std::vector<wire::VersionCount>> services;
   // Oldest first. Only for `Service::read`, and for queries about tasks.
   std::vector<master::OutstandingOffer> offers;
+  bool has_only_named_waiting = false;  // `waiting` has only the jobs that queries have named.
 };
 
 // Returns the response, which is a `Failure` if the requested object does not exist. Lists have
@@ -38,5 +39,9 @@ struct View {
 wire::AdminBody answer(const wire::AdminBody& query, const View&,
                        const registry::CallerRights& rights = registry::CallerRights::everything(),
                        const RequestTable& = complete_requests());
+
+struct Query;
+// Replies with the answer, or without any work with `cancelled` if the sender has left.
+void respond_to_query(const Query&, const View&, const RequestTable&);
 
 }  // namespace cluster::operators

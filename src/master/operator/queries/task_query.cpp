@@ -89,8 +89,9 @@ wire::AdminBody answer_if_launched(const TaskKey& wanted, const View& view,
                                    const CallerRights& rights) {
   const TasksOfView tasks(view, rights);
   std::optional<KnownTask> found;
-  tasks.each({.waiting = false}, [&](const KnownTask& task) {
-    if (is_wanted_task(wanted, task.key())) found = task;
+  if (const auto launched = tasks.with_id(wanted); !launched.empty()) found = launched.front();
+  tasks.each({.waiting = false, .launched = false}, [&](const KnownTask& task) {
+    if (!found && is_wanted_task(wanted, task.key())) found = task;
     return !found;
   });
   if (!found) return wire::Failure{no_task(wanted)};

@@ -1,10 +1,40 @@
 #include "master/operator/queries/tasks_of_view.hpp"
 
+#include <algorithm>
+
 #include "api/lists/standing.hpp"
+#include "base/task/framework_names.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/job_lookup.hpp"
 
 namespace cluster::operators {
+namespace {
+
+struct MarkedTasks {
+  void add(const TaskRecord& task) {
+    if (task.kill_requested || task.status.state != TaskState::staging) tasks.push_back(&task);
+  }
+  std::vector<const TaskRecord*> tasks;
+};
+
+}  // namespace
+
+std::string id_prefix_of_project(const std::string& project) {
+  return project.empty() || project == default_project ? "" : project + project_separator;
+}
+
+bool is_task_in_project(const TaskKey& key, const std::string& project) {
+  const std::string_view of_framework = project_of_framework(key.framework.value());
+  return of_framework.empty() ? is_in_project(project, key.task.value()) : of_framework == project;
+}
+
+std::vector<const TaskRecord*> marked_tasks(const View& view) {
+  std::vector<const TaskRecord*> all;
+  view.state.tasks.for_each_summary<MarkedTasks>([&](const MarkedTasks& part) {
+    all.insert(all.end(), part.tasks.begin(), part.tasks.end());
+  });
+  return all;
+}
 
 wire::TaskRow task_row(const KnownTask& task, const AgentRecord* agent) {
   const TaskRecord& record = *task.record;
@@ -30,6 +60,51 @@ TasksOfView::TasksOfView(const View& view, const registry::CallerRights& rights)
       sees_all_(rights.allows(Right::view, {})),
       holders_(view, rights) {
   for (const auto& [id, framework] : view.state.frameworks) frameworks_.emplace(id, &framework);
+}
+
+bool TasksOfView::each_candidate(const TaskFilter& filter, const UseRecord& use) const {
+  if (!filter.running) {
+    return std::ranges::all_of(marked_tasks(view_), [&](const auto* task) { return use(*task); });
+  }
+  const auto& tasks = view_.state.tasks;
+  // An empty framework stands for the whole table.
+  const auto each_with = [&](const FrameworkId& framework, const std::string& prefix) {
+    const TaskKey first{framework, TaskId(prefix)};
+    auto at = tasks.lower_bound(std::max(first, filter.after.value_or(first)));
+    for (; at != tasks.end(); ++at) {
+      const TaskRecord& task = (*at).second;
+      if (framework &&
+          (task.key.framework != framework || !task.key.task.value().starts_with(prefix)))
+        break;
+      if (!use(task)) return false;
+    }
+    return true;
+  };
+  if (filter.job) return each_with(jobs_framework(), filter.job.value() + ".");
+  const std::string prefix = id_prefix_of_project(filter.project);
+  if (prefix.empty()) return each_with({}, "");
+  for (const auto& [id, framework] : view_.state.frameworks) {
+    if (!each_with(id, project_of_framework(id.value()) == filter.project ? "" : prefix))
+      return false;
+  }
+  return true;
+}
+
+std::vector<KnownTask> TasksOfView::with_id(const TaskKey& wanted) const {
+  std::vector<KnownTask> found;
+  for (const auto& [id, framework] : view_.state.frameworks) {
+    if (wanted.framework && wanted.framework != id) continue;
+    const TaskKey key{id, TaskId(std::string(id_in_framework(id.value(), wanted.task.value())))};
+    const TaskRecord* record = view_.state.tasks.get(key);
+    if (record == nullptr || !is_visible(record->job, &framework)) continue;
+    const master::LivingTask* living = view_.live.tasks.get(key);
+    found.push_back(
+        {.record = record,
+         .status = living != nullptr && living->latest ? &*living->latest : &record->status,
+         .living = living,
+         .framework = &framework});
+  }
+  return found;
 }
 
 std::size_t TasksOfView::size() const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -77,7 +78,19 @@ struct TaskFilter {
   bool launched = true;  // Tasks that run, or whose end was not acknowledged.
   bool ended = true;     // False: leaves out those of them that have ended.
   std::size_t history_max = static_cast<std::size_t>(-1);
+  std::string project{};  // Empty: all projects.
+  bool running = true;    // False: leaves out the launched tasks that have not ended.
+  // Leaves out this key and lesser ones. Their rows still count for `history_max`.
+  std::optional<TaskKey> after{};
 };
+
+// The ids of the project's jobs and their tasks begin with this. It is empty for the default
+// project.
+std::string id_prefix_of_project(const std::string& project);
+bool is_task_in_project(const TaskKey&, const std::string& project);
+// Returns the tasks of the state whose records say more than that they were launched, such as an
+// end or a request to kill. They are ordered by key, and usually few.
+std::vector<const TaskRecord*> marked_tasks(const View&);
 
 class TasksOfView {
  public:
@@ -91,6 +104,9 @@ class TasksOfView {
   template <class Use>
   void each(const TaskFilter&, Use use) const;
 
+  // Returns the visible tasks of the state with this id, in any framework unless the key has one.
+  std::vector<KnownTask> with_id(const TaskKey&) const;
+
   bool sees_all() const { return sees_all_; }  // The caller may view every task.
   std::size_t size() const;                    // Counts every task.
   const AgentRecord* agent_of(const KnownTask&) const;
@@ -99,6 +115,9 @@ class TasksOfView {
   wire::TaskRow row(const KnownTask&) const;
 
  private:
+  using UseRecord = std::function<bool(const TaskRecord&)>;
+  // Visits a superset of the state's tasks that the filter chooses. Returns false if `use` has.
+  bool each_candidate(const TaskFilter&, const UseRecord& use) const;
   bool is_visible(const std::optional<JobRef>&, const FrameworkRecord*) const;
 
   const View& view_;
@@ -118,6 +137,7 @@ void TasksOfView::each(const TaskFilter& filter, Use use) const {
   KnownTask task;
   const auto is_chosen = [&](const auto& row) {
     if (!filter.job.empty() && (!row.job || row.job->job != filter.job)) return false;
+    if (!filter.project.empty() && !is_task_in_project(row.key, filter.project)) return false;
     // Most tasks have the framework of the last one.
     if (task.framework == nullptr || task.framework->id != row.key.framework) {
       const auto found = frameworks_.find(row.key.framework);
@@ -126,26 +146,35 @@ void TasksOfView::each(const TaskFilter& filter, Use use) const {
     return is_visible(row.job, task.framework);
   };
 
+  const auto is_due = [&](const TaskKey& key) { return !filter.after || *filter.after < key; };
+
   if (filter.waiting) {
     for (const wire::TaskRow& row : view_.waiting) {
       task.waiting = &row;
       task.status = &row.status;
-      if (is_chosen(row) && !use(task)) return;
+      if (is_due(row.key) && is_chosen(row) && !use(task)) return;
     }
     task.waiting = nullptr;
   }
   if (filter.launched) {
     auto living = view_.live.tasks.begin();  // Both tables are sorted by their keys.
-    for (const auto& [key, record] : view_.state.tasks) {
-      if ((!filter.ended && is_terminal(record.status.state)) || !is_chosen(record)) continue;
-      while (living != view_.live.tasks.end() && living->first < key) ++living;
+    const bool goes_on = each_candidate(filter, [&](const TaskRecord& record) {
+      const TaskKey& key = record.key;
+      const bool is_wanted_state = is_terminal(record.status.state) ? filter.ended : filter.running;
+      if (!is_wanted_state || !is_due(key) || !is_chosen(record)) return true;
+      const auto is_behind = [&] {
+        return living != view_.live.tasks.end() && living->first < key;
+      };
+      if (is_behind()) ++living;
+      if (is_behind()) living = view_.live.tasks.lower_bound(key);
       task.record = &record;
       task.status = &record.status;
       const bool is_reported = living != view_.live.tasks.end() && living->first == key;
       task.living = is_reported ? &(*living).second : nullptr;
       if (is_reported && task.living->latest) task.status = &*task.living->latest;
-      if (!use(task)) return;
-    }
+      return static_cast<bool>(use(task));
+    });
+    if (!goes_on) return;
     task.living = nullptr;
   }
   std::size_t room = filter.history_max;
@@ -154,7 +183,7 @@ void TasksOfView::each(const TaskFilter& filter, Use use) const {
     if (!is_chosen(*record)) continue;
     task.record = &*record;
     task.status = &record->status;
-    if (!use(task)) return;
+    if (is_due(record->key) && !use(task)) return;
     --room;
   }
 }

@@ -19,6 +19,7 @@ struct Query {
   wire::AdminBody body;
   Reply reply;
   registry::CallerRights rights;  // For lists: only these rows are shown.
+  std::stop_token cancel{};       // See `Request`.
 };
 
 // A query that is answered after some change of the state, or at a time.

@@ -61,8 +61,9 @@ void Call::change_document(std::string document, std::string what,
 }
 
 void Call::query() const {
-  backlog.queries.push_back(
-      {request.body, reply, registry::AccessControl(state).rights_of(request.caller)});
+  backlog.queries.push_back({request.body, reply,
+                             registry::AccessControl(state).rights_of(request.caller),
+                             request.cancel});
 }
 
 void Call::query_when(Duration wait, std::function<bool(const ClusterEvent&)> is_news) const {

@@ -94,7 +94,8 @@ void Requests::end_waits(const std::function<bool(const WaitingQuery&)>& is_due)
   std::erase_if(backlog_.waiting, [&](WaitingQuery& one) {
     if (!is_due(one)) return false;
     backlog_.queries.push_back({std::move(one.request.body), std::move(one.reply),
-                                registry::AccessControl(state_).rights_of(one.request.caller)});
+                                registry::AccessControl(state_).rights_of(one.request.caller),
+                                one.request.cancel});
     return true;
   });
 }

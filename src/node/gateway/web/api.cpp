@@ -20,6 +20,7 @@
 #include "node/gateway/web/lists/lists.hpp"
 #include "node/gateway/web/lists/objects.hpp"
 #include "node/gateway/web/lists/overview.hpp"
+#include "node/gateway/web/lists/task_list.hpp"
 #include "node/gateway/web/login/access_check.hpp"
 #include "node/gateway/web/metrics_page.hpp"
 #include "node/gateway/web/site.hpp"
@@ -293,6 +294,14 @@ void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
   if (call.request.header("if-none-match") == tag) {
     return call.reply->respond({.status = 304, .headers = {{"ETag", std::move(tag)}}});
   }
+  // The page of a job explains only its own waiting tasks, wherever they are in the queue.
+  std::vector<std::string> jobs;
+  if (detail == operators::ViewDetail::waiting_tasks && call.is({"tasks"})) {
+    const auto wanted =
+        read_selection({{"job", std::string(call.parameter("job"))}}, TaskList::columns());
+    if (wanted) jobs = selected_jobs(*wanted);
+    if (!jobs.empty()) detail = operators::ViewDetail::basic;
+  }
   parts_.operators.read(
       [call = std::move(call), make = std::move(make),
        tag = std::move(tag)](const operators::View* view) {
@@ -308,7 +317,7 @@ void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
                                       timing_text(processor_milliseconds() - begun));
         call.reply->respond(std::move(response));
       },
-      detail);
+      detail, jobs);
 }
 
 std::string WebApi::tag_of(const WebCall& call) const {

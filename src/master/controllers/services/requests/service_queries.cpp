@@ -1,5 +1,6 @@
 #include "master/controllers/services/requests/service_queries.hpp"
 
+#include "api/wire/search_messages.hpp"
 #include "master/history/trouble.hpp"
 #include "master/operator/queries/service_standing.hpp"
 #include "master/state/access_objects.hpp"
@@ -62,10 +63,21 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
         response.volumes.push_back(*volumes);
     }
   }
+  std::size_t size = 0;
   for (const auto& record : documents::services.all(view.state, request.name)) {
     const std::string& service = record.key();
     if (!request.name.empty() && request.name != service) continue;
+    if (service < request.first) continue;
+    if (!request.project.empty() && !is_in_project(request.project, service)) continue;
     if (!rights.allows(Right::view, registry::object_of(view.state, *record))) continue;
+    if (size >= wire::list_page_size) {
+      response.next = service;
+      break;
+    }
+    constexpr std::size_t size_beside_record = 500;
+    if (request.paged)
+      size +=
+          view.state.documents.get(document_of_service(service))->value.size() + size_beside_record;
     wire::ServiceRow row{.record = *record, .revision = record.revision()};
     if (row.record.deployment && registry::is_fenced(view.state, service))
       row.record.deployment->message = registry::migration_notice(project_of_name(service));

@@ -9,6 +9,7 @@
 
 #include "api/lists/lists.hpp"
 #include "cluster/project_names.hpp"
+#include "master/operator/queries/view_counts.hpp"
 #include "node/gateway/web/lists/agent_list.hpp"
 #include "node/gateway/web/lists/row_json.hpp"
 #include "node/gateway/web/lists/selection.hpp"
@@ -147,9 +148,7 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
                      std::string(columns[has_order ? *wanted->order : filter->column]) + "'"};
   }
 
-  const std::size_t size_max =
-      wanted->takes_first_rows() ? wanted->offset + wanted->limit : static_cast<std::size_t>(-1);
-  const TaskList tasks(view, rights, size_max);
+  const TaskList tasks(view, rights, *wanted);
   ChosenRows chosen = choose_rows(
       *wanted, tasks.size(),
       [&](std::size_t row, std::size_t column) { return tasks.read(row, column); },
@@ -158,8 +157,9 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
   wire::TaskRows rows;
   for (std::uint32_t row : chosen.page) rows.rows.push_back(tasks.row(row));
   const Listing list = operators::list_of(rows, WallTime());
-  const bool lacks_waiting = view.waiting.empty() && parameters.contains("state");
-  const std::size_t total = tasks.total() + (lacks_waiting ? count_waiting_tasks(view, rights) : 0);
+  std::size_t total = tasks.total();
+  if (view.has_only_named_waiting || (view.waiting.empty() && parameters.contains("state")))
+    total = total - tasks.waiting() + operators::tally_jobs(view, rights).waiting_tasks;
   return page_json(total, chosen, view, [&](JsonWriter& out, std::size_t i) {
     write_fields(out, list, i, wanted->fields);
   });

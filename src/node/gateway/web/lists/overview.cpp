@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -10,10 +11,11 @@
 #include "api/lists/lists.hpp"
 #include "api/rules/schedule_health.hpp"
 #include "base/certificate_expiry.hpp"
+#include "master/history/trouble.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
+#include "master/operator/queries/view_counts.hpp"
 #include "master/state/access_objects.hpp"
 #include "node/gateway/web/lists/service_health.hpp"
-#include "node/gateway/web/lists/task_list.hpp"
 #include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
@@ -96,22 +98,33 @@ std::vector<OverviewResponse::Amount> total_resources(const Agents& agents) {
 }
 
 // Adds the numbers of services, their problems and the worst of them.
-void summarize_services(wire::ServiceRows services, OverviewResponse& overview) {
-  std::vector<std::pair<ServiceHealth, wire::ServiceRow*>> sorted;
+void summarize_services(const operators::View& view, const registry::CallerRights& rights,
+                        OverviewResponse& overview) {
+  const bool sees_all = rights.allows(Right::view, {});
+  const auto services = documents::services.all(view.state);
+  const std::vector<wire::VersionCount> none;
+  std::vector<std::pair<ServiceHealth, std::size_t>> sorted;
   std::map<ServiceHealth, std::uint64_t> counts;
-  for (wire::ServiceRow& row : services.rows) {
-    ServiceReport report = report_on(row);
+  for (std::size_t i = 0; i < services.size(); ++i) {
+    const ServiceRecord& service = *services[i];
+    if (!sees_all && !rights.allows(Right::view, registry::object_of(view.state, service)))
+      continue;
+    const auto known = view.services.find(service.name);
+    ServiceReport report = report_on(service, known == view.services.end() ? none : known->second,
+                                     trouble::crash_loop_of(view.state, service));
     ++counts[report.health];
-    sorted.emplace_back(report.health, &row);
+    sorted.emplace_back(report.health, i);
     if (report.problem.empty()) continue;
-    overview.problems.push_back({"service", row.record.name, std::move(report.problem), true});
+    overview.problems.push_back({"service", service.name, std::move(report.problem), true});
   }
-  std::ranges::stable_sort(sorted, {}, &std::pair<ServiceHealth, wire::ServiceRow*>::first);
+  std::ranges::sort(sorted);
   wire::ServiceRows worst;
-  for (const auto& [health, row] : sorted) {
-    if (worst.rows.size() < services_shown) worst.rows.push_back(std::move(*row));
+  for (std::size_t i = 0; i < sorted.size() && i < services_shown; ++i) {
+    const wire::GetServices get{.name = services[sorted[i].second]->name};
+    auto found = operators::answer(get, view, rights).get<wire::ServiceRows>();
+    std::ranges::move(found.rows, std::back_inserter(worst.rows));
   }
-  overview.services = {{"total", services.rows.size()},
+  overview.services = {{"total", sorted.size()},
                        {"broken", counts[ServiceHealth::broken]},
                        {"troubled", counts[ServiceHealth::troubled]},
                        {"deploying", counts[ServiceHealth::deploying]}};
@@ -204,8 +217,7 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
   const Agents& agents = all_agents.all();
   OverviewResponse overview;
   std::vector<Problem>& problems = overview.problems;
-  summarize_services(operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>(),
-                     overview);
+  summarize_services(view, rights, overview);
   for (const wire::MasterRow& master : masters.members) {
     overview.masters.push_back({master, master.id == masters.leader});
     if (master.reachable) continue;
@@ -233,34 +245,14 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
     if (std::ranges::binary_search(view.live.frameworks, id)) ++frameworks["connected"];
   }
   Counts jobs = {{"active", 0}, {"stopping", 0}, {"succeeded", 0}, {"failed", 0}, {"stopped", 0}};
-  std::vector<const JobRecord*> failed;
-  for (const auto& [id, job] : view.state.jobs) {
-    if (!rights.allows(Right::view, registry::object_of(job.spec))) continue;
-    ++jobs[job.is_skipped ? "skipped" : to_string(job.state)];
-    if (has_failed(job)) failed.push_back(&job);
-  }
-  std::ranges::sort(failed, std::ranges::greater(), &JobRecord::ended_at);
-  for (const JobRecord* job : failed) {
+  operators::JobTally tally = operators::tally_jobs(view, rights);
+  for (const auto& [state, count] : tally.stored) jobs[state] = count;
+  std::ranges::sort(tally.failed, std::ranges::greater(), &JobRecord::ended_at);
+  for (const JobRecord* job : tally.failed) {
     problems.push_back({"job", job->spec.id.value(), job->message});
   }
-  Counts tasks;
-  if (const std::size_t waiting = count_waiting_tasks(view, rights); waiting > 0)
-    tasks["waiting"] = waiting;
-  std::string_view state;
-  std::uint64_t* count = nullptr;  // That of `state`; most tasks have the state of the last one.
-  operators::TasksOfView(view, rights)
-      .each({.waiting = false}, [&](const operators::KnownTask& task) {
-        // A task that had to make room for others has not failed.
-        const bool is_evicted =
-            task.status->state == TaskState::failed && task.status->reason == "evicted";
-        const std::string_view its = is_evicted ? "evicted" : state_of(task);
-        if (its.data() != state.data()) {
-          state = its;
-          count = &tasks[its];
-        }
-        ++*count;
-        return true;
-      });
+  Counts tasks = operators::count_launched_tasks(view, rights);
+  if (tally.waiting_tasks > 0) tasks["waiting"] = tally.waiting_tasks;
 
   overview.position = view.state.applied.value();
   overview.agents = count_agents(agents);

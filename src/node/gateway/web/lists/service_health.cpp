@@ -19,16 +19,16 @@ std::string text_of(const ServiceDeployment& deployment) {
 
 }  // namespace
 
-ServiceReport report_on(const wire::ServiceRow& row) {
-  const ServiceRecord& service = row.record;
+ServiceReport report_on(const ServiceRecord& service, const std::vector<wire::VersionCount>& counts,
+                        const std::string& crash_loop) {
   if (service.is_stopping) return {.health = ServiceHealth::deploying};
   std::uint32_t ready = 0;
-  for (const wire::VersionCount& count : row.counts) ready += count.ready + count.completed;
+  for (const wire::VersionCount& count : counts) ready += count.ready + count.completed;
   const auto& deployment = service.deployment;
   const bool is_deploying = deployment && !has_ended(deployment->state);
   ServiceReport report{.health = is_deploying ? ServiceHealth::deploying : ServiceHealth::well,
                        .problem = deployment ? text_of(*deployment) : ""};
-  if (!row.problem.empty()) report.problem += (report.problem.empty() ? "" : "; ") + row.problem;
+  if (!crash_loop.empty()) report.problem += (report.problem.empty() ? "" : "; ") + crash_loop;
   if (!report.problem.empty()) report.health = ServiceHealth::troubled;
   // The first version has no instances before it is deployed, and a later one may have fewer.
   const bool serves = service.current != 0;

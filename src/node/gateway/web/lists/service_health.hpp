@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "api/wire/admin_body.hpp"
 #include "api/wire/service_messages.hpp"
@@ -22,7 +23,7 @@ struct ServiceReport {
   std::string problem{};  // For people: "0 of 3 instances are ready". Empty: it has none.
 };
 
-// The row must have the numbers of instances.
-ServiceReport report_on(const wire::ServiceRow&);
+ServiceReport report_on(const ServiceRecord&, const std::vector<wire::VersionCount>&,
+                        const std::string& crash_loop);
 
 }  // namespace cluster::gateway

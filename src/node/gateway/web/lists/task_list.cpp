@@ -1,12 +1,12 @@
 #include "node/gateway/web/lists/task_list.hpp"
 
 #include <algorithm>
+#include <array>
+#include <set>
 #include <utility>
 
-#include "api/model/task_counts.hpp"
 #include "base/task/array_numbers.hpp"
 #include "base/task/task_settings_fields.hpp"
-#include "master/state/access_objects.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -24,15 +24,29 @@ FieldValue time_value(WallTime at) {
   return static_cast<double>(at.time_since_epoch().count());
 }
 
+std::vector<std::string> wanted_task_values(const Selection& wanted, std::string_view column) {
+  for (const Selection::Filter& filter : wanted.filters) {
+    if (TaskList::columns()[filter.column] == column) return filter.values;
+  }
+  return {};
+}
+
+bool selects_only_ended_tasks(const Selection& wanted) {
+  const std::vector<std::string> states = wanted_task_values(wanted, "state");
+  return !states.empty() && std::ranges::all_of(states, [](std::string_view state) {
+    using enum TaskState;
+    return std::ranges::any_of(std::array{finished, failed, killed, lost, error, dropped},
+                               [&](TaskState end) { return state == to_string(end); });
+  });
+}
+
 }  // namespace
 
-std::size_t count_waiting_tasks(const operators::View& view, const registry::CallerRights& rights) {
-  std::size_t waiting = 0;
-  for (const auto& [id, job] : view.state.jobs) {
-    if (job.state == JobState::active && rights.allows(Right::view, registry::object_of(job.spec)))
-      waiting += count_tasks(job).waiting;
-  }
-  return waiting;
+std::vector<std::string> selected_jobs(const Selection& wanted) {
+  const std::vector<std::string> given = wanted_task_values(wanted, "job");
+  const std::set<std::string> jobs(given.begin(), given.end());
+  if (jobs.contains("")) return {};
+  return {jobs.begin(), jobs.end()};
 }
 
 std::string_view state_of(const operators::KnownTask& task) {
@@ -40,16 +54,34 @@ std::string_view state_of(const operators::KnownTask& task) {
 }
 
 TaskList::TaskList(const operators::View& view, const registry::CallerRights& rights,
-                   std::size_t size_max)
+                   const Selection& wanted)
     : view_(view, rights) {
-  tasks_.reserve(std::min(view_.size(), size_max));
-  view_.each({}, [&](const Task& task) {
-    ++total_;
+  const std::size_t size_max =
+      wanted.takes_first_rows() ? wanted.offset + wanted.limit : view_.size();
+  if (!view_.sees_all()) {
+    view_.each({}, [&](const Task& task) {
+      ++total_;
+      if (task.record == nullptr) ++waiting_;
+      if (tasks_.size() < size_max) tasks_.push_back(task);
+      return true;
+    });
+    return;
+  }
+  total_ = view_.size();
+  waiting_ = view.waiting.size();
+  const auto add = [&](const Task& task) {
     if (tasks_.size() < size_max) tasks_.push_back(task);
-    // If the caller sees everything, no task after the last wanted one needs a look.
-    return !view_.sees_all() || tasks_.size() < size_max;
-  });
-  if (view_.sees_all()) total_ = view_.size();
+    return tasks_.size() < size_max;
+  };
+  const std::vector<std::string> jobs = selected_jobs(wanted);
+  if (jobs.empty()) {
+    view_.each({.running = !selects_only_ended_tasks(wanted)}, add);
+    return;
+  }
+  view_.each({.launched = false, .history_max = 0}, add);
+  for (const std::string& job : jobs)
+    view_.each({.job = JobId(job), .waiting = false, .history_max = 0}, add);
+  view_.each({.waiting = false, .launched = false}, add);
 }
 
 bool TaskList::Search::is_in_agent(const Task& task) {

@@ -15,16 +15,17 @@ namespace cluster::gateway {
 
 // Returns "waiting" for a task that was not launched yet.
 std::string_view state_of(const operators::KnownTask&);
-// Reads the jobs, so it also works for a view without the rows of waiting tasks.
-std::size_t count_waiting_tasks(const operators::View&, const registry::CallerRights&);
+// Returns the jobs to which a selection of tasks is limited, sorted; none if it allows others.
+std::vector<std::string> selected_jobs(const Selection&);
 
 class TaskList {
  public:
-  // Contains only tasks that the caller may view, and no more than the first `size_max`.
-  TaskList(const operators::View&, const registry::CallerRights&, std::size_t size_max);
+  // Contains only tasks that the caller may view, and may omit those that the selection rules out.
+  TaskList(const operators::View&, const registry::CallerRights&, const Selection&);
 
   std::size_t size() const { return tasks_.size(); }
-  std::size_t total() const { return total_; }  // Also counts those after `size_max`.
+  std::size_t total() const { return total_; }      // Also counts the omitted ones.
+  std::size_t waiting() const { return waiting_; }  // This part of the total has no record.
 
   // The fields of a row; a few of them cannot be searched.
   static const std::vector<std::string_view>& columns();
@@ -48,6 +49,7 @@ class TaskList {
   const operators::TasksOfView view_;
   std::vector<Task> tasks_;
   std::size_t total_ = 0;
+  std::size_t waiting_ = 0;
 };
 
 class TaskList::Search {

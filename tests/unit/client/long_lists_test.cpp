@@ -1,0 +1,61 @@
+// Tests the calls of `Client` beside more tasks than one response has.
+#include <atomic>
+
+#include "api/wire/member_messages.hpp"
+#include "api/wire/search_messages.hpp"
+#include "tests/unit/client/intercepted_client.hpp"
+
+namespace cluster::test {
+namespace {
+
+Op<wire::AdminBody> send_and_weigh(admin::Envelope request, calls::Backend* network, bool is_old,
+                                   std::atomic<std::size_t>* bytes) {
+  Op<wire::AdminBody> sent = network->send(request);
+  auto response = co_await sent;
+  if (!response) co_return response;
+  if (is_old && response->is<wire::MasterStatus>()) response->get<wire::MasterStatus>().format = 11;
+  const wire::AdminMessage message{.body = *response};
+  *bytes += wire::encode(message).size();
+  co_return response;
+}
+
+TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[client][costs]") {
+  EmbeddedCluster cluster;
+  const Client admin = cluster.connect();
+  value_of(admin.volume_restores());  // This waits for the latest format.
+  value_of(admin.wait(
+      value_of(admin.submit({.name = "web", .stages = {{.command = {.shell = "true"}}}}))));
+  StageSpec stage{.instances = 10'000};
+  stage.command.shell = "true";
+  stage.resources.set("cpus", Scalar::whole(100));
+  for (const char* name : {"one", "two"}) value_of(admin.submit({.name = name, .stages = {stage}}));
+  value_of(admin.create_project("shop"));
+  stage.instances = 3;
+  value_of(admin.with_project("shop").submit({.name = "late", .stages = {stage}}));
+  const bool is_old = GENERATE(false, true);
+  CAPTURE(is_old);
+  std::atomic<std::size_t> bytes = 0;
+  const Client client =
+      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+        return send_and_weigh(std::move(request), &network, is_old, &bytes);
+      });
+
+  using Counts = std::map<std::string, std::uint64_t>;
+  CHECK(value_of(client.status()).tasks == Counts{{"finished", 1}, {"waiting", 20'003}});
+  CHECK(value_of(client.with_project("shop").status()).tasks == Counts{{"waiting", 3}});
+  CHECK(value_of(client.task("web")).info.state == TaskState::finished);
+  CHECK(value_of(client.tasks({.job = "web"})).size() == 1);
+  CHECK(error_of(client.task("none")).code == Errc::not_found);
+  value_of(client.logs("web").next());
+  if (!is_old) {
+    CHECK(value_of(client.with_project("shop").tasks()).size() == 3);
+    CHECK(bytes < 50'000);
+  }
+
+  const std::vector<TaskInfo> all = value_of(client.tasks());
+  REQUIRE(all.size() == 10'001);
+  CHECK(all.back().state == TaskState::finished);
+}
+
+}  // namespace
+}  // namespace cluster::test

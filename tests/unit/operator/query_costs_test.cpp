@@ -1,0 +1,191 @@
+// A query sends and visits about what it shows, however many other tasks there are.
+#include <set>
+
+#include "api/wire/admin_messages.hpp"
+#include "master/operator/queries/waiting_scope.hpp"
+#include "tests/catch.hpp"
+#include "tests/unit/operator/tool_world.hpp"
+#include "tests/unit/registry/commands.hpp"
+
+namespace cluster::operators::test {
+namespace {
+
+using SummaryCounts = std::map<std::string, std::uint64_t>;
+
+// The job "web" has one running task, and "bulk0", "bulk1" and so on have 10,000 each.
+class CrowdedState {
+ public:
+  explicit CrowdedState(int bulks) {
+    apply(RaiseFormat{.format = 12});
+    apply(RegisterAgent{cluster::test::agent_record("a")});
+    apply(RegisterFramework{cluster::test::framework_record(jobs_framework().value())});
+    for (int i = 0; i < bulks; ++i) add_job("bulk" + std::to_string(i), 10'000, 10'000);
+    add_job("web", 1, 1);
+  }
+
+  static TaskKey key_of(const std::string& job, std::uint32_t index) {
+    return {jobs_framework(), TaskId(job + ".main." + std::to_string(index) + ".1")};
+  }
+  void add_job(const std::string& id, std::uint32_t tasks, std::uint32_t running) {
+    JobSpec job = cluster::test::job_spec(id, {cluster::test::stage("main", tasks)});
+    job.stages.front().settings.project = project_of_name(id);
+    apply(SubmitJob{.job = job});
+    for (std::uint32_t i = 0; i < running; ++i) {
+      apply(cluster::test::launch(key_of(id, i), "a", JobRef{job.id, 0, i, 1}));
+      living.insert({.key = key_of(id, i),
+                     .committed = true,
+                     .latest = TaskStatus{.state = TaskState::running}});
+    }
+    REQUIRE(state.find(job.id) != nullptr);
+    REQUIRE(state.launched_tasks(job.id) == running);
+  }
+  void finish(const TaskKey& task) {
+    apply(cluster::test::end_of(task, TaskState::finished));
+    living.erase(task);
+  }
+  void apply(const ClusterCommand& command) { state.apply(state.applied().next(), command); }
+
+  // Passes the response through the codec, and sets `visits` and `bytes`.
+  template <class Response>
+  Response ask(const wire::AdminBody& query,
+               const registry::CallerRights& rights = registry::CallerRights::everything()) {
+    const std::uint64_t before = StateReadCounts::of_this_thread().rows;
+    const View view{.state = state.view(), .live = {.tasks = living.view()}};
+    const Bytes sent = wire::encode(wire::AdminMessage{.body = answer(query, view, rights)});
+    visits = StateReadCounts::of_this_thread().rows - before;
+    bytes = sent.size();
+    const wire::AdminBody response = wire::decode_admin_message(sent.view()).value().body;
+    REQUIRE(response.is<Response>());
+    return response.get<Response>();
+  }
+
+  ClusterState state;
+  master::LivingTasks living;
+  std::uint64_t visits = 0;
+  std::size_t bytes = 0;
+};
+
+}  // namespace
+
+TEST_CASE("a query about one name costs nothing for other tasks", "[operator][costs]") {
+  CrowdedState world(1);
+  world.add_job("shop~cart", 1, 1);
+  const auto check_cost = [&](std::uint64_t visits_max) {
+    CHECK(world.visits < visits_max);
+    CHECK(world.bytes < 1000);
+  };
+
+  for (const char* name : {"web", "web.main.0.1", "web-main-0-1"}) {
+    CHECK(world.ask<wire::TaskRows>(wire::ResolveTask{name}).rows.at(0).key ==
+          CrowdedState::key_of("web", 0));
+    check_cost(50);
+  }
+  CHECK(world.ask<wire::TaskPage>(wire::SearchTasks{.job = JobId("web")}).rows.size() == 1);
+  check_cost(50);
+  CHECK(world.ask<wire::TaskPage>(wire::SearchTasks{.project = "shop"}).rows.size() == 1);
+  check_cost(50);
+  world.ask<wire::Failure>(wire::GetTask{{{}, TaskId("web")}});
+  check_cost(50);
+  CHECK_THAT(world.ask<wire::Failure>(wire::ResolveTask{"web.main.0.2"}).error.context,
+             Catch::Contains("did you mean 'web.main.0.1'"));
+  check_cost(3000);
+  CHECK_THAT(world.ask<wire::Failure>(wire::ResolveTask{"cart"}).error.context,
+             Catch::Contains("did you mean 'shop~cart'"));
+  check_cost(3000);
+}
+
+TEST_CASE("a summary counts every visible task, and visits those that changed",
+          "[operator][costs]") {
+  CrowdedState world(1);
+  for (const char* job : {"queue", "shop~queue"}) world.add_job(job, 10'000, 0);
+  CHECK(world.ask<wire::SummaryAnswer>(wire::GetSummary{}).tasks ==
+        SummaryCounts{{"running", 10'001}, {"waiting", 20'000}});
+
+  world.finish(CrowdedState::key_of("bulk0", 1000));
+  world.apply(KillTask{CrowdedState::key_of("bulk0", 1001)});
+  world.living.erase(CrowdedState::key_of("bulk0", 1002));
+
+  SummaryCounts expected{
+      {"running", 9998}, {"finished", 1}, {"killing", 1}, {"staging", 1}, {"waiting", 20'000}};
+  CHECK(world.ask<wire::SummaryAnswer>(wire::GetSummary{}).tasks == expected);
+  CHECK(world.visits < 1500);
+  CHECK(world.bytes < 1000);
+  expected["waiting"] = 10'000;
+  CHECK(world.ask<wire::SummaryAnswer>(wire::GetSummary{"default"}).tasks == expected);
+
+  world.apply(SetGrant{{.id = "1", .principal = "boss", .rights = {"admin"}}});
+  world.apply(SetGrant{{.id = "2", .principal = "ann", .job = "web", .rights = {"viewer"}}});
+  const auto rights = registry::AccessControl(world.state).rights_of({.name = "ann"});
+  const auto own = world.ask<wire::SummaryAnswer>(wire::GetSummary{}, rights);
+  CHECK(own.tasks == SummaryCounts{{"running", 1}});
+  CHECK(own.jobs == SummaryCounts{{"active", 1}});
+  CHECK(world.ask<wire::SummaryAnswer>(wire::GetSummary{"shop"}, rights).tasks.empty());
+}
+
+TEST_CASE("pages list each of 80,000 tasks once, while some of them end", "[operator][costs]") {
+  CrowdedState world(8);
+  std::set<TaskKey> listed;
+  std::size_t rows = 0;
+
+  wire::SearchTasks request;
+  for (std::uint32_t i = 0; i == 0 || request.after; ++i) {
+    const auto page = world.ask<wire::TaskPage>(request);
+    CHECK(world.bytes < 2 * wire::list_page_size);
+    CHECK(world.visits < 5 * page.rows.size() + 100);
+    for (const wire::TaskRow& row : page.rows) listed.insert(row.key);
+    rows += page.rows.size();
+    request.after = page.last;
+    for (const char* job : {"bulk0", "bulk7"}) {
+      world.finish(CrowdedState::key_of(job, i));
+      world.apply(AcknowledgeTask{CrowdedState::key_of(job, i)});
+    }
+  }
+
+  CHECK(listed.size() == 80'001);
+  CHECK(rows == 80'001);
+}
+
+TEST_CASE("pages list each job once", "[operator][costs]") {
+  CrowdedState world(0);
+  for (int i = 0; i < 6000; ++i) world.add_job("j" + std::to_string(i), 1, 0);
+
+  const auto first = world.ask<wire::FoundJobs>(wire::SearchJobs{});
+  CHECK(world.bytes < 2 * wire::list_page_size);
+  const auto second = world.ask<wire::FoundJobs>(wire::SearchJobs{.first = first.next});
+
+  CHECK(first.jobs.size() + second.jobs.size() == 6001);
+  CHECK(first.jobs.back().spec.id < second.jobs.at(0).spec.id);
+  CHECK(second.next.empty());
+}
+
+TEST_CASE("only a list of all tasks has the whole queue explained", "[operator][costs]") {
+  CrowdedState world(0);
+  for (const char* job : {"queue", "shop~queue"}) world.add_job(job, 1, 0);
+  const auto rights = registry::CallerRights::everything();
+  WaitingScope scope;
+
+  scope.add(wire::GetSummary{}, rights, world.state);
+  CHECK(scope.empty());
+  scope.add(wire::ResolveTask{"web"}, rights, world.state);
+  scope.add(wire::SearchTasks{.project = "shop"}, rights, world.state);
+  CHECK(scope.names == std::set<std::string>{"shop~queue", "web"});
+  CHECK_FALSE(scope.has_others);
+  scope.add(wire::SearchTasks{}, rights, world.state);
+  CHECK(scope.has_others);
+}
+
+TEST_CASE("a query whose sender has left is not computed", "[operator][costs]") {
+  ToolWorld world;
+  std::stop_source sender;
+  master::Effects effects;
+  world.requests->on(
+      world.at, *world.core, {.body = wire::GetTasks{}, .cancel = sender.get_token()},
+      [&](wire::AdminBody response) { world.responses.push_back(std::move(response)); }, effects);
+
+  sender.request_stop();
+  respond_to_query(world.requests->take_queries().at(0), View(), complete_requests());
+
+  CHECK(world.response<wire::Failure>().error.code == Errc::cancelled);
+}
+
+}  // namespace cluster::operators::test
