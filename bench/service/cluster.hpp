@@ -36,6 +36,7 @@ class ServedCluster {
   // Adds the agents from number 0 on, and waits until they are registered.
   void add_agents(std::uint32_t count, const Resources& machine, std::uint32_t tasks = 0);
   SimulatedAgents& agents() { return *agents_; }
+  Runtime& threads() { return runtime_; }
   runtime::Host& host() { return runtime_.host(); }
   const std::vector<Endpoint>& endpoints() const { return endpoints_; }
 

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "bench/log/measure.hpp"
+#include "bench/shape/commands.hpp"
 #include "bench/shape/master_probe.hpp"
 #include "bench/shape/workload.hpp"
 
@@ -50,6 +51,9 @@ class Scenario {
       step("metrics", 5,
            [&](std::size_t) { probes_[leader_].fetch("/metrics", workload_.viewer_token()); });
       step("page", 5, [&](std::size_t) { load_first_page(); });
+      for (const ReadingCommand& command : reading_commands(cluster_, agents_ / agents_per_project,
+                                                            static_cast<std::size_t>(tasks_)))
+        step(command.name.c_str(), 3, [&](std::size_t) { command.run(); });
       step("loss", 1, [&](std::size_t) { lose_agents(); });
     }
     step("failover", 1, [&](std::size_t) { fail_over(); });

@@ -200,6 +200,7 @@ def shape_column(records: list[Record], agents: int) -> dict[str, float]:
         **{f"{label} (ms)": 1000 * steps[step]["median_s"] for step, label in (
             ("deployment", "deploy 5 instances, until healthy"), ("job", "run a job of one task"),
             ("metrics", "scrape the metrics"), ("page", "load the data of the UI's first page"))},
+        **{f"`{step}` (ms)": 1000 * one["median_s"] for step, one in steps.items() if step.startswith("cluster ")},
         "lose 2% of the agents, until their instances are replaced (s)": steps["loss"]["total_s"],
         "failover, until discovery is current on all agents (s)": killed["total_s"],
         "discovery data for each agent, at its start (KiB)": steps["follow"]["discovery_bytes_per_agent"] / 1024,
