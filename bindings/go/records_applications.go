@@ -87,6 +87,9 @@ type ApplicationJob struct {
 	FailsEarly bool `json:"fails_early"`
 	// The first words of its command, which `ApplicationOptions::command` does not replace.
 	Entrypoint []string `json:"entrypoint"`
+	// For a service: if it is to be replaced, it stops before its dependencies change or run again. It
+	// returns if the deployment fails.
+	StopsEarly bool `json:"stops_early"`
 }
 
 // Jobs and secrets that are deployed together into one project.

@@ -50,8 +50,11 @@ struct ApplicationJob {
   bool fails_early = false;
   // The first words of its command, which `ApplicationOptions::command` does not replace.
   std::vector<std::string> entrypoint{};
+  // For a service: if it is to be replaced, it stops before its dependencies change or run again.
+  // It returns if the deployment fails.
+  bool stops_early = false;
   CLUSTER_FIELDS(spec, after, build, may_exit, install_only, upgrade_only, keeps_image, runs_again,
-                 fails_early, entrypoint)
+                 fails_early, entrypoint, stops_early)
 };
 
 // Jobs and secrets that are deployed together into one project.

@@ -49,6 +49,7 @@ struct ImportedJob {
   bool keeps_image = false;
   bool runs_again = false;
   bool fails_early = false;
+  bool stops_early = false;
 };
 
 struct Imported {

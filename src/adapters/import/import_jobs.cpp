@@ -27,6 +27,7 @@ void add_application_job(const importing::ImportedJob& job, ApplicationSpec& app
   added.keeps_image = job.keeps_image;
   added.runs_again = job.runs_again;
   added.fails_early = job.fails_early;
+  added.stops_early = job.stops_early;
   added.spec.project = application.project;
   for (const std::string& name : job.starts_after) {
     if (std::ranges::count(added.after, name, &ApplicationDependency::name) == 0)

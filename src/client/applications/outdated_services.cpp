@@ -11,9 +11,7 @@ namespace cluster::calls {
 namespace {
 
 bool may_stop_early(const ApplicationRun& run, const ApplicationJob& job) {
-  const DeploymentSettings& update = job.spec.service_settings.deployment;
-  return job.runs_again && update.healthy_min == 0 && update.extra_max == 0 && !job.after.empty() &&
-         job.spec.name != run.options.one_time;
+  return job.stops_early && !job.after.empty() && job.spec.name != run.options.one_time;
 }
 
 // Predicts which jobs a rollout replaces. The masters plan each service at most once.

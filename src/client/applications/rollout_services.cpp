@@ -33,7 +33,9 @@ Result<DeployedVersions> read_deployed_versions(const ApplicationRun& run) {
   DeployedVersions versions;
   for (const auto* jobs : {&run.spec.jobs, &run.unselected}) {
     for (const ApplicationJob& job : *jobs) {
-      if (job.spec.kind != JobKind::service || (!job.keeps_image && !job.runs_again)) continue;
+      if (job.spec.kind != JobKind::service ||
+          (!job.keeps_image && !job.runs_again && !job.stops_early))
+        continue;
       const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
       if (!row && row.error().code != Errc::not_found) return row.error();
       if (!row) continue;

@@ -12,7 +12,7 @@ namespace cluster::calls {
 using DeployedVersions = std::map<std::string, ServiceVersion>;  // By the names of jobs.
 using JobIdsByName = std::map<std::string, std::string>;
 
-// Returns the present versions of the services with `keeps_image` or `runs_again`.
+// Returns the present versions of the services with `keeps_image`, `runs_again` or `stops_early`.
 Result<DeployedVersions> read_deployed_versions(const ApplicationRun&);
 // Makes the job's spec differ when a secret, or a dependency with `restarts`, has changed.
 JobSpec with_inputs_digest(const ApplicationRun&, const ApplicationJob&,

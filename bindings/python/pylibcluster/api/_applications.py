@@ -84,6 +84,9 @@ class ApplicationJob:
     fails_early: bool = False
     #: The first words of its command, which `ApplicationOptions::command` does not replace.
     entrypoint: list[str] = field(default_factory=list)
+    #: For a service: if it is to be replaced, it stops before its dependencies change or run again.
+    #: It returns if the deployment fails.
+    stops_early: bool = False
 
 
 @dataclass(slots=True, kw_only=True)

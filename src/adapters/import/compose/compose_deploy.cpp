@@ -183,6 +183,7 @@ class DeploymentReader {
     job_.settings.deployment.failures_max =
         restarts.condition ? failures_with_restart : failures_without_restart;
     job_.runs_again = job_.fails_early = true;
+    job_.stops_early = job_.settings.deployment.healthy_min == 0;
   }
 
   void read_pull_policy(ServiceFields& in) {

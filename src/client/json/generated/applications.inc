@@ -83,6 +83,9 @@ static void describe(Type& type, const ApplicationJob& plain) {
       "`failures_max`.");
   add(type, plain.entrypoint, "entrypoint",
       "The first words of its command, which `ApplicationOptions::command` does not replace.");
+  add(type, plain.stops_early, "stops_early",
+      "For a service: if it is to be replaced, it stops before its dependencies change or run"
+      " again. It returns if the deployment fails.");
 }
 
 static void describe(Type& type, const ApplicationSpec& plain) {
