@@ -77,6 +77,19 @@ class LifecycleTest(ComposeCase):
         self.assertEqual(0, deploy("v3", deploy={"update_config": {"order": "start-first"}}))
         self.assertEqual("migrate", log.read_text().split()[0])
 
+    def test_a_stopped_service_passes_its_files_to_a_new_version_of_the_same_container(self):
+        def deploy(restart):
+            self.deploy(self.write("kept", {name: self.script("sleep 999", restart=restart) for name in "ab"}))
+
+        deploy("always")
+        for name in "ab":
+            self.inside(f"kept~{name}", f"echo {name} > /f")
+        self.cluster("scale", "kept~a", "0", check=True)
+        self.projects("stop", "kept")
+        deploy("no")
+
+        self.assertEqual(["a\n", "b\n"], [self.inside(f"kept~{name}.2", "cat /f") for name in "ab"])
+
     def test_a_failed_dependency_keeps_its_dependents_stopped(self):
         self.deploy(self.write("broken", {
             "seed": self.script("test ! -e /v/ran && : > /v/ran", volumes=["v:/v"]),
@@ -209,6 +222,40 @@ class LifecycleTest(ComposeCase):
         self.deploy(folder, "--renew-anon-volumes")
 
         self.assertEqual("/app/data\n", self.inside("nested-app~web", files))
+
+
+class DeadAgentTest(ComposeCase):
+    up_arguments = ("--masters", "1", "--agents", "2", "--agent-timeout", "4s")
+
+    def test_commands_admit_what_they_cannot_stop_or_renew(self):
+        def projects(*arguments):
+            return program("projects", *arguments, "--dir", self.cluster.directory)
+
+        def web(version):
+            return str(self.write("dead", {"web": self.script(f"sleep 99{version}", volumes=["./out:/out"])}))
+
+        self.cluster.kill("agent-2")
+        data = str(self.write("data", {"db": self.script("sleep 999", volumes=["/v"])}))
+        self.deploy(data)
+        self.deploy(web(1))
+        self.inside("data~db", "echo row > /v/f")
+        self.cluster("up", check=True)
+        self.cluster.kill("agent-1")
+
+        for project in "dead", "dead", "data":
+            done = projects("stop", project)
+            self.assertEqual((1, ""), (done.returncode, done.stdout))
+            self.assertRegex(done.stderr, rf"task {project}~\S+ may still run .*\(agent-1\) is unreachable")
+        for done in self.cluster("deploy", web(2)), self.cluster("deploy", web(2), "--remove"):
+            self.assertEqual((0, 1), (done.returncode, done.stderr.count("may still run and write")), done.stderr)
+        done = self.cluster("deploy", data, "--renew-anon-volumes")
+        self.assertNotEqual(0, done.returncode)
+        self.assertIn("cannot renew data~db-v", done.stderr)
+
+        self.cluster("up", check=True)
+        until(lambda: projects("stop", "data").returncode == 0, 20, "the agent has returned")
+        self.deploy(data)
+        self.assertEqual("row\n", self.inside("data~db", "cat /v/f"))
 
 
 if __name__ == "__main__":

@@ -104,6 +104,21 @@ bool is_volume_of_any_instance(const std::set<std::string>& first, const std::st
          (dash != volume.npos && volume[dash] == '-' && first.contains(volume.substr(0, dash)));
 }
 
+// Counts disconnected agents as skipped, although they were not asked.
+Result<KnownVolumes> volumes_for_renewal(const ApplicationRun& run) {
+  auto known = learn_volumes(run.call);
+  if (!known) return known;
+  const auto agents = run.client.agents().get();
+  if (!agents) return agents.error();
+  for (const AgentInfo& agent : *agents) {
+    const auto is_its = [&](const VolumesOfAgent& one) { return one.agent.id == agent.id; };
+    if (agent.state != AgentPresence::gone && std::ranges::none_of(known->answers, is_its) &&
+        std::ranges::count(known->skipped, agent.id.value(), &SkippedAgent::agent) == 0)
+      known->skipped.push_back({agent.id.value(), agent.hostname, "it is not connected"});
+  }
+  return known;
+}
+
 // Fails if a volume could not be deleted, so that no service stops in vain.
 Result<void> check_renewable(const ApplicationRun& run, const KnownVolumes& known,
                              const std::string& service, const std::set<std::string>& names) {
@@ -178,7 +193,7 @@ Result<void> mount_covered_volumes(ApplicationRun& run) {
 
 Result<void> renew_anonymous_volumes(ApplicationRun& run) {
   if (!run.options.renew_anonymous_volumes) return {};
-  const auto known = learn_volumes(run.call);
+  const auto known = volumes_for_renewal(run);
   if (!known) return known.error();
   if (const auto& failure = known->failure) return *failure;
   // An interrupted renewal may have left a volume of which the masters know nothing.

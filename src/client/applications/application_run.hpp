@@ -75,6 +75,8 @@ std::map<std::string, std::string> notes_of_own_mounts(const ApplicationRun&);
 Result<void> check_selection(const ApplicationSpec&, const ApplicationOptions&);
 // Records the order of the services, for calls that do not have the files.
 Result<void> note_dependencies(ApplicationRun&);
+// Names the services that lack this record. It is empty if the order is known.
+std::string unknown_order_warning(const std::map<std::string, std::string>& notes);
 // Returns the keys and texts of the jobs' notes, dependents first.
 std::vector<std::pair<std::string, std::string>> job_notes_in_stop_order(const ApplicationRun&);
 // Applies `only` and `one_time`.

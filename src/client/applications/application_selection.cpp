@@ -105,6 +105,22 @@ Result<void> note_dependencies(ApplicationRun& run) {
   return run.set_notes(std::move(changed));
 }
 
+std::string unknown_order_warning(const std::map<std::string, std::string>& notes) {
+  std::size_t services = 0;
+  std::string unknown;
+  for (const auto& [key, note] : notes) {
+    if (!key.starts_with(job_note_prefix) || note != "service") continue;
+    ++services;
+    const std::string name = key.substr(job_note_prefix.size());
+    if (!notes.contains(dependency_note_prefix + name))
+      unknown.append(unknown.empty() ? "" : ", ").append(name);
+  }
+  if (services < 2 || unknown.empty()) return "";
+  return "any `depends_on` of " + unknown +
+         " is ignored, because release 1.0 did not store it; `cluster deploy` of the same files "
+         "stores it";
+}
+
 // A service has more dependencies than each of those on which it depends.
 std::vector<std::pair<std::string, std::string>> job_notes_in_stop_order(
     const ApplicationRun& run) {

@@ -11,6 +11,7 @@
 #include "client/applications/application_run.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/steps/work_source.hpp"
+#include "client/tasks/stranded_tasks.hpp"
 #include "cluster/rules.hpp"
 
 namespace cluster::calls {
@@ -46,6 +47,26 @@ Result<void> check_application_ports(const ApplicationSpec& spec) {
     }
   }
   return {};
+}
+
+// The masters replace lost tasks in any case, so a refusal would not prevent an overlap.
+void warn_of_stranded_tasks(ApplicationRun& run) {
+  const auto tasks = find_stranded_tasks(run.client);
+  if (!tasks) return;
+  for (const TaskInfo& task : *tasks) {
+    if (!run.foreign_jobs.contains(plain_service_of_task(task)))
+      run.warn("", stranded_task_text(task));
+  }
+}
+
+Result<void> apply_application(ApplicationRun& run) {
+  Result<void> done = run.options.remove ? remove_application(run) : prepare_application(run);
+  if (!done) return done;
+  warn_of_stranded_tasks(run);
+  if (run.options.remove) return {};
+  done = roll_out_application(run);
+  warn_of_stranded_tasks(run);  // The rollout may have waited for the loss of an agent.
+  return done && run.unselected.empty() ? complete_installation(run) : done;
 }
 
 }  // namespace
@@ -88,10 +109,7 @@ Stream<ApplicationEvent> Client::deploy_application(ApplicationSpec application,
     calls::ApplicationRun run{context.client, context.call, steps, spec, options, context.report};
     Result<void> done = spec.check();
     if (done) done = calls::check_selection(spec, options);
-    if (done && options.remove) return calls::remove_application(run);
-    if (done) done = calls::prepare_application(run);
-    if (done) done = calls::roll_out_application(run);
-    return done && run.unselected.empty() ? calls::complete_installation(run) : done;
+    return done ? calls::apply_application(run) : done;
   });
 }
 

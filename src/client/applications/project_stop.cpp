@@ -14,6 +14,7 @@
 #include "client/start.hpp"
 #include "client/steps/call_host.hpp"
 #include "client/steps/on_thread.hpp"
+#include "client/tasks/stranded_tasks.hpp"
 #include "client/teams/service_order.hpp"
 #include "cluster/text.hpp"
 
@@ -45,10 +46,12 @@ class ProjectSwitch {
         {.run = [&] { return switch_schedules(stops); }},
         {.round = [&] { return stops ? stop_services() : start_services(); }}};
     if (!stops) std::ranges::reverse(steps);
+    if (stops && !is_interruption()) steps.push_back({.run = [&] { return check_stranded(); }});
     if (auto done = steps_.run(steps); !done) return done.error();
     std::string text;
     for (const auto& [name, why] : failures_) text += fmt::format("; {}: {}", name, why);
     if (text.empty()) return result_;
+    for (const std::string& warning : result_.warnings) text += "; " + warning;
     return Error{Errc::failed, "project " + call_.project() + " is incomplete" + text};
   }
 
@@ -74,6 +77,8 @@ class ProjectSwitch {
   Result<void> select(bool stops) {
     if (auto known = read(); !known) return known;
     const ServiceOrder order(notes_, services_);
+    if (auto warning = unknown_order_warning(notes_); !warning.empty())
+      result_.warnings.push_back(std::move(warning));
     for (const std::string& name : names_) {
       if (find(name) == nullptr && cause_ != ServiceStopCause::update)
         return reasons::not_found("service", qualified_name(call_.project(), name));
@@ -173,6 +178,19 @@ class ProjectSwitch {
       result_.changed.push_back(name);
     }
     return pause();
+  }
+
+  Result<void> check_stranded() {
+    const auto tasks = find_stranded_tasks(client_);
+    if (!tasks) return tasks.error();
+    for (const TaskInfo& task : *tasks) {
+      const std::string name = plain_service_of_task(task);
+      const wire::ServiceRow* row = find(name);
+      if (row == nullptr || intended_settings(*row).every_agent) continue;
+      if (names_.empty() || std::ranges::count(names_, name) > 0)
+        failures_.emplace(name, stranded_task_text(task));
+    }
+    return {};
   }
 
   // Each round lists the cluster's services, so the pauses grow while nothing changes.

@@ -13,6 +13,7 @@ namespace cluster::calls {
 namespace {
 
 constexpr Duration stop_time_margin = std::chrono::seconds(10);
+constexpr const char* no_dependencies_note = "-";
 
 Result<Duration> time_to_stop(const Call& call, const ServiceRecord& service) {
   const ServiceVersion* version = find_version(service, intended_version(service));
@@ -32,7 +33,7 @@ ServiceOrder::ServiceOrder(const std::map<std::string, std::string>& notes,
   const std::string_view prefix = dependency_note_prefix;
   const auto& words = Words<DependencyCondition>::all;
   for (const auto& [key, note] : notes) {
-    if (!key.starts_with(prefix)) continue;
+    if (!key.starts_with(prefix) || note == no_dependencies_note) continue;
     std::istringstream entries(note);
     for (std::string entry; entries >> entry;) {
       const bool is_optional = entry.ends_with('?');
@@ -59,6 +60,7 @@ ServiceOrder::ServiceOrder(const std::map<std::string, std::string>& notes,
 }
 
 std::string ServiceOrder::note_of(const Conditions& conditions) {
+  if (conditions.empty()) return no_dependencies_note;
   std::string note;
   for (const auto& [name, one] : conditions)
     note.append(name)

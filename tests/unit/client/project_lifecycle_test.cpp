@@ -72,6 +72,21 @@ TEST_CASE_METHOD(LayeredApplication, "a shutdown restores only what it has stopp
   CHECK(error_of(client.stop_project("shop", {.services = {"ghost"}})).code == Errc::not_found);
 }
 
+TEST_CASE_METHOD(LayeredApplication, "a stop and a start warn of an unknown order", "[client]") {
+  value_of(deploy(client));
+  // Release 1.0 writes no such notes.
+  for (const std::string name : {"db", "api", "web"})
+    value_of(client.change_project("shop", {.notes = {{"application.after." + name, ""}}}));
+
+  const Names warnings = value_of(client.stop_project("shop")).warnings;
+
+  REQUIRE(warnings.size() == 1);
+  CHECK(warnings.front().starts_with("any `depends_on` of api, db, web is ignored"));
+  CHECK(value_of(client.start_project("shop")).warnings == warnings);
+  value_of(deploy(client));
+  CHECK(value_of(client.stop_project("shop")).warnings.empty());
+}
+
 TEST_CASE_METHOD(LayeredApplication, "a start leaves a service that was scaled to 0", "[client]") {
   value_of(deploy(client));
   value_of(client.stop_project("shop", {.services = {"web", "api"}}));
