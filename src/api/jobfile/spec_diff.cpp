@@ -182,8 +182,8 @@ std::vector<SpecChange> diff_specs(const ComparedSpec* before, const ComparedSpe
   for (const auto& [image, digest] : after.images) {
     if (before == nullptr || digest.empty() || !before->images.contains(image)) continue;
     const std::string path = has_login(image) ? "digest" : "digest[" + image + "]";
-    old_fields[path] = {.value = '"' + before->images.at(image) + '"',
-                        .content = FieldContent::names};
+    if (const std::string& old = before->images.at(image); !old.empty())
+      old_fields[path] = {.value = '"' + old + '"', .content = FieldContent::names};
     new_fields[path] = {.value = '"' + digest + '"', .content = FieldContent::names};
   }
   for (const auto& [path, field] : old_fields) new_fields.try_emplace(path);

@@ -314,6 +314,16 @@ std::string stays_of(const std::vector<Happening>& happenings,
          " cannot run elsewhere, because their volumes stay on their machines";
 }
 
+void note_image_problem(const ClusterView& view, const wire::DeployRequest& request,
+                        wire::PlanAnswer& answer) {
+  // A deployed service keeps its digests while a registry is down.
+  if (!request.is_image_missing && documents::services.find(view, request.job.name)) return;
+  std::string problem;  // The text comes from a registry.
+  for (const char c : request.image_problem) problem += c < ' ' || c > '~' ? ' ' : c;
+  if (!problem.empty()) answer.summary += "; warning: " + problem;
+  if (request.is_image_missing) answer.missing_image = problem;
+}
+
 }  // namespace
 
 Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& live,
@@ -370,12 +380,7 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
     answer.summary += "; the first " + std::to_string(steps_max) + " steps are listed";
     answer.steps.resize(steps_max);
   }
-  if (request.deploy && request.deploy->is_image_missing) {
-    // The text comes from a registry.
-    for (const char c : request.deploy->image_problem)
-      answer.missing_image += c < ' ' || c > '~' ? ' ' : c;
-    answer.summary += "; warning: " + answer.missing_image;
-  }
+  if (request.deploy) note_image_problem(view, *request.deploy, answer);
   return answer;
 }
 

@@ -99,8 +99,9 @@ std::vector<SpecChange> planned_changes(const ClusterView& view, const wire::Dep
   if (request.job.kind != JobKind::service || request.job.stages.empty()) return {};
   const auto service = visible_service(view, request.job.name, rights);
   if (!service) {
-    // A new service differs from its request only by what its image adds.
-    const ComparedSpec requested = next;
+    // A new service differs from its request only by its digests, and by what its image adds.
+    ComparedSpec requested = next;
+    for (auto& [image, digest] : requested.images) digest.clear();
     if (auto job = services::with_image_mounts(request, {}, nullptr)) next.job = *std::move(job);
     return jobfile::diff_specs(&requested, next);
   }
