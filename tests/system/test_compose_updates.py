@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A Compose file that is deployed again has the defaults of Docker."""
 import re
+from pathlib import Path
 
 from harness import until
 from namespaces import run_in_namespaces
@@ -40,21 +41,97 @@ class ComposeUpdatesTest(ImageServicesCase):
         until(lambda: len(times("ticks~cron.1")) == 2, 10, "the old version has ended")
         self.assertLessEqual(times("ticks~cron.1")[1], times("ticks~cron.2")[0])
 
-    def test_a_moved_tag_is_used_only_on_request(self):
-        def has_new_image(*names):
-            return [self.shell(f"tags~{name}", "test -d /new && echo yes") == ["yes"] for name in names]
+    def has_new_image(self, project, *names):
+        return [{"0": True, "1": False}[code] for name in names
+                for code in self.shell(f"{project}~{name}", "test -d /new; echo $?")]
 
+    def deploy_again(self, project, *options):
+        return self.cluster("deploy", f"{self.cluster.base}/{project}", *options, check=True)
+
+    def test_a_moved_tag_is_used_only_on_request_and_then_by_all(self):
         plain = {"image": self.image("moving")}
-        services = {"db": plain, "web": plain | {"pull_policy": "missing"}, "edge": plain | {"pull_policy": "always"}}
+        services = {"db": plain, "web": plain | {"pull_policy": "missing"}}
         self.deploy("tags", services)
         self.image("moving", "/new")
+        services |= {"web": services["web"] | {"environment": ["A=1"]}, "added": plain}
 
-        done = self.deploy("tags", services | {"web": services["web"] | {"environment": ["A=1"]}, "added": plain})
+        done = self.deploy("tags", services)
 
         self.assertIn("db: unchanged", done.stderr)
-        self.assertEqual([False, False, False, True], has_new_image("db", "web", "added", "edge"))
-        self.cluster("deploy", "--pull", self.cluster.base + "/tags", check=True)
-        self.assertEqual([True, True], has_new_image("db", "web"))
+        self.assertEqual([False] * 3, self.has_new_image("tags", *services))
+        self.deploy("tags", services | {"added": plain | {"pull_policy": "always"}})
+        self.assertEqual([True] * 3, self.has_new_image("tags", *services))
+
+    def test_services_follow_a_pull_that_has_left_them_out(self):
+        plain = {"image": self.image("partial")}
+        self.deploy("part", {"db": plain, "web": plain})
+        self.image("partial", "/new")
+
+        self.deploy_again("part", "--pull", "--service", "web")
+
+        self.assertEqual([False, True], self.has_new_image("part", "db", "web"))
+        self.deploy("part", {"db": plain, "web": plain, "added": plain})
+        self.assertEqual([True] * 3, self.has_new_image("part", "db", "web", "added"))
+
+    def test_a_digest_outlasts_its_service_and_its_spelling(self):
+        image = self.image("latest", "/old")
+        self.deploy("spelt", {"db": {"image": image}})
+        self.image("latest", "/new")
+
+        self.assertIn("deleted the volume spelt~db-old", self.deploy_again("spelt", "--renew-anon-volumes").stderr)
+        self.assertEqual([False], self.has_new_image("spelt", "db"))
+        file = Path(self.cluster.base, "spelt/compose.yaml")
+        file.write_text(file.read_text().replace('"db"', '"pg"').replace(":latest", ""))
+        self.deploy_again("spelt", "--remove-orphans")
+        self.assertEqual([False], self.has_new_image("spelt", "pg"))
+
+    def test_jobs_and_commands_have_the_digest_of_the_services(self):
+        def deploy(release, job=None, **fields):
+            common = {"image": self.image("release", env=[f"R={release}"]), "volumes": ["v:/v"]} | fields
+            self.deploy("jobs", {
+                "job": self.script("echo -n $R >>/v/runs", deploy={"mode": "replicated-job"}) | common | (job or {}),
+                "web": common | {"depends_on": {"job": {"condition": "service_completed_successfully"}}}}, volumes={"v": {}})
+
+        def releases():
+            ran = self.cluster("run", "--service", "web", "--no-deps", "--", "sh", "-c", "echo $R",
+                               cwd=self.cluster.base + "/jobs", check=True)
+            return [*self.shell("jobs~web", "echo $R $(cat /v/runs)"), ran.stdout.strip()]
+
+        deploy(1)
+        deploy(2, job={"environment": ["A=1"]})
+        self.assertEqual(["1 11", "1"], releases())
+        self.deploy_again("jobs", "--pull")
+        self.assertIn("job: unchanged", self.deploy_again("jobs", "--pull").stderr)
+        self.assertEqual(["2 112", "2"], releases())
+        deploy(3, job={"environment": ["A=1"]}, pull_policy="always")
+        self.assertEqual(["3 1123", "3"], releases())
+
+    def test_a_rollback_takes_the_tag_along(self):
+        self.deploy("back", {"web": {"image": self.image("regretted")}})
+        self.image("regretted", env=["R=2"])
+        self.deploy_again("back", "--pull")
+
+        self.cluster("rollback", "--wait", "back~web", check=True)
+
+        self.assertIn("web: unchanged", self.deploy_again("back").stderr)
+
+    def test_no_service_stops_while_its_registry_is_down(self):
+        self.deploy("outage", {"web": {"image": self.image("plain")}})
+        before = self.running("outage~web")
+        self.registry.is_down = True
+        self.addCleanup(setattr, self.registry, "is_down", False)
+
+        self.assertIn("the tag keeps its digest", self.deploy_again("outage", "--pull").stderr)
+        done = self.deploy("outage", {"web": {"image": self.image("next")}}, check=False)
+
+        self.assertEqual(1, done.returncode)
+        self.assertRegex(done.stderr, "web: cannot look up.*503.*--force")
+        self.assertEqual(before, self.running("outage~web"))
+
+    def test_a_build_warns_that_it_ignores_the_pull_policy(self):
+        done = self.deploy("built", {"web": {"image": self.image("plain"), "build": ".", "pull_policy": "always"}}, check=False)
+
+        self.assertRegex(done.stderr, "warning: .*pull_policy is always, but")
 
     def test_an_unhealthy_version_is_reported_and_stays(self):
         self.deploy("ill", {"web": {"image": self.image("plain"), "scale": 2}})

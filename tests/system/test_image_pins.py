@@ -39,6 +39,9 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
             super().handle()
 
     def do_GET(self):
+        if self.server.is_down:
+            self.send_error(503)
+            return
         if self.server.login and self.headers.get("Authorization") != "Basic " + self.server.login:
             self.send_response(401)
             self.send_header("WWW-Authenticate", 'Basic realm="test"')
@@ -67,6 +70,7 @@ class Registry(http.server.ThreadingHTTPServer):
         self.image = f"127.0.0.1:{self.server_port}/app:stable"
         self.contents = {"": ("application/json", b"{}")}
         self.login = ""
+        self.is_down = False
         self.answers = threading.Event()
         self.answers.set()
         threading.Thread(target=self.serve_forever, daemon=True).start()

@@ -39,11 +39,12 @@ class ImageServicesCase(ClusterTest):
                 archive.addfile(link)
         cls.layer = cls.registry.put("layer.v1.tar", data.getvalue())
 
-    def image(self, tag, *volumes, check=HEALTHY):
+    def image(self, tag, *volumes, check=HEALTHY, env=()):
         config = self.registry.put("config.v1+json", {
             "os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64",
             "rootfs": {"type": "layers", "diff_ids": [self.layer["digest"]]},
-            "config": {"Cmd": ["sh", "-c", SERVER], "Volumes": {path: {} for path in volumes}, "Healthcheck": check}})
+            "config": {"Cmd": ["sh", "-c", SERVER], "Volumes": {path: {} for path in volumes}, "Healthcheck": check,
+                       "Env": env}})
         manifest = self.registry.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [self.layer]})
         self.registry.contents[tag] = self.registry.contents[manifest["digest"]]
         return self.registry.image.replace("stable", tag)

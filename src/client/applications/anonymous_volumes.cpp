@@ -142,7 +142,7 @@ Result<void> check_replaceable(const ApplicationRun& run, const ApplicationJob& 
   const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
   if (!row && row.error().code != Errc::not_found) return row.error();
   if (!row || row->record.is_stopping || run.options.force) return {};
-  const auto plan = plan_application_service(run, job, job.spec, {});
+  const auto plan = plan_application_service(run, job, job.spec);
   return plan ? Result<void>() : plan.error();
 }
 
@@ -169,7 +169,7 @@ Result<void> mount_covered_volumes(ApplicationRun& run) {
     std::set<std::string> before;
     std::istringstream lines(run.notes.contains(key) ? run.notes.at(key) : "");
     for (std::string line; std::getline(lines, line);) before.insert(line);
-    const auto declared = declared_image_volumes(run, job.spec);
+    const auto declared = declared_image_volumes(run, with_image_digests(run, job, job.spec));
     if (!declared) return declared.error();
     std::string note;
     for (const std::string& path : declared->empty() ? before : *declared) {
@@ -206,7 +206,7 @@ Result<void> renew_anonymous_volumes(ApplicationRun& run) {
     if (job.spec.kind != JobKind::service ||
         (!run.options.only.empty() && std::ranges::count(run.options.only, service) == 0))
       continue;
-    const auto names = anonymous_volumes_of(run, job.spec);
+    const auto names = anonymous_volumes_of(run, with_image_digests(run, job, job.spec));
     if (!names) return names.error();
     if (auto checked = check_renewable(run, *known, service, *names); !checked) return checked;
     if (auto checked = check_replaceable(run, job); !checked) return checked;

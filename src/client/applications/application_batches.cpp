@@ -23,9 +23,17 @@ std::string batch_note_prefix(const JobSpec& packed) {
   return fmt::format("batch {:.16} ", sha256_hex(packed.to_toml()));
 }
 
+bool has_moved_image(const ApplicationRun& run, const ApplicationJob& job) {
+  const auto ran = run.notes.find(batch_images_note_prefix + job.spec.name);
+  const std::string images = batch_images_note(run, job);
+  return ran != run.notes.end() && !images.empty() && ran->second != images;
+}
+
 }  // namespace
 
-Result<std::string> unchanged_batch(const ApplicationRun& run, const JobSpec& spec) {
+Result<std::string> unchanged_batch(const ApplicationRun& run, const ApplicationJob& job,
+                                    const JobSpec& spec) {
+  if (has_moved_image(run, job)) return std::string();
   const auto packed = with_upload_digests(spec);
   if (!packed) return packed.error();
   const std::string prefix = batch_note_prefix(*packed) + "succeeded ";
@@ -35,7 +43,7 @@ Result<std::string> unchanged_batch(const ApplicationRun& run, const JobSpec& sp
 }
 
 // The id is noted before the job is submitted, so an interrupted call never starts two.
-Result<BatchStart> start_batch(ApplicationRun& run, JobSpec spec) {
+Result<BatchStart> start_batch(ApplicationRun& run, const ApplicationJob& job, JobSpec spec) {
   using State = BatchStart::State;
   const std::string key = std::string(job_note_prefix) + spec.name;
   const std::string note = run.notes[key];
@@ -50,15 +58,17 @@ Result<BatchStart> start_batch(ApplicationRun& run, JobSpec spec) {
   };
   if (const std::size_t space = note.rfind(' '); space != note.npos) {
     const std::string id = note.substr(space + 1);
-    if (note.starts_with(prefix + "succeeded ")) return BatchStart{State::unchanged, run.key(id)};
+    const bool has_moved = has_moved_image(run, job);
+    if (!has_moved && note.starts_with(prefix + "succeeded "))
+      return BatchStart{State::unchanged, run.key(id)};
     const auto earlier = run.client.job(id).get();
     if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
-    const bool is_same = note.starts_with(prefix) && !is_service;
+    const bool is_same = note.starts_with(prefix) && !is_service && !has_moved;
     if (earlier) {
       const bool is_good =
           earlier->state == JobState::succeeded || earlier->state == JobState::active;
-      const auto serves =
-          is_same ? Result<bool>(is_good) : is_served_by_batch(run, *packed, *earlier);
+      const auto serves = is_same || has_moved ? Result<bool>(is_same && is_good)
+                                               : is_served_by_batch(run, *packed, *earlier);
       if (!serves) return serves.error();
       if (*serves && note.find(" succeeded ") != note.npos)
         return noted(prefix + "succeeded " + id, {State::unchanged, earlier->id});
@@ -73,11 +83,15 @@ Result<BatchStart> start_batch(ApplicationRun& run, JobSpec spec) {
   }
   if (is_service) return noted(deployed_kind(spec), {State::none});
   if (spec.id.empty()) spec.id = jobfile::new_job_id(spec.name);
-  if (auto done = run.set_notes({{key, prefix + spec.id.value()}}); !done) return done.error();
-  const auto job = run.client.submit(with_group_sizes(run.spec, spec)).get();
-  if (!job) return job.error();
-  run.report({.name = spec.name, .text = "started as job " + job->id});
-  return BatchStart{State::submitted, job->id};
+  const auto done =
+      run.set_notes({{key, prefix + spec.id.value()},
+                     {batch_images_note_prefix + spec.name, batch_images_note(run, job)}});
+  if (!done) return done.error();
+  const auto batch =
+      run.client.submit(with_group_sizes(run.spec, with_image_digests(run, job, spec))).get();
+  if (!batch) return batch.error();
+  run.report({.name = spec.name, .text = "started as job " + batch->id});
+  return BatchStart{State::submitted, batch->id};
 }
 
 }  // namespace cluster::calls

@@ -15,16 +15,6 @@
 namespace cluster::calls {
 namespace {
 
-// Returns the same text for all spellings of a name.
-std::string canonical_image_name(const std::string& text) {
-  auto name = agentlib::parse_image_name(text, "docker.io");
-  if (name && (name->host == "index.docker.io" || name->host == "registry-1.docker.io")) {
-    name->host = "docker.io";
-    name = agentlib::parse_image_name(to_string(*name), "docker.io");
-  }
-  return name ? to_string(*name) : text;
-}
-
 ImageBuild with_build_name(ImageBuild build, const std::string& otherwise) {
   if (build.name.empty()) build.name = otherwise;
   return build;
@@ -130,6 +120,15 @@ class ApplicationBuilder {
 };
 
 }  // namespace
+
+std::string canonical_image_name(const std::string& text) {
+  auto name = agentlib::parse_image_name(text, "docker.io");
+  if (name && (name->host == "index.docker.io" || name->host == "registry-1.docker.io")) {
+    name->host = "docker.io";
+    name = agentlib::parse_image_name(to_string(*name), "docker.io");
+  }
+  return name ? to_string(*name) : text;
+}
 
 bool is_built_by_application(const ApplicationRun& run, const std::string& image) {
   return builds_by_image(run).contains(canonical_image_name(image));

@@ -1,5 +1,5 @@
-// Checks the ports and images of an application before any of its jobs starts. The leader plans a
-// service that has only the port or image in question, so its rules and credentials apply. Whatever
+// Checks the ports of an application before any of its jobs starts. The leader plans a
+// service that has only the port in question, so its rules apply. Whatever
 // cannot be decided here is left to the rollout.
 #include <fmt/format.h>
 
@@ -11,13 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/image_pins.hpp"
 #include "base/files/free_port.hpp"
 #include "base/reasons/reasons.hpp"
-#include "base/task/registry_secret.hpp"
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_run.hpp"
-#include "client/steps/in_parallel.hpp"
 #include "client/steps/problems.hpp"
 #include "client/teams/mounts/local_agents.hpp"
 
@@ -25,15 +22,6 @@ namespace cluster::calls {
 namespace {
 
 using PublishedPorts = std::vector<PublishedPort>;
-
-Result<ChangePlan> plan_probe(const ApplicationRun& run, const JobSpec& job,
-                              TaskSettings settings) {
-  StageSpec stage{.resources = job.stages.front().resources, .settings = std::move(settings)};
-  stage.command.argv = {"true"};
-  stage.settings.role = job.stages.front().settings.role;
-  return run.client.plan({.name = job.name + "-check", .kind = JobKind::service, .stages = {stage}})
-      .get();
-}
 
 bool overlaps_any(const PublishedPort& port, const PublishedPorts& others) {
   return std::ranges::any_of(others, [&](const auto& other) { return ports_overlap(port, other); });
@@ -194,48 +182,18 @@ class PortPreflight {
   std::vector<Error> problems_;
 };
 
-// A deployed service keeps running without its registry, and a finished batch needs no image.
-std::set<std::string> new_images_of(ApplicationRun& run, const ApplicationJob& job) {
-  std::set<std::string> images;
-  const bool is_known = run.notes.contains(std::string(job_note_prefix) + job.spec.name);
-  if (is_known && job.spec.kind != JobKind::service) return images;
-  for (const StageSpec& stage : job.spec.stages) {
-    for (const std::string& image : unpinned_images(stage.settings, {})) {
-      if (stage.instances > 0 && !is_built_by_application(run, image)) images.insert(image);
-    }
-  }
-  if (images.empty()) return images;
-  const auto deployed = run.deployed_spec(job.spec.name);
-  if (!deployed) return deployed.error().code == Errc::not_found ? images : std::set<std::string>();
-  for (const std::string& image : unpinned_images(deployed->stages.front().settings, {}))
-    images.erase(image);
-  return images;
-}
-
 }  // namespace
 
-Result<void> provide_application_ports(ApplicationRun& run) { return PortPreflight(run).run(); }
-
-Result<void> check_pulled_images(ApplicationRun& run) {
-  // The application's own credentials are not stored yet.
-  if (run.options.force || run.spec.secrets.contains(rules::registry_secret)) return {};
-  std::vector<std::pair<std::string, const JobSpec*>> uses;
-  std::set<std::string> seen;
-  for (const ApplicationJob& job : run.spec.jobs) {
-    for (const std::string& image : new_images_of(run, job)) {
-      if (seen.insert(image).second) uses.emplace_back(image, &job.spec);
-    }
-  }
-  std::vector<Error> problems(uses.size());
-  auto asked = run_in_parallel(uses.size(), [&](std::size_t i) -> Result<void> {
-    const auto& [image, job] = uses[i];
-    const auto plan = plan_probe(run, *job, {.image = image});
-    if (plan && !plan->missing_image.empty())
-      problems[i].context = job->name + ": " + plan->missing_image;
-    return {};
-  });
-  std::erase_if(problems, [](const Error& one) { return one.context.empty(); });
-  return asked ? join_problems(problems) : asked;
+Result<ChangePlan> plan_probe(const ApplicationRun& run, const JobSpec& job,
+                              TaskSettings settings) {
+  StageSpec stage{.resources = job.stages.front().resources, .settings = std::move(settings)};
+  stage.command.argv = {"true"};
+  stage.settings.role = job.stages.front().settings.role;
+  std::string name = job.name + "-check";
+  while (run.notes.contains(std::string(job_note_prefix) + name)) name += '0';
+  return run.client.plan({.name = name, .kind = JobKind::service, .stages = {stage}}).get();
 }
+
+Result<void> provide_application_ports(ApplicationRun& run) { return PortPreflight(run).run(); }
 
 }  // namespace cluster::calls

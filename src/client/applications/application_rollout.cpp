@@ -134,14 +134,14 @@ class ApplicationRollout {
     for (const ApplicationDependency& one : job.after) ids[one.name] = progress_[one.name].job;
     const JobSpec spec = with_inputs_digest(run_, job, ids);
     if (!spec.schedule.times.empty()) return start_schedule(spec);
-    const auto batch = start_batch(run_, spec);
+    const auto batch = start_batch(run_, job, spec);
     if (!batch) return batch.error();
     progress.job = batch->job;
     progress.is_batch = batch->state != BatchStart::State::none;
     if (batch->state == BatchStart::State::unchanged) finish(name, Kind::unchanged, "unchanged");
     if (batch->state == BatchStart::State::submitted) phases_[name] = JobPhase::launching;
     if (progress.is_batch) return {};
-    const auto deployment = deploy_application_service(run_, job, spec, before_);
+    const auto deployment = deploy_application_service(run_, job, spec);
     if (!deployment) return deployment.error();
     progress.deployment = *deployment;
     progress.job = fmt::format("{}.{}", deployment->service, deployment->version);

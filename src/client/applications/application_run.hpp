@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/image_pins.hpp"
 #include "client/call.hpp"
 #include "client/steps/step_runner.hpp"
 #include "cluster/client.hpp"
@@ -19,6 +20,11 @@ namespace cluster::calls {
 // the digest of its spec and its id.
 inline constexpr std::string_view job_note_prefix = "application.job.";
 inline constexpr const char* origin_note = "application.origin";
+
+struct ApplicationTag {
+  std::string digest{};              // Empty: it is unknown.
+  std::set<std::string> services{};  // These are deployed with some digest of the tag.
+};
 
 struct ApplicationRun {
   Client client;  // It is scoped to the project, like `call`.
@@ -38,6 +44,7 @@ struct ApplicationRun {
   std::vector<Error> problems{};         // The checks before the first build collect these.
   bool is_new_project = false;           // This call has created it, so it has no data.
   std::map<std::string, Result<JobSpec>> deployed_specs{};
+  std::map<std::string, ApplicationTag> tags{};  // By canonical name.
 
   // Reads a service only once, so it suits only the steps before any job changes.
   Result<JobSpec> deployed_spec(const std::string& service);
@@ -107,9 +114,9 @@ struct BatchStart {
 };
 // Submits a batch unless it runs or has succeeded. For a service, it only deals with the batch that
 // has had its name.
-Result<BatchStart> start_batch(ApplicationRun&, JobSpec);
+Result<BatchStart> start_batch(ApplicationRun&, const ApplicationJob&, JobSpec);
 // Returns the id of the batch that has succeeded with this spec, or an empty one.
-Result<std::string> unchanged_batch(const ApplicationRun&, const JobSpec&);
+Result<std::string> unchanged_batch(const ApplicationRun&, const ApplicationJob&, const JobSpec&);
 
 // earlier_nodes.cpp
 
@@ -131,6 +138,8 @@ Result<void> check_unsaved_files(ApplicationRun&);
 
 // application_builds.cpp
 
+// Returns the same text for all spellings of a name.
+std::string canonical_image_name(const std::string& text);
 bool is_built_by_application(const ApplicationRun&, const std::string& image);
 // Fails if a context or a Dockerfile is missing.
 Result<void> check_build_files(ApplicationRun&);
@@ -149,8 +158,33 @@ JobSpec with_group_sizes(const ApplicationSpec&, JobSpec);
 
 // Replaces the ports that a local cluster without root cannot offer, and fails if a port is taken.
 Result<void> provide_application_ports(ApplicationRun&);
-// Fails if a registry lacks or denies an image that a job does not have yet.
-Result<void> check_pulled_images(ApplicationRun&);
+// Plans a new service that has these settings, and the role and resources of the job.
+Result<ChangePlan> plan_probe(const ApplicationRun&, const JobSpec&, TaskSettings);
+
+// image_digests.cpp
+
+inline constexpr const char* image_note_prefix = "application.image.";
+inline constexpr const char* batch_images_note_prefix = "application.batch-images.";
+
+// Returns the job's images that follow `tags`: none without `keeps_image` or `runs_again`.
+std::set<std::string> shared_tags_of(const ApplicationRun&, const ApplicationJob&);
+// Fills `tags` from the notes and the deployed services.
+Result<void> recall_image_digests(ApplicationRun&);
+// Stores `tags`, and forgets those that no job names.
+Result<void> note_image_digests(ApplicationRun&);
+ImagePins image_pins_of(const ApplicationRun&, const ApplicationJob&);
+// Appends the job's digests to the names in a spec, for a request that cannot carry pins.
+JobSpec with_image_digests(const ApplicationRun&, const ApplicationJob&, JobSpec);
+// Lists the digests with which a batch would run. The text is empty if one is unknown.
+std::string batch_images_note(const ApplicationRun&, const ApplicationJob&);
+
+// image_lookups.cpp
+
+// Updates the `tags` that are new or to be pulled. Fails if a job's new image is missing or denied,
+// or if a service would stop for an image whose registry does not answer.
+Result<void> look_up_images(ApplicationRun&);
+// Takes its place if the application has credentials for registries, which must be stored first.
+Result<void> look_up_private_images(ApplicationRun&);
 
 // file_owners.cpp
 

@@ -202,7 +202,9 @@ ApplicationEvent one_time_event(const ApplicationRun& run, const ApplicationJob&
   task.standard_input = StandardInput::none;
   task.at_most_once = task.outputs.empty();
   stage.attempts_max = 1;
-  return {.name = job.spec.name, .text = "prepared", .batch = std::move(batch)};
+  return {.name = job.spec.name,
+          .text = "prepared",
+          .batch = with_image_digests(run, job, std::move(batch))};
 }
 
 }  // namespace cluster::calls

@@ -64,7 +64,8 @@ Result<void> open_application_project(ApplicationRun& run) {
     ProjectOptions settings{.role = project && spec.role.empty() ? project->role : spec.role};
     // The batches of a removed project run again, because their effects may have gone with it.
     for (const auto& [key, note] : run.notes) {
-      if (key.starts_with(job_note_prefix)) settings.notes[key] = "";
+      if (key.starts_with(job_note_prefix) || key.starts_with(image_note_prefix))
+        settings.notes[key] = "";
     }
     run.is_new_project = !project;
     if (!project) warn_about_default_project(run);
@@ -314,7 +315,8 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 adapt_to_earlier_masters,
                                                                 collect<provide_application_ports>,
                                                                 collect<check_build_files>,
-                                                                collect<check_pulled_images>,
+                                                                recall_image_digests,
+                                                                collect<look_up_images>,
                                                                 collect<check_agents_suit>,
                                                                 report_problems,
                                                                 claim_application_parts,
@@ -324,6 +326,8 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 check_unsaved_files,
                                                                 check_masters_keep_files,
                                                                 store_application_secrets,
+                                                                look_up_private_images,
+                                                                note_image_digests,
                                                                 store_kept_volumes,
                                                                 note_file_owners,
                                                                 reconcile_job_notes,
@@ -338,7 +342,7 @@ Result<void> prepare_application(ApplicationRun& run) {
 Result<void> remove_application(ApplicationRun& run) {
   std::vector<OperationStep> steps;
   for (const auto step : {open_application_project, identify_application, orphan_all_jobs,
-                          reconcile_job_notes, release_application_parts}) {
+                          reconcile_job_notes, note_image_digests, release_application_parts}) {
     steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }
   return run.steps.run(steps);

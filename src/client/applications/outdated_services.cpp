@@ -17,8 +17,7 @@ bool may_stop_early(const ApplicationRun& run, const ApplicationJob& job) {
 // Predicts which jobs a rollout replaces. The masters plan each service at most once.
 class RolloutForecast {
  public:
-  RolloutForecast(const ApplicationRun& run, const DeployedVersions& versions)
-      : run_(run), versions_(versions) {}
+  explicit RolloutForecast(const ApplicationRun& run) : run_(run) {}
 
   struct Change {
     std::string kept_job{};       // Empty: a new job takes its place.
@@ -41,7 +40,7 @@ class RolloutForecast {
     }
     const JobSpec spec = with_inputs_digest(run_, job, ids);
     auto kept = spec.kind == JobKind::service ? kept_version(job, spec, change.is_running)
-                                              : unchanged_batch(run_, spec);
+                                              : unchanged_batch(run_, job, spec);
     if (!kept) return kept.error();
     change.kept_job = *std::move(kept);
     return changes_[job.spec.name] = change;
@@ -57,7 +56,7 @@ class RolloutForecast {
     const ServiceVersion* version = find_version(service, intended_version(service));
     if (version == nullptr) return std::string();
     is_running = intended_count(*row).running > 0;
-    const auto plan = plan_application_service(run_, job, spec, versions_);
+    const auto plan = plan_application_service(run_, job, spec);
     if (!plan && (is_failover(plan.error()) || run_.call.ended())) return plan.error();
     const auto is_new = [&](const PlannedStep& step) {
       return step.job.starts_with(service.name + ".") &&
@@ -69,14 +68,13 @@ class RolloutForecast {
   }
 
   const ApplicationRun& run_;
-  const DeployedVersions& versions_;
   std::map<std::string, Change> changes_;
 };
 
 }  // namespace
 
 Result<void> stop_outdated_services(ApplicationRun& run, const DeployedVersions& versions) {
-  RolloutForecast forecast(run, versions);
+  RolloutForecast forecast(run);
   std::vector<std::string> names;
   for (const ApplicationJob& job : run.spec.jobs) {
     if (!may_stop_early(run, job) || !versions.contains(job.spec.name)) continue;

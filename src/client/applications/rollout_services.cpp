@@ -9,39 +9,16 @@
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
-namespace {
-
-// A new service gets the digest of the others, so that a worker matches its server.
-ImagePins deployed_pins(const ApplicationRun& run, const ApplicationJob& job,
-                        const DeployedVersions& versions) {
-  if (!job.keeps_image || run.options.pull) return {};
-  const JobSpec& spec = job.spec;
-  ImagePins pins;
-  for (const std::string& image : unpinned_images(spec.stages.front().settings, {})) {
-    for (const auto& [name, version] : versions) {
-      const auto pin = version.images.find(image);
-      if (pin != version.images.end() && (name == spec.name || !pins.contains(image)))
-        pins[image] = pin->second;
-    }
-  }
-  return pins;
-}
-
-}  // namespace
 
 Result<DeployedVersions> read_deployed_versions(const ApplicationRun& run) {
   DeployedVersions versions;
-  for (const auto* jobs : {&run.spec.jobs, &run.unselected}) {
-    for (const ApplicationJob& job : *jobs) {
-      if (job.spec.kind != JobKind::service ||
-          (!job.keeps_image && !job.runs_again && !job.stops_early))
-        continue;
-      const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
-      if (!row && row.error().code != Errc::not_found) return row.error();
-      if (!row) continue;
-      if (const ServiceVersion* version = find_version(row->record, intended_version(row->record)))
-        versions[job.spec.name] = *version;
-    }
+  for (const ApplicationJob& job : run.spec.jobs) {
+    if (job.spec.kind != JobKind::service || (!job.runs_again && !job.stops_early)) continue;
+    const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
+    if (!row && row.error().code != Errc::not_found) return row.error();
+    if (!row) continue;
+    if (const ServiceVersion* version = find_version(row->record, intended_version(row->record)))
+      versions[job.spec.name] = *version;
   }
   return versions;
 }
@@ -65,16 +42,16 @@ JobSpec with_inputs_digest(const ApplicationRun& run, const ApplicationJob& job,
 }
 
 Result<Deployment> deploy_application_service(const ApplicationRun& run, const ApplicationJob& job,
-                                              JobSpec spec, const DeployedVersions& versions) {
+                                              JobSpec spec) {
   return start(run.client, deploy_service, with_group_sizes(run.spec, std::move(spec)),
-               {.force = run.options.force}, deployed_pins(run, job, versions))
+               {.force = run.options.force}, image_pins_of(run, job))
       .get();
 }
 
 Result<ChangePlan> plan_application_service(const ApplicationRun& run, const ApplicationJob& job,
-                                            JobSpec spec, const DeployedVersions& versions) {
+                                            JobSpec spec) {
   auto plan = start(run.client, plan_change, with_group_sizes(run.spec, std::move(spec)), {},
-                    deployed_pins(run, job, versions))
+                    image_pins_of(run, job))
                   .get();
   if (!plan || run.options.force) return plan;
   // Masters of all releases put their refusal before these words.

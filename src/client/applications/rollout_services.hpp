@@ -12,17 +12,17 @@ namespace cluster::calls {
 using DeployedVersions = std::map<std::string, ServiceVersion>;  // By the names of jobs.
 using JobIdsByName = std::map<std::string, std::string>;
 
-// Returns the present versions of the services with `keeps_image`, `runs_again` or `stops_early`.
+// Returns the present versions of the services with `runs_again` or `stops_early`.
 Result<DeployedVersions> read_deployed_versions(const ApplicationRun&);
 // Makes the job's spec differ when a secret, or a dependency with `restarts`, has changed.
 JobSpec with_inputs_digest(const ApplicationRun&, const ApplicationJob&,
                            const JobIdsByName& dependencies);
-// Deploys `spec`, which is the completed spec of the job, and applies `keeps_image`.
+// Deploys `spec`, which is the completed spec of the job, with the application's digests.
 Result<Deployment> deploy_application_service(const ApplicationRun&, const ApplicationJob&,
-                                              JobSpec spec, const DeployedVersions&);
+                                              JobSpec spec);
 // Plans that deployment. Fails if the masters would refuse it.
 Result<ChangePlan> plan_application_service(const ApplicationRun&, const ApplicationJob&,
-                                            JobSpec spec, const DeployedVersions&);
+                                            JobSpec spec);
 // Ends the open deployment as the masters do after `failures_max`.
 Result<void> abandon_deployment(const Client&, const ServiceRecord&, const DeploymentSettings&);
 

@@ -188,13 +188,15 @@ class DeploymentReader {
 
   void read_pull_policy(ServiceFields& in) {
     const std::string policy = in.text("pull_policy");
+    if (policy == "always" && job_.build && !in.text("image").empty())
+      in.refuse("pull_policy", "is always, but an image with `build` is built and never pulled");
     if (policy == "always" || policy == "build") return;
     if (policy.empty()) {
       // Docker too replaces a container whose image has changed on the machine.
       job_.keeps_image = !is_local_image(settings().image);
       return;
     }
-    job_.keeps_image = project_.is_application && job_.job.kind == JobKind::service &&
+    job_.keeps_image = project_.is_application &&
                        (policy == "missing" || policy == "if_not_present" || policy == "never");
     if (!job_.keeps_image)
       in.refuse("pull_policy", "is " + policy + ", but each deployment looks up the tag");
@@ -202,6 +204,7 @@ class DeploymentReader {
 
   void make_batch(ServiceFields& in, FieldReader<deploy_fields>& deploy, const Restarts& restarts) {
     job_.job.kind = JobKind::batch;
+    job_.runs_again = true;  // A batch does so only with a new digest.
     if (std::exchange(job_.settings.expose, {}))
       in.findings().push_back(
           fatal_finding(in.place(), "runs as a batch, which cannot have routes"));
