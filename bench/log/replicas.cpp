@@ -159,9 +159,14 @@ class Load {
   LoadBook book_;  // Used only by continuations, one at a time.
 };
 
+// A truncation reads an old entry, which the benchmark's own stores do not keep.
+bool can_truncate(const Settings& settings) {
+  return settings.store != "null" && settings.store != "file";
+}
+
 // A log with a state truncates itself. This does the same for a log of plain appends.
 std::jthread start_truncating(const Settings& settings, cluster::Log& log) {
-  if (settings.propose) return {};
+  if (settings.propose || !can_truncate(settings)) return {};
   const cluster::SnapshotPolicy policy;
   const std::size_t cost = settings.size + cluster::replog::value_overhead;
   const std::uint64_t kept = policy.keep_bytes / cost;
@@ -201,7 +206,7 @@ std::vector<LoadResult> run_log(const Settings& settings) {
     Replica replica(settings, 0, ports, state.views[0]);
     replica.lead();
     const std::jthread truncating = start_truncating(settings, replica.log());
-    if (settings.warm) load_until_truncated(settings, replica.log());
+    if (settings.warm && can_truncate(settings)) load_until_truncated(settings, replica.log());
     state.is_ready = true;
     if (settings.remote) return wait_for_end();
     for (std::size_t i = 0; i < settings.callers.size(); ++i) {
