@@ -65,8 +65,9 @@ TEST_CASE("a wrong setting is refused with its place and what would be right", "
   CHECK(refusal_of_settings(R"({"network":{"prots":[]}})") ==
         "network.prots: there is no such setting; did you mean ports?");
   CHECK(refusal_of_settings(R"({"restart":{"restarts":3}})") ==
-        "restart.restarts: there is no such setting; write one of delay, delay_max, on_success, "
-        "restarts_max");
+        "restart.restarts: there is no such setting; write one of delay, delay_max, final_codes, "
+        "on_success, "
+        "restarts_max, run_min");
   CHECK(refusal_of_settings(R"({"network":{"mode":"brigde"}})") ==
         R"(network.mode: write "host", "none", "bridge", "cni" or "cluster", not "brigde")");
   CHECK(refusal_of_settings(R"({"read_only":"yes"})") ==
