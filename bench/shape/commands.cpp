@@ -34,7 +34,8 @@ std::vector<ReadingCommand> reading_commands(ServedCluster& cluster, std::size_t
       "tasks NAME", [](With client) { return client.tasks({.job = "team0~app2"}); }, 1);
   add("task NAME", [](With client) { return client.task("team0~app2"); });
   add("task INSTANCE", [](With client) { return client.task("team0~db0.2"); });
-  add("why NAME", [](With client) { return client.why("team0~app2"); });
+  // For a service, it would also dial the addresses that simulated agents only claim to have.
+  add("why JOB", [](With client) { return client.why("team0~train0"); });
   add(
       "jobs", [](With client) { return client.jobs(); }, projects * waiting_jobs_per_project);
   add("job NAME", [](With client) { return client.job("team0~train0"); });
