@@ -158,6 +158,21 @@ TEST_CASE("pages list each job once", "[operator][costs]") {
   CHECK(second.next.empty());
 }
 
+TEST_CASE("pages list each service once", "[operator][costs]") {
+  CrowdedState world(0);
+  for (int i = 0; i < 9000; ++i) {
+    const std::string name = "s" + std::to_string(i);
+    world.apply(documents::services.write(name, {.name = name}, 0));
+  }
+
+  const auto first = world.ask<wire::ServiceRows>(wire::GetServices{.paged = true});
+  CHECK(world.bytes < 2 * wire::list_page_size);
+  const auto rest = world.ask<wire::ServiceRows>(wire::GetServices{.first = first.next});
+
+  CHECK(first.rows.size() + rest.rows.size() == 9000);
+  CHECK(first.rows.back().record.name < rest.rows.at(0).record.name);
+}
+
 TEST_CASE("only a list of all tasks has the whole queue explained", "[operator][costs]") {
   CrowdedState world(0);
   for (const char* job : {"queue", "shop~queue"}) world.add_job(job, 1, 0);
