@@ -1,5 +1,6 @@
 #include "runtime/net/sessions/session_context.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/net/sessions/tcp_session.hpp"
@@ -9,6 +10,7 @@ namespace cluster::net {
 namespace {
 
 constexpr std::size_t remembered_min = 4096;
+constexpr Duration handshake_catch_up_max = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -143,7 +145,14 @@ void SessionContext::run_handshakes() {
   if (!are_handshakes_posted_) return;
   handshake_timer_.expires_after(HandshakeQueue::turn_max / 10);
   handshake_timer_.async_wait(lifeline.guard([this](const asio::error_code& failure) {
-    if (!failure) run_handshakes();
+    if (failure) return;
+    // Handshakes get as much time as other work has taken, or a busy thread would finish none.
+    const auto delay = asio::steady_timer::clock_type::now() - handshake_timer_.expiry();
+    const Duration away = std::min(std::chrono::floor<Duration>(delay), handshake_catch_up_max);
+    const Time until = steady_now() + away;
+    for (auto turns = away / HandshakeQueue::turn_max; turns > 0 && steady_now() < until; --turns)
+      handshakes_.run_turn(steady_now);
+    run_handshakes();
   }));
 }
 

@@ -182,10 +182,9 @@ void TcpSession::on_socket(Result<WatchedSocket> socket) {
   if (!socket) return fail(std::move(socket).error());
   socket_ = *std::move(socket);
   if (!context_.uses_tls()) return on_connected();
-  context_.shake_hands_later(priority_, [self](bool is_late) {
-    if (self->state_ != State::connecting) return;
-    if (!is_late || !is_deferrable(self->priority_)) return self->on_connected();
-    self->fail({Errc::overloaded, "this process is busy with other TLS handshakes"});
+  // Only acceptors defer handshakes.
+  context_.shake_hands_later(std::min(priority_, HandshakePriority::normal), [self](bool) {
+    if (self->state_ == State::connecting) self->on_connected();
   });
 }
 

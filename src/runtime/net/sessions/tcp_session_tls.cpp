@@ -59,6 +59,7 @@ void TcpSession::queue_handshake_step() {
   constexpr std::size_t hello_size_max = 4096;
   char* buffer = context_.read_buffer.data();
   const ssize_t size = ::recv(socket_.get(), buffer, hello_size_max, MSG_PEEK);
+  if (size == 0 && !has_received()) return on_readable();  // The dialer has given up.
   const ByteView peeked(buffer, size > 0 ? static_cast<std::size_t>(size) : 0);
   priority_ = priority_of_client_hello(has_received() ? ByteView(hosted_->received) : peeked);
   context_.shake_hands_later(priority_, [self](bool is_late) {
