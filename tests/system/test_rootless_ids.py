@@ -196,17 +196,17 @@ class SubordinateIdsTest(RootlessTest):
     @unittest.skipUnless(HAS_ADAPTERS, "needs the adapters")
     def test_files_outside_volumes_keep_their_owners_when_the_id_map_changes(self):
         fill, show = (script.replace("cd /data", "cd /own") for script in (FILL, LIST + "; ls /etc"))
-        self.compose("shop", web="root")
-        self.inside("shop~web", f"mkdir /own; {fill}; rm /bin/tee")
-        before = self.inside("shop~web", show)
+        self.compose("remapped", web="root")
+        self.inside("remapped~web", f"mkdir /own; {fill}; rm /bin/tee")
+        before = self.inside("remapped~web", show)
 
-        self.compose("shop", web="root", cron="app")
+        self.compose("remapped", web="root", cron="app")
 
-        self.assertEqual(self.inside("shop~web", "stat -c %u /src; test ! -e /bin/tee"), "999")
-        self.assertEqual(self.inside("shop~web", show), before)
-        self.ok("rollback", "--wait", "shop~web")
-        self.assertEqual(self.inside("shop~web", "stat -c %u /src"), "0")
-        self.assertEqual(self.inside("shop~web", show), before)
+        self.assertEqual(self.inside("remapped~web", "stat -c %u /src; test ! -e /bin/tee"), "999")
+        self.assertEqual(self.inside("remapped~web", show), before)
+        self.ok("rollback", "--wait", "remapped~web")
+        self.assertEqual(self.inside("remapped~web", "stat -c %u /src"), "0")
+        self.assertEqual(self.inside("remapped~web", show), before)
 
     def test_an_init_container_gives_a_volume_to_the_main_one(self):
         for name, model in (("job", "false"), ("pod", "true")):
