@@ -1,15 +1,13 @@
 #include "replog/journal/journal_keeper.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
-#include <cstdio>
+#include <utility>
 
 namespace cluster::replog::journal {
 namespace {
 
 constexpr std::size_t ready_wanted = 2;
-constexpr std::size_t spares_kept = 2;
 constexpr std::size_t piece_bytes = 256 << 10;
 // The smallest file, as a fraction of a segment, when the disk is nearly full.
 constexpr std::uint64_t smallest_part = 16;
@@ -19,26 +17,7 @@ constexpr auto pause = std::chrono::milliseconds(2);
 constexpr std::uint64_t clears_in_row = 8;
 constexpr auto retry_pause = std::chrono::seconds(1);
 
-constexpr std::string_view segment_ending = ".segment";
-constexpr std::string_view spare_beginning = "spare-";
-
 }  // namespace
-
-std::string segment_name(std::uint64_t sequence) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%012llu", static_cast<unsigned long long>(sequence));
-  return text + std::string(segment_ending);
-}
-
-std::optional<std::uint64_t> sequence_of(const std::string& name) {
-  std::uint64_t sequence = 0;
-  auto [end, failure] = std::from_chars(name.data(), name.data() + name.size(), sequence);
-  if (failure != std::errc{} || sequence == 0 || segment_name(sequence) != name)
-    return std::nullopt;
-  return sequence;
-}
-
-bool is_spare_name(const std::string& name) { return name.starts_with(spare_beginning); }
 
 Keeper::Keeper(Folder& folder, KeeperOptions options, std::uint64_t first_ready, std::uint64_t last,
                std::uint64_t bytes, std::vector<std::string> spares)
@@ -106,7 +85,13 @@ bool Keeper::has_work() const {
 void Keeper::run() {
   std::unique_lock lock(mutex_);
   for (;;) {
-    wake_.wait(lock, [this] { return is_stopping_ || has_work(); });
+    if (!wake_.wait_for(lock, options_.idle_after, [this] { return is_stopping_ || has_work(); })) {
+      spare_policy_.on_idle();
+      lock.unlock();
+      delete_surplus_spares();
+      lock.lock();
+      continue;
+    }
     if (is_stopping_) return;
     bool is_urgent = ready_.empty();
     lock.unlock();
@@ -233,15 +218,12 @@ bool Keeper::is_outrun(const Making& making) const {
 }
 
 Result<void> Keeper::retire(Old old) {
-  std::size_t spares = 0;
+  bool is_kept = false;
   {
     std::lock_guard lock(mutex_);
-    spares = spares_.size();
+    is_kept = spares_.size() < spares_kept() && old.bytes == options_.segment_bytes;
   }
   const std::string name = segment_name(old.sequence);
-  const bool is_kept =
-      (spares < spares_kept || spares * options_.segment_bytes < options_.reserved_bytes) &&
-      old.bytes == options_.segment_bytes;
   const std::string spare = std::string(spare_beginning) + name;
   auto done = is_kept ? folder_.rename(name, spare) : folder_.remove(name);
   if (done) done = folder_.sync();
@@ -251,8 +233,35 @@ Result<void> Keeper::retire(Old old) {
     spares_.push_back(spare);
   } else {
     bytes_ -= old.bytes;
+    // Without the own thread, nothing would notice that the log has become idle.
+    if (options_.has_thread && !options_.prepare_on) spare_policy_.on_deleted();
   }
   return {};
+}
+
+std::size_t Keeper::spares_kept() const {
+  const std::uint64_t size = options_.segment_bytes;
+  const std::uint64_t room =
+      std::min(disk_room_.load(), options_.bytes_max - std::min(options_.bytes_max, bytes_));
+  return std::max<std::size_t>(spare_policy_.spares_kept(room / size),
+                               (options_.reserved_bytes + size - 1) / size);
+}
+
+// A failure only postpones this. No sync is needed, because a spare may return after a crash.
+void Keeper::delete_surplus_spares() {
+  std::lock_guard work(work_mutex_);
+  std::unique_lock lock(mutex_);
+  while (spares_.size() > spares_kept()) {
+    const std::string name = spares_.back();
+    lock.unlock();
+    auto file = folder_.open(name);
+    if (!file) return;
+    const std::uint64_t size = std::exchange(*file, nullptr)->size();
+    if (!folder_.remove(name)) return;
+    lock.lock();
+    spares_.pop_back();
+    bytes_ -= size;
+  }
 }
 
 // A log also runs without its reserve, so a failure only postpones this until the next segment.
@@ -297,6 +306,7 @@ Result<void> Keeper::begin_making() {
       making.name = new_spare_name();
       bytes_ += making.bytes;
       is_new = true;
+      spare_policy_.on_created();
     }
   }
   auto file = is_new ? folder_.create(making.name) : folder_.open(making.name);

@@ -16,6 +16,8 @@
 // Threads: any.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -27,13 +29,11 @@
 #include "cluster/op.hpp"
 #include "replog/journal/journal_files.hpp"
 #include "replog/journal/journal_format.hpp"
+#include "replog/journal/journal_names.hpp"
+#include "replog/journal/spare_policy.hpp"
 #include "runtime/gate.hpp"
 
 namespace cluster::replog::journal {
-
-std::string segment_name(std::uint64_t sequence);
-std::optional<std::uint64_t> sequence_of(const std::string& name);  // Parses a segment's file name.
-bool is_spare_name(const std::string& name);
 
 struct KeeperOptions {
   std::uint64_t segment_bytes = 0;
@@ -41,6 +41,8 @@ struct KeeperOptions {
   bool has_thread = true;
   std::function<void(Callback)> prepare_on;  // Runs the steps instead of the keeper's own thread.
   std::uint64_t reserved_bytes = 0;          // Spares are added until all files have this size.
+  // The own thread deletes surplus spares when no segment was needed for this long.
+  Duration idle_after = std::chrono::seconds(5);
 };
 
 class Keeper {
@@ -58,6 +60,7 @@ class Keeper {
   // Reports a commit of this many bytes. `is_filling`: the present segment is full enough to
   // prepare the next one.
   void committed(std::uint64_t bytes, bool is_filling);
+  void advise_room(std::uint64_t bytes) { disk_room_ = bytes; }  // See `Store`.
 
   std::uint64_t bytes() const;
 
@@ -79,6 +82,8 @@ class Keeper {
   bool has_work() const;  // Requires `mutex_`.
   Result<void> step();    // Requires `work_mutex_`.
   Result<void> retire(Old);
+  std::size_t spares_kept() const;  // Requires `mutex_`.
+  void delete_surplus_spares();
   void fill_reserve();
   std::string new_spare_name();  // Requires both mutexes.
   Result<void> begin_making();
@@ -93,6 +98,7 @@ class Keeper {
   Folder& folder_;
   const KeeperOptions options_;
   BlockBuffer zeros_;
+  std::atomic<std::uint64_t> disk_room_ = UINT64_MAX;
 
   std::mutex work_mutex_;           // Held during a step; locked before `mutex_`.
   std::optional<Making> making_;    // Guarded by `work_mutex_`.
@@ -109,6 +115,7 @@ class Keeper {
   std::condition_variable stop_;
   std::deque<std::uint64_t> ready_;  // Guarded by `mutex_`, like all below.
   std::vector<std::string> spares_;
+  SparePolicy spare_policy_;
   std::deque<Old> old_;
   std::uint64_t bytes_ = 0;
   std::uint64_t owed_ = 0;     // Bytes of preparation that recent commits have made due.

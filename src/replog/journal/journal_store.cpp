@@ -47,6 +47,7 @@ class JournalStore final : public Store {
     return view_.recover(window_bytes);
   }
   StoreUsage usage() const override { return {keeper_->bytes(), options_.bytes_max}; }
+  void advise_room(std::uint64_t bytes) const override { keeper_->advise_room(bytes); }
   std::uint64_t space(Position first, Position end) const override {
     return view_.space(first, end);
   }

@@ -56,6 +56,7 @@ class SharedStore::LogStore final : public Store {
   }
   void advise_room(std::uint64_t bytes) const override {
     shared_->disk_room_ = usage().bytes + bytes;
+    shared_->journal_->advise_room(bytes);
   }
 
  private:

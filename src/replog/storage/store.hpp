@@ -91,7 +91,7 @@ class Store {
   virtual LogSpace log_space(Position first, Position end) const {
     return {.held = space(first, end), .share = usage().bytes_max / 8 * 5};
   }
-  // Tells a store of several logs how many further bytes the disk can spare for it.
+  // Tells the store how many further bytes the disk can spare for it.
   virtual void advise_room(std::uint64_t /*bytes*/) const {}
 };
 

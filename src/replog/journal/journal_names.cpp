@@ -1,0 +1,24 @@
+#include "replog/journal/journal_names.hpp"
+
+#include <charconv>
+#include <cstdio>
+
+namespace cluster::replog::journal {
+
+std::string segment_name(std::uint64_t sequence) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%012llu", static_cast<unsigned long long>(sequence));
+  return text + std::string(".segment");
+}
+
+std::optional<std::uint64_t> sequence_of(const std::string& name) {
+  std::uint64_t sequence = 0;
+  auto [end, failure] = std::from_chars(name.data(), name.data() + name.size(), sequence);
+  if (failure != std::errc{} || sequence == 0 || segment_name(sequence) != name)
+    return std::nullopt;
+  return sequence;
+}
+
+bool is_spare_name(const std::string& name) { return name.starts_with(spare_beginning); }
+
+}  // namespace cluster::replog::journal
