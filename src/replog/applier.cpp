@@ -115,8 +115,10 @@ void Applier::query(Bytes request, Promise<QueryAnswer> promise, const runtime::
   queries_.add(std::move(request), std::move(promise), terms);
 }
 
-void Applier::observe_proposals(std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
+void Applier::observe_proposals(std::function<bool()> are_awaited,
+                                std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
                                 std::function<void()> on_restored) {
+  are_outcomes_awaited_ = std::move(are_awaited);
   on_outcomes_ = std::move(on_outcomes);
   on_restored_ = std::move(on_restored);
 }
@@ -186,14 +188,18 @@ bool Applier::apply_next() {
   }
   // Copying the members takes time, and only a checkpoint needs them.
   StatePlace place = transient() != nullptr ? at_ : StatePlace{};
-  threads_.call([batch = *std::move(found), place = std::move(place)](
-                    StateCalls& state) mutable { return state.apply(std::move(batch), place); },
-                [this](const Result<std::vector<ProposalOutcome>>& outcomes) {
-                  if (!outcomes) return runner_.fail(outcomes.error());
-                  finished_end_ = at_.end;
-                  warn_of_large_checkpoints();
-                  if (on_outcomes_ && !outcomes->empty()) on_outcomes_(*outcomes);
-                });
+  // A proposer that arrives later sends its open commands, so later entries have their outcomes.
+  const bool reports = are_outcomes_awaited_ && are_outcomes_awaited_();
+  threads_.call(
+      [batch = *std::move(found), place = std::move(place), reports](StateCalls& state) mutable {
+        return state.apply(std::move(batch), place, reports);
+      },
+      [this](const Result<std::vector<ProposalOutcome>>& outcomes) {
+        if (!outcomes) return runner_.fail(outcomes.error());
+        finished_end_ = at_.end;
+        warn_of_large_checkpoints();
+        if (on_outcomes_ && !outcomes->empty()) on_outcomes_(*outcomes);
+      });
   return true;
 }
 

@@ -43,7 +43,9 @@ class Applier {
   // Asks the state between two of its other calls. Must follow a `wait`.
   void query(Bytes request, Promise<QueryAnswer>, const runtime::CallTerms&);
   // Reports the outcomes of all proposals in the log's order, and each restore, which skips some.
-  void observe_proposals(std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
+  // It also skips those of a batch that begins while `are_awaited` returns false.
+  void observe_proposals(std::function<bool()> are_awaited,
+                         std::function<void(std::span<const ProposalOutcome>)> on_outcomes,
                          std::function<void()> on_restored);
 
   // For copies. `turn` runs when the state is idle at `place()`, and may begin one call of it.
@@ -115,6 +117,7 @@ class Applier {
   std::uint64_t restores_ = 0;
 
   runtime::CallList<Position, Position> waiting_;  // Callers that wait until a position is applied.
+  std::function<bool()> are_outcomes_awaited_;
   std::function<void(std::span<const ProposalOutcome>)> on_outcomes_;
   std::function<void()> on_restored_;
   runtime::Lifeline lifeline_;

@@ -26,6 +26,7 @@ class ClientService final : private ClientHandler, private OutcomeObserver {
  private:
   void on_message(runtime::SessionId, ClientMessage) override;
   void on_close(runtime::SessionId) override;
+  bool awaits_outcomes() const override { return !subscribers_.empty(); }
   void on_outcomes(std::span<const ProposalOutcome>) override;
   void on_gap(const Error& why) override;
   void on_members_changed() override;

@@ -119,6 +119,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
   snapshots_.start(std::move(snapshots), *store_, limits_.sessions, [this] { update_health(); });
   if (options_.state != nullptr) {
     snapshots_.applier()->observe_proposals(
+        [this] { return proposals_.awaits_outcomes(); },
         [this](std::span<const ProposalOutcome> outcomes) { proposals_.on_outcomes(outcomes); },
         [this] { proposals_.on_restored(); });
   }

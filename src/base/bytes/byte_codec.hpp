@@ -2,6 +2,7 @@
 // their length. It is for data that is decoded on a critical path, or that is mostly numbers.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 
@@ -20,7 +21,10 @@ class ByteWriter {
     byte(static_cast<std::uint8_t>(value));
   }
   void fixed(std::uint64_t value) {
-    for (int i = 0; i < 8; ++i) byte(static_cast<std::uint8_t>(value >> (8 * i)));
+    std::array<char, 8> bytes{};
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < 8; ++i) bytes[i] = static_cast<char>(value >> (8 * i));
+    out_.append(bytes.data(), bytes.size());
   }
   void text(ByteView value) {
     number(value.size());
@@ -52,17 +56,22 @@ class ByteReader {
   }
   std::uint64_t number() {
     std::uint64_t value = 0;
-    for (int shift = 0; shift < 64; shift += 7) {
-      const std::uint64_t next = byte();
-      if (shift == 63 && next > 1) return fail();
-      value |= (next & 0x7f) << shift;
-      if (next < 0x80) return value;
+    for (std::size_t i = 0; i < rest_.size(); ++i) {
+      const std::uint64_t next = peek(i);
+      if (i == 9 && next > 1) break;
+      value |= (next & 0x7f) << (7 * i);
+      if (next >= 0x80) continue;
+      rest_.remove_prefix(i + 1);
+      return value;
     }
     return fail();
   }
   std::uint64_t fixed() {
+    if (rest_.size() < 8) return fail();
     std::uint64_t value = 0;
-    for (int i = 0; i < 8; ++i) value |= std::uint64_t{byte()} << (8 * i);
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < 8; ++i) value |= peek(i) << (8 * i);
+    rest_.remove_prefix(8);
     return value;
   }
   ByteView text() {
@@ -96,6 +105,8 @@ class ByteReader {
   std::size_t offset() const { return size_ - rest_.size(); }
 
  private:
+  std::uint64_t peek(std::size_t index) const { return static_cast<std::uint8_t>(rest_[index]); }
+
   ByteView rest_;
   std::size_t size_;
   bool is_sound_ = true;

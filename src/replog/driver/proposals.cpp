@@ -55,6 +55,10 @@ void Proposals::append(std::vector<Bytes> entries, std::function<void(const Erro
   appends_.append(std::move(calls));
 }
 
+bool Proposals::awaits_outcomes() const {
+  return proposer_ != nullptr || (observer_ != nullptr && observer_->awaits_outcomes());
+}
+
 void Proposals::on_outcomes(std::span<const ProposalOutcome> outcomes) {
   if (observer_ != nullptr) observer_->on_outcomes(outcomes);
   if (proposer_) proposer_->on_outcomes(outcomes);

@@ -20,6 +20,7 @@ class OutcomeObserver {
  public:
   virtual ~OutcomeObserver() = default;
 
+  virtual bool awaits_outcomes() const = 0;
   virtual void on_outcomes(std::span<const ProposalOutcome>) = 0;
   virtual void on_gap(const Error& why) = 0;  // Some outcomes will never be reported.
   virtual void on_members_changed() = 0;
@@ -40,6 +41,7 @@ class Proposals final : private ProposalRoute {
   void append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed);
   void observe(OutcomeObserver* observer) { observer_ = observer; }
 
+  bool awaits_outcomes() const;
   void on_outcomes(std::span<const ProposalOutcome>);
   void on_restored();
   void on_envelope(const Envelope& envelope) { admission_.on_envelope(envelope); }

@@ -106,8 +106,8 @@ class Proposer {
   std::uint64_t expires_next_ = 0;   // No call before it has the default timeout.
 
   std::size_t bytes_ = 0;
-  std::size_t round_bytes_ = 0;           // Of the calls before `round_end_`.
-  std::size_t unacknowledged_bytes_ = 0;  // Of results that came since the last entry was sent.
+  std::size_t round_bytes_ = 0;           // Counts the calls before `round_end_`.
+  std::size_t unacknowledged_bytes_ = 0;  // Counts the results since the last entry was sent.
   Duration retry_pause_{};
   Time retry_at_ = Time::min();
   Time idle_since_ = time_never;

@@ -22,7 +22,7 @@ namespace cluster::replog {
 // Part of the protocol: all members of a log must have the same limits.
 struct SessionLimits {
   std::size_t sessions_max = 4096;
-  std::size_t result_bytes_max = 4u << 20;  // Of all sessions together.
+  std::size_t result_bytes_max = 4u << 20;  // All sessions share this limit.
   std::uint64_t idle_ms_max = 120'000;
   KeyLimits keys{};
 };
@@ -58,7 +58,7 @@ class SessionTable {
     Position used_at;
     std::uint64_t used_ms = 0;  // The table's clock at `used_at`.
     std::uint64_t age_ms = 0;   // The session's age that corresponds to `used_ms`.
-    KeptResults results;        // Of the sequence numbers just before `next`.
+    KeptResults results;        // They belong to the sequence numbers just before `next`.
     std::size_t bytes = 0;
 
     std::uint64_t first_kept() const { return next - results.size(); }

@@ -49,7 +49,7 @@ StateCalls::StateCalls(const LogOptions& options, StateOwner owner, SessionLimit
       sessions_(limits) {}
 
 Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> batch,
-                                                       const StatePlace& place) {
+                                                       const StatePlace& place, bool reports) {
   note_call("apply");
   if (machine_ != nullptr) {
     const Position first = batch.front().position;
@@ -57,11 +57,12 @@ Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> bat
     if (applied) return std::vector<ProposalOutcome>();
     return state_error("apply the entries from " + to_field(first), applied.error());
   }
-  OutcomeBatch outcomes(batch.size());
+  OutcomeBatch outcomes(reports ? batch.size() : 0);
   for (LogEntry& entry : batch) {
     const Position at = entry.position;
     const std::size_t cost = entry.value.cost();
-    auto applied = guarded_call([&] { return apply_to_state(std::move(entry), outcomes); });
+    auto applied = guarded_call(
+        [&] { return apply_to_state(std::move(entry), reports ? &outcomes : nullptr); });
     if (!applied) return state_error("apply entry " + to_field(at), applied.error());
     note_applied(cost);
     if (is_closed()) return was_closed();
@@ -87,11 +88,11 @@ Result<void> StateCalls::apply_to_machine(std::vector<LogEntry> batch) {
   return {};
 }
 
-Result<void> StateCalls::apply_to_state(LogEntry entry, OutcomeBatch& outcomes) {
+Result<void> StateCalls::apply_to_state(LogEntry&& entry, OutcomeBatch* outcomes) {
   if (entry.value.kind == Kind::proposal) {
     auto outcome = sessions_.apply(Entry{entry.position, std::move(entry.value.data)}, *state_);
     if (!outcome) return std::move(outcome).error();
-    outcomes.add(*std::move(outcome));
+    if (outcomes != nullptr) outcomes->add(*std::move(outcome));
     return {};
   }
   auto data = appended_data(std::move(entry.value));

@@ -51,8 +51,9 @@ class StateCalls {
   // The state itself may close the log, during any call.
   bool is_closed() const { return gate_.is_closed(); }
 
-  // Applies a batch that ends at `place`. Returns the outcomes of its proposals.
-  Result<std::vector<ProposalOutcome>> apply(std::vector<LogEntry>, const StatePlace& place);
+  // Applies a batch that ends at `place`. Returns the outcomes of its proposals if it `reports`.
+  Result<std::vector<ProposalOutcome>> apply(std::vector<LogEntry>, const StatePlace& place,
+                                             bool reports);
   // Makes a `DurableState` durable up to `place`; does nothing for others.
   Result<void> sync(const StatePlace& place);
   // Takes the view that `write_snapshot` writes. Must follow `sync`.
@@ -99,7 +100,7 @@ class StateCalls {
 
  private:
   Result<void> apply_to_machine(std::vector<LogEntry>);
-  Result<void> apply_to_state(LogEntry, OutcomeBatch&);
+  Result<void> apply_to_state(LogEntry&&, OutcomeBatch*);
   Result<void> complete_restore(const SnapshotOffered&);
   Result<void> commit(const StatePlace&);
   Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);
