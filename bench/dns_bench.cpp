@@ -114,7 +114,7 @@ int main(int argc, char** argv) {
     resolver.ask(client, query);
     baseline.ask(client, query);
   }
-  std::printf("{\"services\": %u, ", services);
+  std::printf("{\"bench\": \"dns\", \"services\": %u, ", services);
   resolver.print();
   baseline.print();
   std::printf("\"table_ms\": %.1f}\n", table_us / 1000);

@@ -4,7 +4,7 @@
 //
 //   log_bench [--mode bare,log,etcd] [--callers 1,16,256] [--size 128] [--seconds 3] [--repeats 3]
 //             [--dir DIR] [--store default|lmdb|file|null] [--slow-sync MS] [--remote] [--tls]
-//             [--failover TRIALS] [--idle SECONDS] [--fill ENTRIES] [--large] [--warm] [--verbose]
+//             [--failover TRIALS] [--warm] [--verbose]
 //
 // The log is truncated as the default `SnapshotPolicy` would. With `--warm`, the measurement begins
 // after two truncations, when the journal recycles its segments.
@@ -61,7 +61,7 @@ bool take_switch(const std::string& flag, Settings& settings) {
   const std::map<std::string, bool*> switches = {{"--remote", &settings.remote},
                                                  {"--tls", &settings.tls},
                                                  {"--warm", &settings.warm},
-                                                 {"--large", &settings.large},
+
                                                  {"--verbose", &settings.verbose}};
   const auto found = switches.find(flag);
   if (found != switches.end()) *found->second = true;
@@ -88,10 +88,6 @@ bool take_value(const std::string& flag, const std::string& value, Settings& set
     settings.slow_sync_ms = std::stod(value);
   } else if (flag == "--failover") {
     settings.failover = std::stoi(value);
-  } else if (flag == "--fill") {
-    settings.fill = std::stoull(value);
-  } else if (flag == "--idle") {
-    settings.idle = std::stod(value);
   } else {
     return false;
   }
@@ -195,11 +191,6 @@ int main(int argc, char** argv) {
   settings.directory = bench::make_run_directory(settings.directory, "log_bench");
   bench::clean_up_on_signals(settings.directory);
   bench::slow_syncs_down(settings.slow_sync_ms);
-  if (settings.failover > 0) bench::run_failover(settings);
-  if (settings.idle > 0) bench::run_idle(settings);
-  if (settings.fill > 0) bench::run_fill(settings);
-  if (settings.large) bench::run_large(settings);
-  bool is_other = settings.failover > 0 || settings.idle > 0 || settings.fill > 0 || settings.large;
-  if (!is_other) run_loads(settings);
+  settings.failover > 0 ? bench::run_failover(settings) : run_loads(settings);
   std::filesystem::remove_all(settings.directory);
 }

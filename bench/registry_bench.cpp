@@ -1,318 +1,153 @@
-// Measures the registry's state alone on one core, that is, the work of each replica for each
-// entry, and the registry on three replicas through the log.
+// Measures the registry and etcd in turns under the same load: three members in processes of their
+// own, and callers in a fourth that put values of 128 bytes to 10,000 keys, over at most 16
+// connections to the leader.
 //
-//   registry_bench [--seconds S] [--keys N] [--only NAME] [--directory DIR]
+//   registry_bench DIR SECONDS
 //
-// Loads whose names begin with "log_" go through the log; --only log runs all of them. DIR selects
-// the disk for their files. --only etcd compares the puts of remote clients with those to etcd.
-//
-// It prints one JSON line for each load. In the loads for watches, each put is delivered to and
-// taken by its watchers. Rates refer to processor time, so other load on the machine changes them
-// little. `limit` is the rate at which the allocator makes and frees a record of that size in the
-// same run.
-#include <malloc.h>
+// Prints one JSON line for each store and number of callers: the median of three runs.
+#include <unistd.h>
 
+#include <algorithm>
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
-#include <ctime>
-#include <memory>
+#include <filesystem>
+#include <functional>
+#include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "base/random.hpp"
-#include "bench/registry/beside_etcd.hpp"
-#include "bench/registry/through_log.hpp"
+#include "bench/log/etcd.hpp"
+#include "bench/log/processes.hpp"
 #include "bench/run_directory.hpp"
-#include "registry/keys/keys_state.hpp"
-#include "registry/keys/watch_hub.hpp"
+#include "cluster/registry.hpp"
 
-using namespace cluster;
-using registry::KeyCommand;
-using registry::KeysState;
-
+namespace bench {
 namespace {
 
-struct Settings {
-  double seconds = 1;
-  std::uint64_t keys = 1'000'000;
-  std::string only;
-  std::string directory = "/tmp";
+cluster::Runtime plain_runtime() {
+  cluster::RuntimeOptions options;
+  options.security = cluster::Insecure{};
+  options.deliver_on_node_thread = true;
+  return cluster::Runtime::threads(options);
+}
+
+// These callers put again as soon as they get a response, on the thread that delivers it.
+class RemotePuts {
+ public:
+  RemotePuts(const Settings& settings, std::vector<cluster::Registry>& clients, int callers,
+             pid_t leader)
+      : value_(std::string(settings.size, 'x')), open_(callers), book_(settings.seconds, leader) {
+    for (std::size_t i = 0; i < static_cast<std::size_t>(callers); ++i) {
+      put(clients[i % clients.size()]);
+    }
+  }
+  LoadResult wait() {
+    for (int left = open_.load(); left != 0; left = open_.load()) open_.wait(left);
+    return book_.result();
+  }
+
+ private:
+  void put(cluster::Registry& client) {
+    const auto asked = Clock::now();
+    client.put("key" + std::to_string(puts_++ % 10'000), value_)
+        .then([this, &client, asked](const cluster::Result<cluster::Revision>& revision) {
+          const auto now = Clock::now();
+          revision ? book_.done(asked, now) : book_.failed();
+          if (!book_.is_over(now)) return put(client);
+          if (open_.fetch_sub(1) == 1) open_.notify_all();
+        });
+  }
+
+  cluster::Bytes value_;
+  std::atomic<std::uint64_t> puts_ = 0;
+  std::atomic<int> open_;
+  LoadBook book_;
 };
 
-double cpu_seconds() {
-  timespec now{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) * 1e-9;
-}
-
-std::string key_of(std::uint64_t i) {
-  char text[40];
-  std::snprintf(text, sizeof text, "services/tasks/%010llu", static_cast<unsigned long long>(i));
-  return text;
-}
-
-const Bytes& value_of_128() {
-  static const Bytes value(std::string(128, 'v'));
-  return value;
-}
-
-// Calls `step(i)` until the time is over. Returns calls per second of processor time.
-template <class Step>
-double rate_of(double seconds, Step step) {
-  constexpr std::uint64_t at_once = 1000;
-  const double start = cpu_seconds();
-  std::uint64_t steps = 0;
-  double now = start;
-  for (; now - start < seconds; now = cpu_seconds()) {
-    for (std::uint64_t i = 0; i < at_once; ++i) step(steps + i);
-    steps += at_once;
+LoadResult put_remotely(const Settings& settings, std::uint16_t port, int callers, pid_t leader) {
+  cluster::Runtime runtime = plain_runtime();
+  std::vector<cluster::Registry> clients;
+  for (int i = 0; i < std::min(callers, 16); ++i) {
+    clients.push_back(
+        cluster::Registry::connect(runtime, {.members = {{"127.0.0.1", port}}}).value());
+    // The first write opens the session.
+    clients.back().put("first", cluster::Bytes("x")).get().value();
   }
-  return static_cast<double>(steps) / (now - start);
+  return RemotePuts(settings, clients, callers, leader).wait();
 }
 
-double allocations_per_s() {
-  return rate_of(0.2, [](std::uint64_t) {
-    auto memory = std::make_unique<char[]>(240);
-    std::memcpy(memory.get(), value_of_128().data(), 128);
-    asm volatile("" : : "r"(memory.get()) : "memory");
-  });
-}
-
-void report(const char* name, const Settings& settings, double rate, const std::string& more = {}) {
-  std::printf(
-      "{\"bench\":\"%s\",\"keys\":%llu,\"ops_per_s\":%.0f,%s\"limit\":{\"allocations_per_s\":"
-      "%.0f}}\n",
-      name, static_cast<unsigned long long>(settings.keys), rate, more.c_str(),
-      allocations_per_s());
-  std::fflush(stdout);
-}
-
-KeyCommand put_command(std::uint64_t key) {
-  return {.request = {1, key}, .body = PutKey{.key = key_of(key), .value = value_of_128()}};
-}
-
-// Returns a command with three conditions that hold and three puts.
-KeyCommand transaction_command(Random& random, std::uint64_t keys) {
-  Transaction transaction;
-  const std::uint64_t first = random.below(keys - 3);
-  for (std::uint64_t i = 0; i < 3; ++i) {
-    transaction.when.push_back(Compare::exists(key_of(first + i)));
-    transaction.then.emplace_back(PutKey{.key = key_of(first + i), .value = value_of_128()});
-  }
-  return {.request = {1, first}, .body = std::move(transaction)};
-}
-
-std::vector<Bytes> encoded(std::size_t count, auto make) {
-  std::vector<Bytes> entries;
-  entries.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) entries.push_back(registry::encode(make()));
-  return entries;
-}
-
-struct State {
-  KeysState keys;
-  Position at;
-
-  void apply(const KeyCommand& command) {
-    auto applied = keys.apply(at = at.next(), command);
-    if (!applied.answer || !applied.answer->succeeded) std::abort();
-  }
-  void apply(const Bytes& entry) {
-    auto commands = registry::decode_key_entry(entry);
-    if (!commands) std::abort();
-    keys.apply(at = at.next(), *commands, [](const auto&, const registry::KeysApplied& applied) {
-      if (!applied.answer || !applied.answer->succeeded) std::abort();
-    });
-  }
-};
-
-// The number of commands, which are created before the measurement.
-constexpr std::size_t distinct = 1 << 17;
-
-void bench_state(const Settings& settings) {
-  auto wanted = [&](std::string_view name) {
-    return settings.only.empty() || settings.only == name;
+std::vector<LoadResult> run_registry(const Settings& settings) {
+  auto& results = shared<RunResults>();
+  auto& has_leader = shared<std::atomic<bool>>();
+  const auto ports = free_ports(3);
+  const auto member = [&](std::size_t number) {
+    return [&, number](const std::function<void()>& wait_for_end) {
+      cluster::RegistryOptions options{.serve_clients = true};
+      for (std::size_t i = 0; i < ports.size(); ++i) {
+        options.log.members.push_back({cluster::NodeId(i + 1), {"127.0.0.1", ports[i]}});
+      }
+      options.log.directory = settings.directory + "/keys/" + std::to_string(number);
+      options.log.self = cluster::NodeId(number);
+      options.log.cluster = cluster::ClusterUid(1);
+      cluster::Runtime runtime = plain_runtime();
+      auto registry = cluster::Registry::open(runtime, options).value();
+      if (number == 1) has_leader = registry.log().start_writer().get().has_value();
+      wait_for_end();
+    };
   };
-  Random random(7);
-  auto state = std::make_unique<State>();
-
-  const std::size_t memory_before = mallinfo2().uordblks;
-  const double start = cpu_seconds();
-  for (std::uint64_t i = 0; i < settings.keys; ++i) state->apply(put_command(i));
-  const double load_rate = static_cast<double>(settings.keys) / (cpu_seconds() - start);
-  const std::size_t memory = mallinfo2().uordblks - memory_before;
-  char more[96];
-  std::snprintf(more, sizeof more, "\"bytes_per_key\":%.0f,",
-                static_cast<double>(memory) / static_cast<double>(settings.keys));
-  report("load_in_order", settings, load_rate, more);
-
-  auto puts = encoded(distinct, [&] { return put_command(random.below(settings.keys)); });
-  std::vector<KeyCommand> decoded;
-  for (const Bytes& entry : puts) decoded.push_back(*registry::decode_key_command(entry));
-  if (wanted("put")) {
-    report("put", settings, rate_of(settings.seconds, [&](std::uint64_t i) {
-             state->apply(decoded[i % distinct]);
-           }));
-  }
-  if (wanted("put_entry")) {
-    report("put_entry", settings,
-           rate_of(settings.seconds, [&](std::uint64_t i) { state->apply(puts[i % distinct]); }));
-  }
-  if (wanted("put_group")) {
-    // Commands that arrive together from many callers.
-    constexpr std::size_t together = 64;
-    auto groups = std::vector<Bytes>(distinct / together);
-    for (Bytes& entry : groups) {
-      registry::KeyCommandGroup group({1, 1});
-      for (std::size_t i = 0; i < together; ++i) {
-        group.add(put_command(random.below(settings.keys)));
-      }
-      entry = group.take();
-    }
-    report("put_group", settings, together * rate_of(settings.seconds, [&](std::uint64_t i) {
-                                    state->apply(groups[i % groups.size()]);
-                                  }));
-  }
-  if (wanted("decode_put")) {
-    report("decode_put", settings, rate_of(settings.seconds, [&](std::uint64_t i) {
-             auto command = registry::decode_key_command(puts[i % distinct]);
-             asm volatile("" : : "r"(&command) : "memory");
-           }));
-  }
-  if (wanted("encode_put")) {
-    report("encode_put", settings, rate_of(settings.seconds, [&](std::uint64_t i) {
-             Bytes entry = registry::encode(decoded[i % distinct]);
-             asm volatile("" : : "r"(entry.data()) : "memory");
-           }));
-  }
-  if (wanted("transaction_3_3")) {
-    auto entries = encoded(distinct, [&] { return transaction_command(random, settings.keys); });
-    report("transaction_3_3", settings, rate_of(settings.seconds, [&](std::uint64_t i) {
-             state->apply(entries[i % distinct]);
-           }));
-  }
-  if (wanted("get")) {
-    std::vector<KeyRange> ranges;
-    for (std::size_t i = 0; i < distinct; ++i) {
-      ranges.push_back(KeyRange::key(key_of(random.below(settings.keys))));
-    }
-    report("get", settings, rate_of(settings.seconds, [&](std::uint64_t i) {
-             if (state->keys.range("", ranges[i % distinct])->keys.size() != 1) std::abort();
-           }));
-  }
-  if (wanted("range_100")) {
-    report("range_100", settings, rate_of(settings.seconds, [&](std::uint64_t) {
-             auto found = state->keys.range(
-                 "", KeyRange::from(key_of(random.below(settings.keys / 2))), {.limit = 100});
-             if (found->keys.size() != 100) std::abort();
-           }));
-  }
-  if (wanted("put_during_snapshot")) {
-    // Holds every node, so that each change must copy its nodes once.
-    SnapshotJob job = state->keys.begin_snapshot();
-    report("put_during_snapshot", settings, rate_of(settings.seconds, [&](std::uint64_t i) {
-             state->apply(decoded[i % distinct]);
-           }));
-  }
-  if (wanted("snapshot")) {
-    struct Counter final : SnapshotWriter {
-      Result<void> write(ByteView bytes) override {
-        size += bytes.size();
-        return {};
-      }
-      std::size_t size = 0;
-    } counter;
-    const double begin = cpu_seconds();
-    SnapshotJob job = state->keys.begin_snapshot();
-    const double begun = cpu_seconds();
-    if (!job(counter)) std::abort();
-    const double end = cpu_seconds();
-    std::snprintf(more, sizeof more, "\"begin_us\":%.0f,\"mb\":%.0f,\"s\":%.2f,",
-                  (begun - begin) * 1e6, static_cast<double>(counter.size) / 1e6, end - begun);
-    report("snapshot", settings, static_cast<double>(settings.keys) / (end - begun), more);
-  }
-}
-
-// Lets each of `watchers` watch its own key, its own prefix, or the same prefix as all others. Each
-// change is taken by its watchers.
-void bench_watch(const Settings& settings, const char* name, std::uint64_t watchers,
-                 KeyRange (*range_of)(std::uint64_t), std::uint64_t told_each) {
-  if (!settings.only.empty() && settings.only != name) return;
-  State state;
-  registry::WatchHub hub;
-  for (std::uint64_t i = 0; i < watchers; ++i) {
-    if (!hub.watch(state.keys, "", range_of(i), {})) std::abort();
-  }
-  Random random(3);
-  std::uint64_t events = 0;
-  std::uint64_t changes = 0;
-  const double rate = rate_of(settings.seconds, [&](std::uint64_t) {
-    if (changes * told_each > 20'000'000) return;
-    auto applied =
-        state.keys.apply(state.at = state.at.next(), put_command(random.below(watchers)));
-    ++changes;
-    hub.on_applied(state.keys, applied);
-    for (registry::WatchId id : hub.take_ready()) {
-      events += hub.take(id, state.keys).batch.events.size();
+  const Child second(member(2));
+  const Child third(member(3));
+  const Child leader(member(1));
+  const std::size_t loads = settings.callers.size();
+  Child callers([&](const std::function<void()>&) {
+    while (!has_leader) ::usleep(1000);
+    for (std::size_t i = 0; i < loads; ++i) {
+      results.loads[i] = put_remotely(settings, ports[0], settings.callers[i], leader.id());
     }
   });
-  if (events != changes * told_each) std::abort();
-  char more[96];
-  std::snprintf(more, sizeof more, "\"watchers\":%llu,\"told_each\":%llu,\"events_per_s\":%.0f,",
-                static_cast<unsigned long long>(watchers),
-                static_cast<unsigned long long>(told_each), rate * static_cast<double>(told_each));
-  report(name, settings, rate, more);
+  if (!callers.wait(40 + settings.seconds * 2 * static_cast<double>(loads))) {
+    std::fprintf(stderr, "registry_bench: the callers failed\n");
+  }
+  return {results.loads.begin(), results.loads.begin() + static_cast<long>(loads)};
 }
 
-void bench_watches(const Settings& settings) {
-  constexpr std::uint64_t watchers = 10'000;
-  auto key = [](std::uint64_t i) { return KeyRange::key(key_of(i)); };
-  auto prefix = [](std::uint64_t i) { return KeyRange::prefix(key_of(i)); };
-  auto all = [](std::uint64_t) { return KeyRange::prefix("services/"); };
-  bench_watch(settings, "watch_own_key", watchers, key, 1);
-  bench_watch(settings, "watch_own_prefix", watchers, prefix, 1);
-  bench_watch(settings, "watch_same_100", 100, all, 100);
+void run_beside_etcd(const Settings& settings) {
+  clean_up_on_signals(settings.directory);
+  const std::string why = why_no_etcd(settings);
+  if (!why.empty()) std::fprintf(stderr, "registry_bench: etcd is left out: %s\n", why.c_str());
+  std::map<std::pair<std::string, int>, std::vector<LoadResult>> runs;
+  const auto record = [&](const char* store, const std::vector<LoadResult>& loads) {
+    for (std::size_t i = 0; i < loads.size(); ++i) {
+      if (loads[i].is_done) runs[{store, settings.callers[i]}].push_back(loads[i]);
+    }
+  };
+  for (int repeat = 0; repeat < settings.repeats; ++repeat) {
+    record("registry", run_registry(settings));
+    std::filesystem::remove_all(settings.directory + "/keys");
+    if (why.empty()) record("etcd", run_etcd(settings));
+  }
+  for (const auto& [name, loads] : runs) {
+    const LoadResult load = median(loads);
+    std::printf(
+        "{\"bench\":\"%s\",\"callers\":%d,\"ops_per_s\":%.0f,\"p50_us\":%.0f,\"p99_us\":%.0f,"
+        "\"failed\":%llu}\n",
+        name.first.c_str(), name.second, ops_per_s(load), load.p50_us, load.p99_us,
+        static_cast<unsigned long long>(load.failed));
+  }
+  std::filesystem::remove_all(settings.directory);
 }
 
 }  // namespace
+}  // namespace bench
 
 int main(int argc, char** argv) {
-  Settings settings;
-  for (int i = 1; i + 1 < argc; i += 2) {
-    const std::string_view name = argv[i];
-    if (name == "--seconds") {
-      settings.seconds = std::atof(argv[i + 1]);
-    } else if (name == "--keys") {
-      settings.keys = std::strtoull(argv[i + 1], nullptr, 10);
-    } else if (name == "--only") {
-      settings.only = argv[i + 1];
-    } else if (name == "--directory") {
-      settings.directory = argv[i + 1];
-    } else {
-      std::fprintf(stderr,
-                   "registry_bench [--seconds S] [--keys N] [--only NAME] [--directory DIR]\n");
-      return 2;
-    }
+  bench::Settings settings;
+  settings.seconds = argc == 3 ? std::atof(argv[2]) : 0;
+  if (settings.seconds <= 0) {
+    std::fprintf(stderr, "usage: registry_bench DIR SECONDS\n");
+    return 2;
   }
-  if (settings.only == "etcd") {
-    bench::run_beside_etcd(
-        {.seconds = settings.seconds,
-         .directory = bench::make_run_directory(settings.directory, "registry_bench"),
-         .only = {}});
-    return 0;
-  }
-  const bool is_through_log = settings.only.starts_with("log");
-  if (!is_through_log) {
-    bench_state(settings);
-    bench_watches(settings);
-  }
-  if (is_through_log || settings.only.empty()) {
-    bench::run_through_log(
-        {.seconds = settings.seconds,
-         .directory = bench::make_run_directory(settings.directory, "registry_bench"),
-         .only = settings.only == "log" ? "" : settings.only});
-  }
-  return 0;
+  settings.directory = bench::make_run_directory(argv[1], "registry_bench");
+  bench::run_beside_etcd(settings);
 }

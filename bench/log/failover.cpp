@@ -1,10 +1,7 @@
-// Measures failovers and the costs of an idle log.
-#include <dirent.h>
+// Measures failovers.
 #include <unistd.h>
 
 #include <cstdio>
-#include <fstream>
-#include <thread>
 
 #include "bench/log/replicas.hpp"
 #include "runtime/host.hpp"
@@ -53,14 +50,14 @@ using Members = std::array<std::unique_ptr<Child>, replicas>;
 
 // Returns the index of the replica that leads according to itself and all others, or `replicas` if
 // none does in time.
-std::size_t wait_for_leader(const SharedState& state, const Members& members, bool is_probed) {
+std::size_t wait_for_leader(const SharedState& state, const Members& members) {
   for (auto end = Clock::now() + std::chrono::seconds(20); Clock::now() < end; ::usleep(2000)) {
     for (std::size_t i = 0; i < replicas; ++i) {
       if (!members[i] || !state.views[i].is_leading) continue;
       std::size_t followers = 0;
       for (const ReplicaView& view : state.views) {
-        bool is_with_it = view.term == state.views[i].term &&
-                          (!is_probed || view.probed_term == state.views[i].term);
+        bool is_with_it =
+            view.term == state.views[i].term && view.probed_term == state.views[i].term;
         followers += is_with_it ? 1 : 0;
       }
       if (followers == replicas) return i;
@@ -115,7 +112,7 @@ void run_failover(const Settings& settings) {
   std::vector<double> leads;
   int failed = 0;
   for (int trial = 0; trial < settings.failover; ++trial) {
-    std::size_t leader = wait_for_leader(state, members, true);
+    std::size_t leader = wait_for_leader(state, members);
     if (leader == replicas) {
       std::fprintf(stderr, "log_bench: no leader came; stopped after %d trials\n", trial);
       break;
@@ -142,54 +139,6 @@ void run_failover(const Settings& settings) {
       "{\"bench\":\"failover\",\"replicas\":3,\"trials\":%zu,\"failed\":%d,\"median_ms\":%.0f,"
       "\"p90_ms\":%.0f,\"max_ms\":%.0f,\"median_until_led_ms\":%.0f}\n",
       commits.size(), failed, at(0.5), at(0.9), at(1), median(leads));
-  std::fflush(stdout);
-}
-
-namespace {
-
-std::uint64_t written_bytes(pid_t process) {
-  std::ifstream file("/proc/" + std::to_string(process) + "/io");
-  std::string name;
-  std::uint64_t value = 0;
-  while (file >> name >> value) {
-    if (name == "write_bytes:") return value;
-  }
-  return 0;
-}
-
-}  // namespace
-
-void run_idle(const Settings& settings) {
-  auto& state = shared<SharedState>();
-  auto ports = free_ports(replicas);
-  Members members;
-  for (std::size_t i = 0; i < replicas; ++i) {
-    members[i] = std::make_unique<Child>([&, i](const std::function<void()>& wait) {
-      Replica replica(settings, i, ports, state.views[i]);
-      wait();
-    });
-  }
-  std::size_t leader = wait_for_leader(state, members, false);
-  ::usleep(1'000'000);
-  std::array<double, replicas> cpu;
-  std::array<std::uint64_t, replicas> written;
-  for (std::size_t i = 0; i < replicas; ++i) {
-    cpu[i] = processor_micros(members[i]->id());
-    written[i] = written_bytes(members[i]->id());
-  }
-  std::this_thread::sleep_for(seconds(settings.idle));
-  double most = 0;
-  std::uint64_t bytes = 0;
-  for (std::size_t i = 0; i < replicas; ++i) {
-    cpu[i] = (processor_micros(members[i]->id()) - cpu[i]) / (settings.idle * 1e4);
-    most = std::max(most, cpu[i]);
-    bytes += written_bytes(members[i]->id()) - written[i];
-  }
-  std::printf(
-      "{\"bench\":\"idle\",\"replicas\":3,\"seconds\":%.0f,\"cpu_percent_of_all\":%.3f,"
-      "\"cpu_percent_of_most\":%.3f,\"cpu_percent_of_leader\":%.3f,\"bytes_written\":%llu}\n",
-      settings.idle, cpu[0] + cpu[1] + cpu[2], most, leader < replicas ? cpu[leader] : -1.0,
-      static_cast<unsigned long long>(bytes));
   std::fflush(stdout);
 }
 

@@ -60,8 +60,5 @@ std::vector<LoadResult> run_log(const Settings&);
 
 // Prints its own results.
 void run_failover(const Settings&);
-void run_idle(const Settings&);
-void run_fill(const Settings&);
-void run_large(const Settings&);
 
 }  // namespace bench

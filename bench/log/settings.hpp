@@ -24,10 +24,7 @@ struct Settings {
   bool tls = false;               // Use certificates on every connection of the log.
   std::string authority_certificate;
   std::string authority_key;
-  int failover = 0;        // The number of trials.
-  double idle = 0;         // Seconds.
-  std::uint64_t fill = 0;  // Entries.
-  bool large = false;
+  int failover = 0;  // The number of trials.
   bool verbose = false;
 };
 

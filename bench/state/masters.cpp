@@ -22,7 +22,7 @@ constexpr const char* ca_variable = "CLUSTER_BENCH_CA";
 constexpr const char* ca_key_variable = "CLUSTER_BENCH_CA_KEY";
 
 int complain(const Error& error) {
-  std::fprintf(stderr, "master_bench: %s\n", error.message().c_str());
+  std::fprintf(stderr, "master: %s\n", error.message().c_str());
   return 1;
 }
 

@@ -39,9 +39,9 @@ if(TARGET cluster_program)
 endif()
 add_test(NAME "tools: the documentation shows what is there"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_docs.py -v)
-if(TARGET master_bench AND NOT CLUSTER_SANITIZE)
+if(TARGET service_bench AND NOT CLUSTER_SANITIZE)
   add_test(NAME "tools: benchmarks leave the files in the directory that they are given"
            COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_benches.py
-                   $<TARGET_FILE_DIR:master_bench>)
+                   $<TARGET_FILE_DIR:service_bench>)
   set_tests_properties("tools: benchmarks leave the files in the directory that they are given" PROPERTIES TIMEOUT 300)
 endif()

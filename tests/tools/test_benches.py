@@ -12,15 +12,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "system"
 from harness import until  # pylint: disable=wrong-import-position
 
 PROGRAMS = pathlib.Path(sys.argv[1])
-SHORT_RUNS = ("journal_bench DIR 1",
-              "restart_bench DIR 10x10",
-              "restart_bench DIR --state 1",
+SHORT_RUNS = ("restart_bench DIR 1",
               "copy_bench --mib 1 --dir DIR",
-              "state_bench --tasks 10 --entries 1 --dir DIR",
-              "service_bench --launches 0 --instances 0 --array 0 --graph 0 --tasks 0 --dir DIR",
-              "shape_bench DIR fill 10 1",
-              "query_bench --scale 1 --dir DIR",
-              "gateway_bench --idle 0 --launches 0 --subscribers 0 --tasks 0 --dir DIR")
+              "service_bench --array 0 --tasks 0 --dir DIR",
+              "shape_bench DIR fill 10 1")
 
 
 def command(line, folder):
@@ -30,7 +25,7 @@ def command(line, folder):
 
 class GivenDirectory(unittest.TestCase):
     def folder_with_file(self):
-        # It is in the build, because /tmp may be in memory, where the journal's benchmark cannot use O_DIRECT.
+        # It is in the build, because /tmp may be in memory, where the journal cannot use O_DIRECT.
         temporary = tempfile.TemporaryDirectory(dir=PROGRAMS, ignore_cleanup_errors=True)
         self.addCleanup(temporary.cleanup)
         folder = pathlib.Path(temporary.name)
@@ -40,23 +35,19 @@ class GivenDirectory(unittest.TestCase):
     def test_a_run_leaves_the_directory_as_it_was(self):
         for line in SHORT_RUNS:
             with self.subTest(line):
-                if line.startswith(("gateway_bench", "query_bench")) and not (PROGRAMS / "gateway_bench").exists():
-                    self.skipTest("this build has no adapters")
                 folder = self.folder_with_file()
                 done = subprocess.run(command(line, folder), capture_output=True, text=True, check=False)
                 self.assertEqual(0, done.returncode, done.stderr)
                 self.assertEqual([folder / "mine"], list(folder.glob("*")))
 
     def test_an_interrupted_run_leaves_the_directory_as_it_was(self):
-        for line in ("master_bench --tasks 1 --dir DIR", "service_bench --dir DIR"):
-            with self.subTest(line):
-                folder = self.folder_with_file()
-                with subprocess.Popen(command(line, folder)) as run:
-                    try:
-                        until(lambda at=folder: list(at.glob("*/*")), 60, "the benchmark has made its directories")
-                    finally:
-                        run.terminate()
-                self.assertEqual([folder / "mine"], list(folder.glob("*")))
+        folder = self.folder_with_file()
+        with subprocess.Popen(command("service_bench --dir DIR", folder)) as run:
+            try:
+                until(lambda: list(folder.glob("*/*")), 60, "the benchmark has made its directories")
+            finally:
+                run.terminate()
+        self.assertEqual([folder / "mine"], list(folder.glob("*")))
 
     def test_a_file_is_refused_as_the_directory(self):
         file = self.folder_with_file() / "mine"

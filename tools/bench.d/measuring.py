@@ -76,7 +76,7 @@ def propose(setup: Setup) -> list[Record]:
 
 
 def state(setup: Setup) -> list[Record]:
-    return setup.run(programs.path_of(setup.build, "restart_bench"), "DIR", "--state", 8 if setup.quick else 1024)
+    return setup.run(programs.path_of(setup.build, "restart_bench"), "DIR", 8 if setup.quick else 1024)
 
 
 def copy(setup: Setup) -> list[Record]:
@@ -86,8 +86,7 @@ def copy(setup: Setup) -> list[Record]:
 def keys(setup: Setup) -> list[Record]:
     etcd = programs.etcd()
     version = subprocess.check_output([etcd, "--version"], text=True).split()[2]
-    records = setup.run(programs.path_of(setup.build, "registry_bench"), "--only", "etcd", "--directory", "DIR",
-                        "--seconds", 0.3 if setup.quick else 1.5, tools=etcd.parent)
+    records = setup.run(programs.path_of(setup.build, "registry_bench"), "DIR", 0.3 if setup.quick else 1.5, tools=etcd.parent)
     return [record | {"version": version} if record["bench"] == "etcd" else record for record in records]
 
 
@@ -112,7 +111,7 @@ def mixed(setup: Setup) -> list[Record]:
 
 def beside_baseline(setup: Setup, *options: object) -> list[Record]:
     assert setup.baseline is not None
-    options = ("--dir", "DIR", "--launches", 0, "--instances", 0, "--graph", 0, *options)
+    options = ("--dir", "DIR", *options)
     current, old = (setup.run(programs.path_of(build, "service_bench"), *options)
                     for build in (setup.build, setup.baseline))
     return [*current, *(record | {"baseline": True, "version": programs.BASELINE} for record in old)]
