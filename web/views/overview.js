@@ -64,7 +64,7 @@ function servicesOf({ services, worst_services: worst = [] }) {
   if (total === 0) return null;
   const counts = [
     broken > 0 ? `${count(broken)} broken` : "",
-    troubled > 0 ? `${count(troubled)} in trouble` : "",
+    troubled > 0 ? `${count(troubled)} degraded` : "",
     deploying > 0 ? `${count(deploying)} changing` : "",
   ].filter(Boolean);
   return section(
