@@ -690,6 +690,7 @@ struct AdminMessage {
   at @41 :Spec.Endpoint;          # For a node's own socket: the process to ask. Absent: the node.
   atAgent @115 :Text;              # Not empty: `at` is the endpoint of the agent with this id.
   knowsProjects @152 :Bool;       # The sender can decode qualified ids.
+  isForHome @206 :Bool;           # The receiver should respond in place of the leader.
   union {
     none @1 :Void;                # An empty message; never valid.
     getStatus @2 :Void;
@@ -1213,6 +1214,26 @@ struct DiscoveryUpdate {
   dropped @2 :List(DiscoveryTopic);
   buckets @3 :List(DiscoveryBucket);
   cluster @4 :Text;
+  term @5 :UInt64;
+  mirror @6 :MirrorUpdate;
+}
+
+struct TopicAudience {
+  topic @0 :UInt64;
+  projects @1 :List(Text);
+}
+
+struct AgentProjects {
+  agent @0 :Text;
+  projects @1 :Text;
+}
+
+struct MirrorUpdate {
+  cursor @0 :Text;
+  audiences @1 :List(TopicAudience);
+  agents @2 :List(AgentProjects);
+  hasAllAgents @3 :Bool;
+  isHeld @4 :Bool;
 }
 
 struct RerunJob {

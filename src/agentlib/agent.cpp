@@ -179,6 +179,10 @@ void AgentParts::on_masters(Agent& agent,
                             std::function<void(const std::vector<Endpoint>&)> observer) {
   agent.impl_->on_masters = std::move(observer);
 }
+void AgentParts::on_home(Agent& agent, std::function<void(const Endpoint&)> observer) {
+  if (const auto& home = agent.impl_->home) observer(*home);
+  agent.impl_->on_home = std::move(observer);
+}
 std::function<void(const std::vector<AgentProblem>&)> AgentParts::network_observer(Agent& agent) {
   auto& instance = *agent.impl_;
   const auto tell =

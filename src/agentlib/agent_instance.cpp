@@ -363,6 +363,12 @@ void AgentInstance::follow_masters(const std::vector<Endpoint>& current) {
   if (on_masters) on_masters(all);
 }
 
+void AgentInstance::set_home(const Endpoint& master) {
+  home = master;
+  agents->set_home(master);
+  if (on_home) on_home(master);
+}
+
 void AgentInstance::watch_plugins() {
   if (!external_volumes) return;
   const auto tell =

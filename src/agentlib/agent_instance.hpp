@@ -42,6 +42,7 @@ struct AgentInstance {
   void watch_plugins();
   Endpoint advertise(runtime::SessionId, const Endpoint& master);
   void follow_masters(const std::vector<Endpoint>& current);
+  void set_home(const Endpoint&);  // The agent has registered through this master.
   void watch_volumes();
   void tell_external_volumes(const Identity& identity);
   CoreOptions core_options(const AgentOptions& options, FenceOptions fence) const;
@@ -75,6 +76,8 @@ struct AgentInstance {
   std::shared_ptr<Checkpoint> checkpoint;
   std::optional<KnownMasters> known_masters;
   std::function<void(const std::vector<Endpoint>&)> on_masters;
+  std::optional<Endpoint> home;
+  std::function<void(const Endpoint&)> on_home;
   std::unique_ptr<admin::Client> agents;  // For the inputs of tasks, also from masters.
   std::unique_ptr<Launcher> launcher;
   std::unique_ptr<TaskCommands> commands;

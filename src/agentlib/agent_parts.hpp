@@ -33,6 +33,8 @@ struct AgentParts {
   // The masters that the agent knows. The observer hears of each change.
   static std::vector<Endpoint> masters(const Agent&);
   static void on_masters(Agent&, std::function<void(const std::vector<Endpoint>&)> observer);
+  // The observer hears through which master the agent has registered, now and each later time.
+  static void on_home(Agent&, std::function<void(const Endpoint&)> observer);
   // Any thread may call the result with all problems of the task network, while the runtime exists.
   static std::function<void(const std::vector<AgentProblem>&)> network_observer(Agent&);
   static agentlib::ExecutorPort& executors(Agent&);

@@ -19,6 +19,7 @@ class NetworkBackend final : public Backend {
     masters_ = masters;
     admin_.set_masters(masters);
   }
+  void set_home(const std::optional<Endpoint>& home) { admin_.set_home(home); }
 
   Op<wire::AdminBody> send(admin::Envelope) override;
   std::vector<Endpoint> masters() const override;

@@ -19,6 +19,7 @@ Client NodeClient::of(Node& node) {
           auto backend =
               std::make_unique<calls::NetworkBackend>(host, node.masters(), std::nullopt);
           if (!impl->is_closed) impl->backend = backend.get();
+          backend->set_home(impl->agent_home);
           return backend;
         });
     impl->client = std::make_shared<Client>(ClientAccess::make(impl->connection));

@@ -26,6 +26,7 @@ class NodeNetwork {
   // These are for the node thread.
   virtual void start_proxy(runtime::Host& inner, const Agent&, const AgentOptions&) = 0;
   virtual void set_masters(const std::vector<Endpoint>&) = 0;
+  virtual void set_home(const Endpoint&) = 0;
   virtual void describe(NodeStatus::AgentPart&) const = 0;
 };
 

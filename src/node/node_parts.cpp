@@ -224,6 +224,7 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
     follow_masters(with.masters);
     AgentParts::on_masters(*agent, [this](const auto& masters) { follow_masters(masters); });
     if (network) network->start_proxy(inner->host(), *agent, with);
+    AgentParts::on_home(*agent, [this](const Endpoint& master) { follow_home(master); });
     if (options.agent_gateway) options.agent_gateway->serve(*agent, with);
   });
   return {};
@@ -237,6 +238,13 @@ void Node::Impl::follow_masters(const std::vector<Endpoint>& masters) {
   options.agent->masters = masters;
   if (socket) socket->set_masters(masters);
   if (backend != nullptr) backend->set_masters(masters);
+}
+
+void Node::Impl::follow_home(const Endpoint& master) {
+  if (is_closed) return;
+  agent_home = master;
+  if (network) network->set_home(master);
+  if (backend != nullptr) backend->set_home(master);
 }
 
 // Without the socket the node works, but tools that need it do not.

@@ -37,6 +37,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::optional<MemberKeeperOptions> keeper_options() const;
   Result<void> open_agent(Runtime&);
   void follow_masters(const std::vector<Endpoint>&);
+  void follow_home(const Endpoint&);
   void open_socket();
   void hand_over();
   void close();
@@ -84,6 +85,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<Client> client;
   std::shared_ptr<calls::Connection> connection;
   calls::NetworkBackend* backend = nullptr;  // Null once `connection` is closed.
+  std::optional<Endpoint> agent_home;
   bool is_closed = false;
   bool is_leaving = false;
   bool has_left = false;

@@ -6,12 +6,8 @@
 #include <utility>
 
 #include "api/admin/relay/agent_connection.hpp"
-#include "api/wire/exec_messages.hpp"
-#include "api/wire/file_messages.hpp"
+#include "api/admin/request_policy.hpp"
 #include "api/wire/member_messages.hpp"
-#include "api/wire/monitor_messages.hpp"
-#include "api/wire/service_messages.hpp"
-#include "api/wire/task_messages.hpp"
 #include "runtime/leader_finder.hpp"
 #include "runtime/transport.hpp"
 
@@ -20,76 +16,12 @@ namespace {
 
 using runtime::SessionId;
 
-// A master that has not responded after this time is replaced by the next one.
-constexpr Duration attempt_max = std::chrono::seconds(3);
 constexpr Duration retry_pause = std::chrono::milliseconds(100);
-constexpr Duration attempt_min = std::chrono::milliseconds(500);
-// A peer that has been silent for this long is pinged, and has the same time again to respond.
-constexpr Duration silence_max = std::chrono::milliseconds(500);
-constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the request itself may wait.
-
-// Thousands of agents follow service discovery at once. If they repeated their requests as quickly
-// as a command does, they would keep a new or busy leader overloaded.
-constexpr Duration agent_patience = std::chrono::seconds(3);  // For the response to a ping.
-constexpr int agent_pause_doublings_max = 4;
-
-bool is_agent_discovery(const wire::AdminBody& request) {
-  const auto* discovery = request.get_if<wire::GetInstances>();
-  return discovery != nullptr && !discovery->agent.empty();
-}
-
-// Returns how long a live peer may wait before it responds, beyond the time that any request may
-// take.
-Duration wait_of(const wire::AdminBody& request) {
-  const wire::RequestDescriptor descriptor = wire::describe_request(request);
-  return descriptor.wait + descriptor.work_max;
-}
-
-// Returns what is wrong with a request. A master closes the session if it cannot decode one, and
-// that would look like an outage. Bytes that the master passes on are not looked at.
-Result<void> check(const wire::AdminBody& request) {
-  const bool is_bytes = request.is<wire::AskKeys, wire::WriteExec>();
-  if (is_bytes) return {};
-  const Bytes bytes = wire::encode(wire::AdminMessage{.id = 1, .body = request});
-  if (auto decoded = wire::decode_admin_message(bytes.view()); !decoded) {
-    // "message on the admin lane: the id of the task is ..."
-    const std::string& problem = decoded.error().context;
-    return Error{Errc::invalid_argument, problem.substr(problem.find(": ") + 2)};
-  }
-  return {};
-}
-
-// Returns how long to wait for one master. A master forwards a command to the leader; if little
-// time is left, half of it is kept for another master.
-Duration attempt_of(const wire::AdminBody& request, Duration left) {
-  // A new leader holds a probe until its agents are back. Another connection would not help.
-  if (is_agent_discovery(request) && requested_wait(request) <= Duration::zero()) return left;
-  if (!request.is<wire::AskKeys>()) return attempt_max + wait_of(request);
-  return std::clamp<Duration>(left / 2, attempt_min, attempt_max + wire::forwarded_commit_max);
-}
-
-Duration silence_of(const wire::AdminBody& request) {
-  return wait_of(request) > Duration{} ? long_silence_max : silence_max;
-}
 
 // Returns the text of an error whose outcome is reported with that of the whole request.
 std::string problem_of(const Error& error) { return Error{error.code, error.context}.message(); }
 
-// True if the leader has changed or is about to change: a retry finds the new one.
-bool is_transient(Errc code) {
-  return code == Errc::no_leader || code == Errc::fenced || code == Errc::closed ||
-         code == Errc::overloaded || code == Errc::timed_out || code == Errc::unreachable;
-}
-
 }  // namespace
-
-Duration requested_wait(const wire::AdminBody& request) {
-  return wire::describe_request(request).wait;
-}
-
-Duration answer_time_max(const wire::AdminBody& request) {
-  return attempt_max + wire::forwarded_commit_max + wait_of(request);
-}
 
 // Lives on the node thread.
 class Client::Impl final : public runtime::SessionHandler {
@@ -114,12 +46,28 @@ class Client::Impl final : public runtime::SessionHandler {
 
   void set_masters(const std::vector<Endpoint>& masters) { finder_.set_candidates(masters); }
 
+  void set_home(const std::optional<Endpoint>& home) {
+    home_ = home;
+    std::vector<SessionId> left;
+    for (auto& [id, request] : requests_) {
+      const bool is_there = request.session && request.is_at_home && request.at == home_;
+      if (is_there || !prefers_home(request.body) || !may_go_home(request)) continue;
+      if (request.session) left.push_back(request.session);
+      request.skips_home = false;
+      attempt(id);
+      wake_for(request);
+    }
+    for (const SessionId session : left) {
+      if (!has_requests(session)) drop(session);
+    }
+  }
+
   void start(Envelope envelope, Promise<wire::AdminBody> promise) {
     std::optional<Endpoint> only = envelope.agent ? envelope.agent->endpoint : envelope.at;
     if (!only && finder_.candidates().empty() && !gate_ && !awaits_masters_) {
       return promise.complete(Error{Errc::invalid_argument, "no master's address is known"});
     }
-    if (auto valid = check(envelope.body); !valid)
+    if (auto valid = check_request(envelope.body); !valid)
       return promise.complete(std::move(valid).error());
     if (!alarm_) alarm_ = host_.make_alarm([this] { wake(); });
     std::uint64_t id = ++last_id_;
@@ -127,6 +75,7 @@ class Client::Impl final : public runtime::SessionHandler {
     request.only = std::move(only);
     if (envelope.agent) request.agent = envelope.agent->id;
     request.body = std::move(envelope.body);
+    request.skips_home = !prefers_home(request.body);
     request.token = envelope.token.empty() ? token_ : std::move(envelope.token);
     request.guard = std::move(envelope.guard);
     request.cancel = std::move(envelope.cancel);
@@ -195,6 +144,8 @@ class Client::Impl final : public runtime::SessionHandler {
     std::string last_problem;
     Errc last_failure = Errc::no_leader;
     int pauses = 0;
+    bool is_at_home = false;      // Its last attempt went to the home.
+    bool skips_home = false;      // The home is tried only after another master has failed.
     bool is_distrusted = false;   // Its last attempt has failed because of a certificate.
     bool is_sent = false;         // To `session`, which has not answered.
     bool may_be_applied = false;  // It was sent, and its answer was lost.
@@ -215,17 +166,27 @@ class Client::Impl final : public runtime::SessionHandler {
       return retry(request, retry_pause);
     }
     request.retry_at = time_never;
-    request.at = request.only ? *request.only : next_master(request);
-    request.attempt_ends =
-        request.only ? time_never
-                     : host_.now() + attempt_of(request.body, request.deadline - host_.now());
+    request.is_at_home = !request.skips_home && may_go_home(request);
+    request.skips_home = request.skips_home || request.is_at_home;
+    const std::optional<Endpoint>& fixed = request.is_at_home ? home_ : request.only;
+    request.at = fixed ? *fixed : next_master(request);
     const bool has_others = !request.only && !gate_ && finder_.candidates().size() > 1;
+    // A home holds requests during an election, so only pings tell whether it hangs.
+    request.attempt_ends =
+        request.only || (request.is_at_home && has_others)
+            ? time_never
+            : host_.now() + attempt_of(request.body, request.deadline - host_.now());
     request.check_at = has_others ? host_.now() + silence_of(request.body) : time_never;
     const AgentTarget to = gate_ ? AgentTarget{{}, *gate_} : AgentTarget{request.agent, request.at};
     auto at = links_.find(to);
     if (at == links_.end()) at = links_.emplace(to, dial(to, request.body)).first;
     request.session = at->second.session;
     if (at->second.is_open) send(id, request, at->second);
+  }
+
+  bool may_go_home(const Request& request) const {
+    return home_ && !request.only && !gate_ && is_served_by_home(request.body) &&
+           may_respond(*home_, agent_patience);
   }
 
   Link dial(const AgentTarget& to, const wire::AdminBody& request) {
@@ -246,13 +207,13 @@ class Client::Impl final : public runtime::SessionHandler {
                                [&](const auto& one) { return one.second.session == session; });
   }
 
-  bool hangs(const Link& link, Duration patience = silence_max) const {
+  bool hangs(const Link& link, Duration patience) const {
     return link.awaited_since != time_never && link.awaited_since + patience <= host_.now();
   }
 
-  bool may_respond(const Endpoint& master) const {
+  bool may_respond(const Endpoint& master, Duration patience = silence_max) const {
     auto link = links_.find({{}, master});
-    return link == links_.end() || !hangs(link->second);
+    return link == links_.end() || !hangs(link->second, patience);
   }
 
   void note_message(Link& link) {
@@ -267,7 +228,8 @@ class Client::Impl final : public runtime::SessionHandler {
     request.check_at = host_.now() + silence_max;
     Link* link = find(request.session);
     if (link == nullptr) return;
-    const Duration patience = is_agent_discovery(request.body) ? agent_patience : silence_max;
+    const Duration patience =
+        request.is_at_home || is_agent_discovery(request.body) ? agent_patience : silence_max;
     if (hangs(*link, patience)) {
       const auto& masters = finder_.candidates();
       const bool has_other = std::any_of(masters.begin(), masters.end(),
@@ -275,6 +237,7 @@ class Client::Impl final : public runtime::SessionHandler {
       if (!has_other) return;
       request.last_problem = to_string(request.at) + " does not answer";
       finder_.on_failure(request.at);
+      request.skips_home = request.is_at_home;
       return attempt(id);
     }
     const Time quiet_at = link->heard_at + silence_of(request.body);
@@ -301,7 +264,8 @@ class Client::Impl final : public runtime::SessionHandler {
                                .body = request.body,
                                .token = request.token,
                                .guard = request.guard,
-                               .knows_projects = true};
+                               .knows_projects = true,
+                               .is_for_home = request.is_at_home};
     if (gate_) {
       message.at = request.only;
       message.at_agent = request.agent;
@@ -329,7 +293,7 @@ class Client::Impl final : public runtime::SessionHandler {
       }
       return finish(id, std::move(failure->error));
     }
-    if (!request.only && !body.is<wire::MasterStatus>()) {
+    if (!request.only && !request.is_at_home && !body.is<wire::MasterStatus>()) {
       finder_.on_served(request.at);
     }
     finish(id, std::move(body));
@@ -342,6 +306,7 @@ class Client::Impl final : public runtime::SessionHandler {
 
   void retry(Request& request, Duration pause) {
     request.session = {};
+    if (pause > Duration::zero()) request.skips_home = request.is_at_home;
     request.attempt_ends = request.check_at = time_never;
     if (is_agent_discovery(request.body) && pause > Duration::zero())
       pause *= 1 << std::min(request.pauses++ / 2, agent_pause_doublings_max);
@@ -454,6 +419,7 @@ class Client::Impl final : public runtime::SessionHandler {
   runtime::Host& host_;
   runtime::LeaderFinder finder_;
   const std::optional<Endpoint> gate_;
+  std::optional<Endpoint> home_;
   const std::string token_;
   relay::ClientContext agents_{host_, finder_, *this,
                                [this](SessionId session) { return has_requests(session); }};
@@ -504,6 +470,12 @@ Op<wire::AdminBody> Client::send(Envelope envelope) {
 
 void Client::add_masters(std::vector<Endpoint> masters) {
   host_.post([impl = impl_, masters = std::move(masters)] { impl->add_masters(masters); });
+}
+
+void Client::set_home(std::optional<Endpoint> home) {
+  host_.post([impl = std::weak_ptr(impl_), home = std::move(home)] {
+    if (const auto alive = impl.lock()) alive->set_home(home);
+  });
 }
 
 void Client::set_masters(std::vector<Endpoint> masters) {

@@ -67,6 +67,9 @@ class Client {
   // Adds masters to try. After this call, requests wait if none is known yet.
   void add_masters(std::vector<Endpoint>);
   void set_masters(std::vector<Endpoint>);  // Replaces them. The list is not empty.
+  // Names the master to which this process's agent is connected. The reads that prefer it
+  // (request_policy.hpp) go there first, also those that are open.
+  void set_home(std::optional<Endpoint>);
 
  private:
   class Impl;

@@ -107,6 +107,7 @@ inline constexpr std::uint32_t format_of_audit_gaps = 12;
 inline constexpr std::uint32_t format_of_shares = 12;
 inline constexpr std::uint32_t format_of_job_file_moves = 12;
 inline constexpr std::uint32_t format_of_skipped_work = 12;
+inline constexpr std::uint32_t format_of_mirrors = 12;  // Every leader feeds mirrors of discovery.
 inline constexpr std::uint32_t format_of_fencing = 12;
 inline constexpr std::uint32_t format_of_job_lifetimes = 12;
 inline constexpr std::uint32_t format_of_drain_times = 12;

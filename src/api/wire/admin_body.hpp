@@ -92,7 +92,9 @@ struct AdminMessage {
   std::optional<ChangeGuard> guard = std::nullopt;
   AgentId at_agent{};           // If set, `at` is its endpoint, and the node may use the relay.
   bool knows_projects = false;  // The sender can decode qualified ids (without_projects.hpp).
-  CLUSTER_FIELDS(id, body, at, token, guard, at_agent | may_be_empty, knows_projects)
+  // The receiver is the home of the sender's agent, and should respond in place of the leader.
+  bool is_for_home = false;
+  CLUSTER_FIELDS(id, body, at, token, guard, at_agent | may_be_empty, knows_projects, is_for_home)
   friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
 };
 

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +48,31 @@ struct DiscoveryBucket {
   friend bool operator==(const DiscoveryBucket&, const DiscoveryBucket&) = default;
 };
 
+struct TopicAudience {
+  std::uint64_t topic = 0;
+  std::vector<std::string> projects{};  // Empty: all agents get the topic.
+  CLUSTER_FIELDS(topic, projects)
+  friend bool operator==(const TopicAudience&, const TopicAudience&) = default;
+};
+
+struct AgentProjects {
+  std::string agent{};     // Empty: every agent that is not listed.
+  std::string projects{};  // The projects that it needs, each followed by a space.
+  CLUSTER_FIELDS(agent, projects)
+  friend bool operator==(const AgentProjects&, const AgentProjects&) = default;
+};
+
+// Another master needs this beside the buckets to answer agents.
+struct MirrorUpdate {
+  std::string cursor{};                    // Changes with anything that a mirror copies.
+  std::vector<TopicAudience> audiences{};  // For the topics of the update's buckets.
+  std::vector<AgentProjects> agents{};     // Those that have changed since the request's cursor ...
+  bool has_all_agents = false;             // ... or all of them.
+  bool is_held = false;  // Agents have yet to report to a new leader, so nobody may get the rows.
+  CLUSTER_FIELDS(cursor, audiences, agents, has_all_agents, is_held)
+  friend bool operator==(const MirrorUpdate&, const MirrorUpdate&) = default;
+};
+
 // The response to a GetInstances with an `agent`. Without a `wait`, only `digest` is set.
 struct DiscoveryUpdate {
   std::uint64_t digest = 0;  // The sum for all buckets that the agent should have.
@@ -54,8 +80,10 @@ struct DiscoveryUpdate {
   std::vector<DiscoveryTopic> unknown{};
   std::vector<DiscoveryTopic> dropped{};  // The agent no longer needs these topics.
   std::vector<DiscoveryBucket> buckets{};
-  std::string cluster{};  // See `InstanceRows`.
-  CLUSTER_FIELDS(digest, unknown, dropped, buckets, cluster)
+  std::string cluster{};   // See `InstanceRows`.
+  std::uint64_t term = 0;  // The term of the leader that has made the rows; 0: unknown.
+  std::optional<MirrorUpdate> mirror{};  // Only for `GetInstances::mirror`.
+  CLUSTER_FIELDS(digest, unknown, dropped, buckets, cluster, term, mirror)
   friend bool operator==(const DiscoveryUpdate&, const DiscoveryUpdate&) = default;
 };
 

@@ -171,8 +171,11 @@ struct GetInstances {
   // one part. 0 parts: the whole list.
   std::uint32_t part = 0;
   std::uint32_t parts = 0;
+  std::uint64_t term = 0;  // With `agent`: the term of its last DiscoveryUpdate.
+  // Another master asks for all topics, as a DiscoveryUpdate. With a `wait`, it gets only a cursor.
+  bool mirror = false;
   CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes, agent, known, urgent,
-                 ingress, part, parts)
+                 ingress, part, parts, term, mirror)
   friend bool operator==(const GetInstances&, const GetInstances&) = default;
 };
 struct InstancePort {

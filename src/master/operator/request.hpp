@@ -36,6 +36,7 @@ struct Request {
   AgentId at_agent{};                          // See `wire::AdminMessage`.
   bool was_admitted = false;                   // Admission has completed the body.
   std::optional<std::uint64_t> fingerprint{};  // Identifies the body as it was sent, for receipts.
+  bool is_for_home = false;                    // See `wire::AdminMessage`.
 };
 
 struct RequestLimits {

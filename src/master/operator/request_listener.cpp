@@ -121,7 +121,8 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
             .caller = std::move(caller),
             .is_plain = session->second.is_plain,
             .guard = std::move(message->guard).value_or(wire::ChangeGuard()),
-            .at_agent = std::move(message->at_agent)},
+            .at_agent = std::move(message->at_agent),
+            .is_for_home = message->is_for_home},
            std::move(reply));
 }
 

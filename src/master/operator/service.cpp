@@ -14,6 +14,7 @@
 #include "master/control/controller_roles.hpp"
 #include "master/operator/access.hpp"
 #include "master/operator/features/composition.hpp"
+#include "master/operator/mirror/home_requests.hpp"
 #include "master/operator/port_admission.hpp"
 #include "master/operator/queries/state_metrics.hpp"
 #include "master/operator/queries/visible_counts.hpp"
@@ -115,7 +116,9 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
       handover_(host, parts_.log, parts_.master, parts_.registry.state(), peers_, table_.missing),
       changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),
-      instances_(host, parts_.registry, parts_.master),
+      instances_(host, parts_.log, parts_.registry, parts_.master),
+      home_(std::make_unique<HomeRequests>(host, parts_.log, parts_.master, parts_.registry.state(),
+                                           std::bind_front(&Service::handle, this))),
       listener_(
           host, listener,
           [this](Request request, Reply reply) { handle(std::move(request), std::move(reply)); },
@@ -170,6 +173,7 @@ void Service::read(std::function<void(const View*)> read, ViewDetail detail,
 }
 
 void Service::handle(Request request, Reply reply) {
+  if (request.is_for_home) return home_->on(std::move(request), std::move(reply));
   const wire::AdminBody& body = request.body;
   if (body.is<wire::GetStatus>()) {
     if (request.caller.name == anonymous_peer) {
@@ -414,6 +418,7 @@ View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
 void Service::set_alarm() { alarm_->set(requests_ ? requests_->deadline() : time_never); }
 
 void Service::add_to(Metrics& of_master) const {
+  home_->add_to(of_master);
   of_master.push_back(gauge("cluster_master_clock_offset_seconds",
                             "The largest difference between another master's clock and this one's.",
                             peers_.clock_offset_max()));

@@ -50,6 +50,7 @@ class RequestResolver;
 namespace cluster::operators {
 
 struct Composition;
+class HomeRequests;
 class Requests;
 struct Query;
 
@@ -181,6 +182,7 @@ class Service {
   FeatureHandover handover_;
   Changes changes_;
   Instances instances_;
+  std::unique_ptr<HomeRequests> home_;
   std::string http_;
   bool is_https_ = false;
   std::function<std::vector<wire::ApiListener>()> apis_;

@@ -92,6 +92,7 @@ Result<void> InstanceFollower::take(Result<wire::AdminBody> body) {
 Result<void> InstanceFollower::take_update(const wire::DiscoveryUpdate& update) {
   request_.cursor.clear();  // An older master that leads next must send its whole list.
   if (auto done = cursor_.on(update); !done) return done;
+  if (cursor_.is_current()) request_.term = update.term;
   if (!cursor_.is_current() || !observer_) return {};
   const auto rows = view_.apply(update);
   if (!rows) return rows.error();
@@ -106,6 +107,8 @@ void InstanceFollower::forget_topics() {
 }
 
 void InstanceFollower::on_failure(const Error& error) {
+  // No master has answered for long, so they may return from a backup with an earlier term.
+  if (error.code == Errc::no_leader) request_.term = 0;
   is_denied_ = error.code == Errc::permission;
   const bool is_new_denial = !std::exchange(was_denied_, is_denied_) && is_denied_;
   if (!std::exchange(is_cut_off_, true) || is_new_denial) {

@@ -35,6 +35,7 @@ class ServiceProxy {
   ServiceProxy(runtime::Host&, const ServiceProxyOptions&);
 
   void set_masters(const std::vector<Endpoint>& masters) { client_.set_masters(masters); }
+  void set_home(const Endpoint& home) { client_.set_home(home); }
   void stop_following() { worker_.stop_following(); }  // On the node thread before the end.
 
  private:

@@ -27,6 +27,13 @@ bool is_for_agent(const Caller& caller, const wire::GetInstances& request) {
   return request.addressed && !request.exposed && is_agent(caller);
 }
 
+bool is_for_discovery(const ClusterState& state, const Caller& caller,
+                      const wire::GetInstances& request) {
+  return !request.agent.empty() && has_changes(request) &&
+         (is_for_agent(caller, request) ||
+          registry::AccessControl(state).allows(caller, Right::view, {}));
+}
+
 bool is_for_ingress(const ClusterState& state, const Caller& caller,
                     const wire::GetInstances& request) {
   return request.exposed && request.routes && !request.addressed &&
@@ -39,13 +46,12 @@ InstanceWaits::InstanceWaits(const ClusterState& state, Time now, InstanceLimits
       limits_(limits),
       began_at_(now),
       table_(state, term),
-      agents_(state, table_, now, limits) {}
+      agents_(state, table_, now, limits, term) {}
 
 void InstanceWaits::on(Time now, Request request, Reply reply) {
   auto& get = request.body.get<wire::GetInstances>();
-  if (!get.agent.empty() && has_changes(get) &&
-      (is_for_agent(request.caller, get) ||
-       registry::AccessControl(state_).allows(request.caller, Right::view, {}))) {
+  if (get.mirror ? registry::AccessControl(state_).allows(request.caller, Right::view, {})
+                 : is_for_discovery(state_, request.caller, get)) {
     return agents_.on(now, get, std::move(request.cancel), std::move(reply));
   }
   if (waits_.size() >= limits_.waiting_max) {

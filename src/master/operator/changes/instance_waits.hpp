@@ -32,6 +32,8 @@ struct InstanceAnswer {
 // True if an agent asks for what it needs to lead its tasks to services, for which it needs no
 // right.
 bool is_for_agent(const Caller&, const wire::GetInstances&);
+// True if the request asks for the topics of an agent, and the caller may have them.
+bool is_for_discovery(const ClusterState&, const Caller&, const wire::GetInstances&);
 // True if the request is only for routes, and the caller has the right `ingress`.
 bool is_for_ingress(const ClusterState&, const Caller&, const wire::GetInstances&);
 

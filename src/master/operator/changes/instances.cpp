@@ -61,9 +61,10 @@ struct DueInstances {
 
 }  // namespace
 
-Instances::Instances(runtime::Host& host, registry::RegistryDriver& registry,
+Instances::Instances(runtime::Host& host, const Log& log, registry::RegistryDriver& registry,
                      master::MasterDriver& master)
     : host_(host),
+      log_(log),
       registry_(registry),
       master_(master),
       alarm_(host.make_alarm([this] { answer_due(); })),
@@ -78,6 +79,7 @@ Instances::Instances(runtime::Host& host, registry::RegistryDriver& registry,
 
 void Instances::lead(bool leading) {
   if (auto last = std::exchange(waits_, nullptr)) last->stop(master_.leader());
+  term_ = log_.leadership().term;
   addresses_.clear();
   ingresses_ = {};
   if (leading)
@@ -134,6 +136,7 @@ void Instances::answer_due() {
       waits_->rest(now + (now - at.now) * share);
     }
     answers.updates = waits_->agents().answer_due(at.now, sources);
+    for (DiscoveryAnswer& answer : answers.updates) answer.pending.update.term = term_;
     if (answers.rows_to_encode() <= rows_sent_at_once) {
       answers.send();
       return set_alarm();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,7 +21,7 @@ namespace cluster::operators {
 // Used only on the node thread. The drivers must outlive it.
 class Instances {
  public:
-  Instances(runtime::Host&, registry::RegistryDriver&, master::MasterDriver&);
+  Instances(runtime::Host&, const Log&, registry::RegistryDriver&, master::MasterDriver&);
   Instances(const Instances&) = delete;
   Instances& operator=(const Instances&) = delete;
 
@@ -39,9 +40,11 @@ class Instances {
   std::string address_of(const master::Core&, const AgentRecord&);
 
   runtime::Host& host_;
+  const Log& log_;
   registry::RegistryDriver& registry_;
   master::MasterDriver& master_;
   std::unique_ptr<InstanceWaits> waits_;  // Set while this master leads.
+  std::uint64_t term_ = 0;
   // The addresses of agents whose endpoint has none, as their connections showed them.
   std::map<AgentId, std::string> addresses_;
   KnownIngresses ingresses_;

@@ -8,6 +8,7 @@ namespace cluster::operators {
 namespace {
 
 constexpr std::size_t topic_history_max = 1024;
+constexpr std::size_t encoded_row_size = 32;  // Typical for a compressed bucket.
 
 std::uint64_t topic_of(const Audience& audience) {
   registry::RowHash hash(registry::RowKind::role);
@@ -24,6 +25,9 @@ BucketContents::BucketContents(std::vector<SharedRows> parts) : parts_(std::move
     for (const wire::NetworkRow& row : part->network) size_ += 1 + row.tasks.size();
   }
 }
+
+BucketContents::BucketContents(Bytes encoded)
+    : size_(encoded.size() / encoded_row_size), bytes_(std::move(encoded)) {}
 
 const Bytes& BucketContents::encode() {
   if (is_encoded()) return bytes_;
@@ -58,13 +62,8 @@ void TopicTable::set(const std::string& key, const Entry& entry) {
     }
   }
   places_[key] = place;
-  const auto [topic, is_new] = topics_.try_emplace(id);
-  if (is_new) {
-    topic->second.audience = entry.audience;
-    for (const std::string& project : entry.audience) topics_by_project_[project].insert(id);
-    topics_by_project_[every_project].insert(id);
-  }
-  change(topic->second, place.index, place.digest - replaced).entries[key] = entry.rows;
+  change(find_or_add(id, entry.audience), place.index, place.digest - replaced).entries[key] =
+      entry.rows;
 }
 
 void TopicTable::erase(const std::string& key) {
@@ -75,19 +74,57 @@ void TopicTable::erase(const std::string& key) {
   Bucket& bucket = change(topic, place.index, -place.digest);
   bucket.entries.erase(key);
   if (bucket.entries.empty()) topic.buckets.erase(place.index);
-  if (!topic.buckets.empty()) return;
-  topic.audience.insert(every_project);
-  for (const std::string& project : topic.audience) {
-    topics_by_project_[project].erase(place.topic);
+  if (topic.buckets.empty()) erase_topic(place.topic);
+}
+
+void TopicTable::set_bucket(const wire::DiscoveryBucket& copy, const Audience& audience) {
+  Topic& topic = find_or_add(copy.topic, audience);
+  const std::uint64_t replaced = topic.buckets[copy.index].digest;
+  change(topic, copy.index, copy.digest - replaced).contents =
+      std::make_shared<BucketContents>(copy.rows);
+  if (copy.digest == 0) topic.buckets.erase(copy.index);
+  if (topic.buckets.empty()) erase_topic(copy.topic);
+}
+
+void TopicTable::erase_topic(std::uint64_t id) {
+  const auto topic = topics_.extract(id);
+  if (!topic) return;
+  Audience& audience = topic.mapped().audience;
+  ++revision_;
+  changed_.insert(audience);
+  audience.insert(every_project);
+  for (const std::string& project : audience) {
+    topics_by_project_[project].erase(id);
     if (topics_by_project_[project].empty()) topics_by_project_.erase(project);
   }
-  topics_.erase(place.topic);
+}
+
+std::vector<wire::KnownTopic> TopicTable::describe(const std::set<std::uint64_t>& detailed) const {
+  std::vector<wire::KnownTopic> known;
+  for (const std::uint64_t id : all_topics()) {
+    const Topic& topic = topics_.at(id);
+    known.push_back({.topic = id, .digest = topic.digest});
+    if (!detailed.contains(id)) continue;
+    for (const auto& [index, bucket] : topic.buckets) known.back().buckets[index] = bucket.digest;
+  }
+  return known;
+}
+
+TopicTable::Topic& TopicTable::find_or_add(std::uint64_t id, const Audience& audience) {
+  const auto [topic, is_new] = topics_.try_emplace(id);
+  if (is_new) {
+    topic->second.audience = audience;
+    for (const std::string& project : audience) topics_by_project_[project].insert(id);
+    topics_by_project_[every_project].insert(id);
+  }
+  return topic->second;
 }
 
 TopicTable::Bucket& TopicTable::change(Topic& topic, std::uint8_t index,
                                        std::uint64_t added_digest) {
   topic.history.emplace_back(topic.digest, index);
   if (topic.history.size() > topic_history_max) topic.history.pop_front();
+  ++revision_;
   changed_.insert(topic.audience);
   topic.digest += added_digest;
   Bucket& bucket = topic.buckets[index];
@@ -112,6 +149,12 @@ std::vector<std::uint64_t> TopicTable::topics_for(
   std::sort(ids.begin(), ids.end());
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   return ids;
+}
+
+std::vector<std::uint64_t> TopicTable::all_topics() const {
+  const auto all = topics_by_project_.find(every_project);
+  if (all == topics_by_project_.end()) return {};
+  return {all->second.begin(), all->second.end()};
 }
 
 std::uint64_t TopicTable::digest_of(const std::vector<std::uint64_t>& topics) const {

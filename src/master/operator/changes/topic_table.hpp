@@ -32,8 +32,9 @@ using SharedRows = std::shared_ptr<const wire::DiscoveryRows>;
 class BucketContents {
  public:
   explicit BucketContents(std::vector<SharedRows> parts);
+  explicit BucketContents(Bytes encoded);
 
-  std::size_t size() const { return size_; }  // The number of rows.
+  std::size_t size() const { return size_; }  // The number of rows, or an estimate.
   bool is_encoded() const { return parts_.empty(); }
   const Bytes& encode();
 
@@ -62,6 +63,13 @@ class TopicTable {
   void set(const std::string& key, const Entry&);
   void erase(const std::string& key);
 
+  // A mirror fills its table with these two instead.
+  void set_bucket(const wire::DiscoveryBucket&, const Audience&);
+  void erase_topic(std::uint64_t id);
+  // Describes all topics. Those in `detailed` have the digests of their buckets.
+  std::vector<wire::KnownTopic> describe(const std::set<std::uint64_t>& detailed) const;
+
+  std::uint64_t revision() const { return revision_; }  // Grows with each change.
   bool has_changes() const { return !changed_.empty(); }
   // Returns the audiences of the topics that have changed since the last call.
   std::set<Audience> take_changes() { return std::exchange(changed_, {}); }
@@ -69,6 +77,7 @@ class TopicTable {
   const Audience* audience_of(std::uint64_t topic) const;  // Null: the topic is empty.
   // Returns the sorted topics for an agent that follows these projects.
   std::vector<std::uint64_t> topics_for(const std::vector<const std::string*>& projects) const;
+  std::vector<std::uint64_t> all_topics() const;  // Sorted.
   std::uint64_t digest_of(const std::vector<std::uint64_t>& topics) const;
   // Returns what leads from `known` to the present contents of `topics`.
   PendingUpdate update_for(const std::vector<std::uint64_t>& topics,
@@ -92,6 +101,7 @@ class TopicTable {
     // Earlier digests, oldest first, each with the bucket that changed next.
     std::deque<std::pair<std::uint64_t, std::uint8_t>> history{};
   };
+  Topic& find_or_add(std::uint64_t id, const Audience&);
   Bucket& change(Topic&, std::uint8_t index, std::uint64_t added_digest);
   static std::optional<std::set<std::uint8_t>> differing_buckets(const Topic&,
                                                                  const wire::KnownTopic&);
@@ -100,6 +110,7 @@ class TopicTable {
   std::unordered_map<std::uint64_t, Topic> topics_;
   std::unordered_map<std::string, std::set<std::uint64_t>> topics_by_project_;
   std::set<Audience> changed_;
+  std::uint64_t revision_ = 0;
 };
 
 }  // namespace cluster::operators

@@ -150,6 +150,10 @@ class NetworkParts final : public NodeNetwork {
     if (services_) services_->set_masters(masters);
   }
 
+  void set_home(const Endpoint& home) override {
+    if (services_) services_->set_home(home);
+  }
+
   void describe(NodeStatus::AgentPart& agent) const override {
     if (!network_) return;
     proxy::ProbeReport probes = network_->probe_report();
